@@ -1,10 +1,11 @@
 /**
  * The same random commands on lists through the engine and through a real redis-server, in RESP2 and RESP3: replies
- * must be equal to the byte, those of SORT too. LIST_COMMANDS asks for more of them.
+ * must be equal to the byte, those of SORT too.
  */
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
 import { SeededRandom } from '../lib/random.ts'
+import { commandCount } from '../testing/engine/command-count.ts'
 import { EngineClient, type Word } from '../testing/engine/engine-client.ts'
 import { ListScript } from '../testing/engine/list-script.ts'
 import { asSent } from '../testing/engine/sent-reply.ts'
@@ -15,7 +16,7 @@ import { internalCommands } from './commands/command-table.ts'
 import { CollectionIds } from './keyspace/collections/collection-ids.ts'
 import { ENGINE_LEVEL } from './level.ts'
 
-const COMMANDS = Number(process.env.LIST_COMMANDS ?? 1_500)
+const COMMANDS = commandCount(1_500)
 const TOGETHER = 5_000
 const ROUNDS = 5
 /** So small that lists grow trees and lose them again all the time. */
@@ -43,37 +44,16 @@ for (const version of ['', '7.4']) {
 
     after(() => redis?.stop())
 
-    // Redis 7.0 has other rules for this.
-    if (version === '') return
-    test('and tell the same encoding at every length', async () => {
-      await redis.client.command('FLUSHALL')
-      const random = new SeededRandom(64)
-      const client = new EngineClient()
-      const both = async (...words: Word[]): Promise<string> => {
-        const reply = client.run(...words)
-        assert.equal(reply, await redis.client.text(...words), JSON.stringify(words).slice(0, 200))
-        return reply
-      }
-      for (let round = 0; round < ROUNDS; round++) {
-        const element = drawn(random)
-        const push = () => both('RPUSH', round, ...Array.from({ length: 1 + random.below(80) }, element))
-        do await push()
-        while ((await both('OBJECT', 'ENCODING', round)) !== QUICKLIST)
-        await both('SORT', round, 'BY', 'nosort', 'STORE', 'stored')
-        await both('OBJECT', 'ENCODING', 'stored')
-        while ((await both('OBJECT', 'ENCODING', round)) === QUICKLIST)
-          await both('RPOP', round, 1 + random.below(20))
-      }
-    })
+    // Before 7.2 lists told one encoding.
+    const isNew = version !== ''
+    if (isNew) test('and tell the same encoding at every length', () => compareEncodings(redis))
 
     for (const [seed, protocol, ids, limits] of [
       [61, 2, new CollectionIds(), []],
       [62, 3, new CollectionIds(TINY), []],
       [63, 3, new CollectionIds(TINY), LIMITS],
     ] as const) {
-      // Before 7.2 lists told one encoding.
-      const isNew = version !== ''
-      if (protocol === 3 && !isNew) continue
+      if (limits.length > 0 && !isNew) continue
       test(`to ${COMMANDS} random commands of seed ${seed} in RESP${protocol}`, async () => {
         await redis.client.command('FLUSHALL')
         await redis.client.command('HELLO', protocol)
@@ -104,6 +84,28 @@ for (const version of ['', '7.4']) {
       })
     }
   })
+}
+
+/** Of lists that grow until they are told as quicklists, and shrink until they are not. */
+async function compareEncodings(redis: RedisServer): Promise<void> {
+  await redis.client.command('FLUSHALL')
+  const random = new SeededRandom(64)
+  const client = new EngineClient()
+  const both = async (...words: Word[]): Promise<string> => {
+    const reply = client.run(...words)
+    assert.equal(reply, await redis.client.text(...words), JSON.stringify(words).slice(0, 200))
+    return reply
+  }
+  for (let round = 0; round < ROUNDS; round++) {
+    const element = drawn(random)
+    const push = () => both('RPUSH', round, ...Array.from({ length: 1 + random.below(80) }, element))
+    do await push()
+    while ((await both('OBJECT', 'ENCODING', round)) !== QUICKLIST)
+    await both('SORT', round, 'BY', 'nosort', 'STORE', 'stored')
+    await both('OBJECT', 'ENCODING', 'stored')
+    while ((await both('OBJECT', 'ENCODING', round)) === QUICKLIST)
+      await both('RPOP', round, 1 + random.below(20))
+  }
 }
 
 /** Elements of one kind, each of which takes its own room in a listpack. */

@@ -5,6 +5,7 @@
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
 import { SeededRandom } from '../lib/random.ts'
+import { commandCount } from '../testing/engine/command-count.ts'
 import { EngineClient, type Word } from '../testing/engine/engine-client.ts'
 import { asSent, sortedReply } from '../testing/engine/sent-reply.ts'
 import { isOrdered, SetScript } from '../testing/engine/set-script.ts'
@@ -14,7 +15,7 @@ import { internalCommands } from './commands/command-table.ts'
 import { CollectionIds } from './keyspace/collections/collection-ids.ts'
 import { ENGINE_LEVEL } from './level.ts'
 
-const COMMANDS = 3_000
+const COMMANDS = commandCount(3_000)
 /** Of sets from some members on. */
 const TINY = { smallBytes: 300, splitBytes: 96, joinBytes: 32, entryBytes: 64, turnRows: 8 }
 /** So low that small sets pass them. */

@@ -5,6 +5,7 @@
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
 import { SeededRandom } from '../lib/random.ts'
+import { commandCount } from '../testing/engine/command-count.ts'
 import { EngineClient, type Word } from '../testing/engine/engine-client.ts'
 import { GeoScript } from '../testing/engine/geo-script.ts'
 import { asSent } from '../testing/engine/sent-reply.ts'
@@ -16,8 +17,7 @@ import { internalCommands } from './commands/command-table.ts'
 import { CollectionIds } from './keyspace/collections/collection-ids.ts'
 import { ENGINE_LEVEL } from './level.ts'
 
-/** More by hand: SORTED_SET_COMMANDS=100000. */
-const COMMANDS = Number(process.env.SORTED_SET_COMMANDS ?? 2_000)
+const COMMANDS = commandCount(2_000)
 /** Of sorted sets from some members on. */
 const TINY = {
   smallBytes: 300,

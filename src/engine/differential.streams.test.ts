@@ -5,7 +5,8 @@
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
 import { SeededRandom } from '../lib/random.ts'
-import { EngineClient } from '../testing/engine/engine-client.ts'
+import { commandCount } from '../testing/engine/command-count.ts'
+import { EngineClient, type Word } from '../testing/engine/engine-client.ts'
 import { asSent } from '../testing/engine/sent-reply.ts'
 import { judgeCollections } from '../testing/engine/stored-collections.ts'
 import { comparable, StreamScript } from '../testing/engine/stream-script.ts'
@@ -14,7 +15,7 @@ import { MapStore } from '../testing/storage/map-store.ts'
 import { CollectionIds } from './keyspace/collections/collection-ids.ts'
 import { ENGINE_LEVEL } from './level.ts'
 
-const COMMANDS = 3_000
+const COMMANDS = commandCount(3_000)
 /** C19: some entries make a tree, and long ones are rows of their own. */
 const TINY = {
   endBytes: 64,
@@ -25,35 +26,47 @@ const TINY = {
   anewBytes: 400,
   streamEntryBytes: 40,
 }
-const path = findRedisServer('7.4')
 
-describe('streams answer as those of redis-server', { skip: skipWithout(path) }, () => {
-  let redis: RedisServer
+for (const version of ['', '7.4']) {
+  const path = findRedisServer(version)
+  describe(`streams answer as those of redis-server ${version}`, { skip: skipWithout(path) }, () => {
+    let redis: RedisServer
 
-  before(async () => {
-    redis = await startRedisServer(path)
-  })
-
-  after(() => redis?.stop())
-
-  for (const [seed, protocol, ids] of [
-    [61, 2, new CollectionIds()],
-    [62, 3, new CollectionIds(TINY)],
-  ] as const) {
-    test(`to ${COMMANDS} random commands of seed ${seed} in RESP${protocol}`, async () => {
-      await redis.client.command('FLUSHALL')
-      await redis.client.command('HELLO', protocol)
-      const script = new StreamScript(seed)
-      const store = new MapStore({ random: new SeededRandom(seed), missShare: 0.1 })
-      const client = new EngineClient(store, Date.now(), ENGINE_LEVEL, ids)
-      const commands = Array.from({ length: COMMANDS }, () => script.command())
-      const expected = await Promise.all(commands.map((words) => redis.client.text(...words)))
-      for (const [i, words] of commands.entries()) {
-        const ours = asSent(client.run(...words), protocol)
-        const what = `seed ${seed}, command ${i}: ${JSON.stringify(words)}`
-        assert.equal(comparable(ours), comparable(expected[i] as string), what)
-      }
-      assert.deepEqual(judgeCollections(store.range('', null, Number.POSITIVE_INFINITY)).faults, [])
+    before(async () => {
+      redis = await startRedisServer(path)
     })
-  }
-})
+
+    after(() => redis?.stop())
+
+    for (const [seed, protocol, ids] of [
+      [61, 2, new CollectionIds()],
+      [62, 3, new CollectionIds(TINY)],
+    ] as const) {
+      test(`to ${COMMANDS} random commands of seed ${seed} in RESP${protocol}`, async () => {
+        await redis.client.command('FLUSHALL')
+        await redis.client.command('HELLO', protocol)
+        const script = new StreamScript(seed)
+        const store = new MapStore({ random: new SeededRandom(seed), missShare: 0.1 })
+        const client = new EngineClient(store, Date.now(), ENGINE_LEVEL, ids)
+        const all = Array.from({ length: COMMANDS }, () => script.command())
+        const commands = all.filter((words) => version !== '' || !isNewer(words))
+        const expected = await Promise.all(commands.map((words) => redis.client.text(...words)))
+        for (const [i, words] of commands.entries()) {
+          const ours = asSent(client.run(...words), protocol)
+          const what = `seed ${seed}, command ${i}: ${JSON.stringify(words)}`
+          assert.equal(comparable(ours), comparable(inNewerWords(expected[i] as string)), what)
+        }
+        assert.deepEqual(judgeCollections(store.range('', null, Number.POSITIVE_INFINITY)).faults, [])
+      })
+    }
+  })
+}
+
+/** Redis 7.0 does not know the last entry by the name of +, and lets XSETID go below what was deleted. */
+function isNewer(words: readonly Word[]): boolean {
+  return words[0] === 'XSETID' || (words[0] === 'XREAD' && words.includes('+'))
+}
+
+function inNewerWords(reply: string): string {
+  return reply.replace('Unbalanced XREAD', "Unbalanced 'xread'")
+}

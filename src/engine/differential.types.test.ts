@@ -6,6 +6,7 @@
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
 import { SeededRandom } from '../lib/random.ts'
+import { commandCount } from '../testing/engine/command-count.ts'
 import { EngineClient, type Word } from '../testing/engine/engine-client.ts'
 import { asSent, bytesIn, sortedReply } from '../testing/engine/sent-reply.ts'
 import { TypeScript } from '../testing/engine/type-script.ts'
@@ -15,7 +16,7 @@ import { MapStore } from '../testing/storage/map-store.ts'
 import { CollectionIds } from './keyspace/collections/collection-ids.ts'
 import { ENGINE_LEVEL } from './level.ts'
 
-const COMMANDS = 1_200
+const COMMANDS = commandCount(1_200)
 const TINY = { smallBytes: 300, splitBytes: 96, joinBytes: 32, entryBytes: 64, turnRows: 8 }
 /** What tells the whole value of a type. */
 const READERS: Readonly<Record<string, readonly [name: string, ...options: Word[]]>> = {
