@@ -5,9 +5,10 @@
  *   npm run bench -- --turns OTHER      beside another build, or `redis` with replicas, in turns (turns-bench.ts)
  *   npm run bench -- --growth           1, 10 and 30 million keys (growth-bench.ts)
  *   npm run bench -- --collections      lists, sets, hashes, sorted sets, beside redis-server (collections-bench.ts)
+ *   npm run bench -- --waiting          1 000 workers at an empty queue (waiting-bench.ts)
  *   npm run bench -- --http             the HTTP API, beside etcd (http-bench.ts)
  *   npm run bench -- --sql              SQL, beside PostgreSQL (sql-bench.ts)
- *   npm run bench -- --live                 live queries (live-bench.ts)
+ *   npm run bench -- --live             live queries (live-bench.ts)
  *   npm run bench -- --backup           writes while backups are taken (backup-bench.ts)
  *   npm run bench -- --restore          ten million keys out of a backup (restore-bench.ts)
  *
@@ -27,6 +28,7 @@ import { liveBench } from './bench/live-bench.ts'
 import { restoreBench } from './bench/restore-bench.ts'
 import { sqlBench } from './bench/sql-bench.ts'
 import { turnsBench } from './bench/turns-bench.ts'
+import { waitingBench } from './bench/waiting-bench.ts'
 
 const MILLION = 1_000_000
 
@@ -42,6 +44,7 @@ const { values } = parseArgs({
     collections: { type: 'boolean', default: false },
     members: { type: 'string', default: '1000,1000000' },
     types: { type: 'string', default: '' },
+    waiting: { type: 'boolean', default: false },
     http: { type: 'boolean', default: false },
     sql: { type: 'boolean', default: false },
     live: { type: 'boolean', default: false },
@@ -57,7 +60,7 @@ function positive(name: 'rounds' | 'minutes'): number {
 }
 
 function bench(): Promise<readonly object[]> {
-  const { quick, turns, growth, folder, collections, http, sql, live, backup, restore } = values
+  const { quick, turns, growth, folder, collections, waiting, http, sql, live, backup, restore } = values
   const print = console.log
   const share = quick ? 0.1 : 1
   const [rounds, minutes] = [positive('rounds'), positive('minutes')]
@@ -70,6 +73,7 @@ function bench(): Promise<readonly object[]> {
     const types = values.types.split(',').filter((name) => name !== '')
     return collectionsBench({ sizes: values.members.split(',').map(Number), types, ms: 1_000 * share }, print)
   }
+  if (waiting) return waitingBench(1_000, 15_000 * share, print)
   if (http) return httpBench(40_000 * share, print)
   if (sql) return sqlBench(50_000 * share, MILLION * share, print)
   if (live) return liveBench(2_000 * share, print)

@@ -126,7 +126,8 @@ function sumOfLines(path: string, pattern: RegExp): number {
   return sumOf([...text.matchAll(pattern)], ([, digits]) => Number(digits))
 }
 
-async function nodeCounts(httpPorts: readonly number[]): Promise<NodeCounts> {
+/** Of all these nodes together, so far. */
+export async function nodeCounts(httpPorts: readonly number[]): Promise<NodeCounts> {
   const answers = await Promise.all(httpPorts.map((port) => httpRequest(port, '/metrics')))
   const nodes = answers.map(({ text }) => parseMetrics(text).samples)
   const all = (name: string): number => sumOf(nodes, (samples) => samples.get(name) ?? 0)

@@ -3,6 +3,8 @@ import assert from 'node:assert/strict'
 import { after, before, test } from 'node:test'
 import { Redis } from 'ioredis'
 import { createClient } from 'redis'
+import { nodeCounts } from '../bench/costs.ts'
+import { RespClient } from '../clients/resp-client.ts'
 import { openCluster, type TestCluster } from '../processes/cluster.ts'
 import type { NodeProcess } from '../processes/node-process.ts'
 import { until } from '../processes/wait.ts'
@@ -71,6 +73,30 @@ test('workers get jobs in the order in which they came, null in time, and nothin
   await pusher.rpush('order', 'a', 'b', 'c')
   assert.deepEqual(await Promise.all(jobs), ['a', 'gone', 'b'])
   assert.deepEqual(await pusher.lrange('order', 0, -1), ['c'])
+})
+
+test('C14: workers at an empty queue write nothing to the log, at whichever node', async () => {
+  const ports = cluster.nodes.map(({ options }) => options.redisPort)
+  const workers = await Promise.all(
+    ports.flatMap((port) => Array.from({ length: 50 }, () => RespClient.connect(port))),
+  )
+  const commands = async () =>
+    (await nodeCounts(cluster.nodes.map(({ options }) => options.httpPort))).commands
+  const before = await commands()
+  const waits = [
+    ['BLPOP', 'empty', 0.05],
+    ['BZPOPMIN', 'empty', 0.05],
+    ['BLMOVE', 'empty', 'taken', 'LEFT', 'RIGHT', 0.05],
+    ['XREAD', 'BLOCK', 50, 'STREAMS', 'empty', '$'],
+  ]
+  for (const words of waits) {
+    const replies = await Promise.all(workers.map((worker) => worker.text(...words)))
+    assert.deepEqual(new Set(replies), new Set(['*-1\r\n']))
+  }
+  assert.equal(await commands(), before)
+  await workers[0]?.command('RPUSH', 'empty', 'job')
+  assert.equal(await commands(), before + 1)
+  for (const worker of workers) worker.close()
 })
 
 test('C14: 100 workers wait while the leader is killed, and each job is done once', async () => {
