@@ -55,6 +55,7 @@ describe('BullMQ', { concurrency: true, timeout: 200_000 }, () => {
     assert.deepEqual([stored.progress, stored.data], [42, { color: 'blue', painted: true }])
     assert.deepEqual(await queue.getJobLogs(job.id), { logs: ['painting'], count: 1 })
     assert.equal(await stored.getState(), 'completed')
+    await until('the last event', () => heard.includes('completed'))
     assert.deepEqual(heard, ['added', 'waiting', 'active', 'progress', 'completed'])
   })
 
@@ -62,7 +63,8 @@ describe('BullMQ', { concurrency: true, timeout: 200_000 }, () => {
     const { queue, work } = await open(t, 'many')
     const { seen, record } = recorder()
     await queue.addBulk(Array.from({ length: 200 }, (_, data) => ({ name: 'one', data })))
-    await queue.add('large', 'x'.repeat(100_000))
+    const large = 'x'.repeat(100_000)
+    await queue.add('large', large)
     assert.equal(await queue.getWaitingCount(), 201)
     assert.deepEqual(
       (await queue.getWaiting(0, 2)).map((job) => job.data),
@@ -70,9 +72,9 @@ describe('BullMQ', { concurrency: true, timeout: 200_000 }, () => {
     )
     for (let i = 0; i < 3; i++) work(record, { concurrency: 10 })
     await until('all jobs', async () => (await queue.getCompletedCount()) === 201)
-    assert.equal(seen.pop().length ?? 0, 100_000)
+    assert.ok(seen.includes(large))
     assert.deepEqual(
-      seen.sort((a, b) => a - b),
+      seen.filter((data) => data !== large).sort((a, b) => a - b),
       Array.from({ length: 200 }, (_, i) => i),
     )
   })
@@ -137,9 +139,8 @@ describe('BullMQ', { concurrency: true, timeout: 200_000 }, () => {
     assert.deepEqual(tries, ['twice', 'twice', 'twice', 'always', 'always', 'never'])
     const [last, first] = await queue.getFailed()
     assert.deepEqual([last.id, first.failedReason, first.stacktrace.length], [never.id, 'failed 1', 2])
-    const retried = next(events, 'failed')
     await first.retry()
-    await retried
+    await until('one to fail again', async () => tries.length === 7 && (await queue.getFailedCount()) === 2)
     await queue.retryJobs()
     await until('both to fail again', async () => tries.length === 9 && (await queue.getFailedCount()) === 2)
   })
@@ -147,10 +148,12 @@ describe('BullMQ', { concurrency: true, timeout: 200_000 }, () => {
   test('rate limits: of a worker, by hand, of the queue', async (t) => {
     const { queue, work } = await open(t, 'limits')
     const times = []
-    const worker = work(async () => times.push(performance.now()), { limiter: { max: 2, duration: 300 } })
+    const worker = work(async () => times.push(performance.now()), { limiter: { max: 2, duration: 1_000 } })
+    const started = performance.now()
     await queue.addBulk(Array.from({ length: 6 }, () => ({ name: 'limited', data: 0 })))
     await until('six jobs', () => times.length === 6)
-    assert.ok(times[2] - times[0] > 250 && times[4] - times[2] > 250, `${times}`)
+    // A job may reach its worker any time after it was let through: only how early is known.
+    assert.ok(times[2] - started > 950 && times[4] - started > 1_950, `${started}: ${times}`)
     await worker.close()
 
     const byHand = await open(t, 'limits-by-hand')
@@ -273,8 +276,8 @@ describe('BullMQ', { concurrency: true, timeout: 200_000 }, () => {
     assert.deepEqual(seen, [1, 3, 5, 6])
     await queue.add('same id', 7, { jobId: 'mine' })
     await queue.add('same id', 8, { jobId: 'mine' })
-    await until('five jobs', () => seen.length === 5)
-    assert.deepEqual(await queue.getJobCounts('completed', 'waiting'), { completed: 5, waiting: 0 })
+    await until('five jobs', async () => (await queue.getCompletedCount()) === 5)
+    assert.deepEqual([seen.slice(4), await queue.getWaitingCount()], [[7], 0])
   })
 
   test('drain, clean, remove, trimmed events, obliterate', async (t) => {
@@ -312,8 +315,7 @@ describe('BullMQ', { concurrency: true, timeout: 200_000 }, () => {
       skipStalledCheck: true,
     })
     t.after(() => lost.close(true))
-    const job = await queue.add('held', 0)
-    await next(lost, 'active')
+    const [job] = await Promise.all([queue.add('held', 0), next(lost, 'active')])
     await lost.pause(true)
     const stalled = next(events, 'stalled')
     work(async () => 'done by another', short)

@@ -4,11 +4,17 @@ import time
 
 from celery import Celery
 
+VISIBLE_AFTER = 5
+
 url = os.environ['REDIS_URL']
 app = Celery('celery_tasks', broker=url, backend=url)
 app.conf.update(
     broker_connection_retry_on_startup=True,
-    broker_transport_options={'visibility_timeout': 5, 'priority_steps': [0, 5, 9], 'queue_order_strategy': 'priority'},
+    broker_transport_options={
+        'visibility_timeout': VISIBLE_AFTER,
+        'priority_steps': [0, 5, 9],
+        'queue_order_strategy': 'priority',
+    },
     task_send_sent_event=True,
     worker_send_task_events=True,
     beat_schedule={'tick': {'task': 'celery_tasks.note', 'schedule': 0.5, 'args': ('beat', 'tick')}},

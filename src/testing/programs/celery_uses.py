@@ -11,7 +11,7 @@ import unittest
 from datetime import datetime, timedelta, timezone
 
 from celery import chain, chord, group
-from celery_tasks import add, app, fails, held_at_first, note, third_time, total
+from celery_tasks import VISIBLE_AFTER, add, app, fails, held_at_first, note, third_time, total
 
 LIMIT = 60
 HERE = os.path.dirname(os.path.abspath(__file__))
@@ -108,6 +108,8 @@ class Uses(unittest.TestCase):
         until('it to be taken', lambda: app.backend.client.get('runs:held'))
         lost.kill()
         lost.wait(LIMIT)
+        # A worker looks for what others have lost when it starts, and then once in 100 s.
+        until('its time to be over', lambda: app.backend.client.zcount('unacked_index', 0, time.time() - VISIBLE_AFTER))
         other = start_worker('other', '-Q', 'held', '-P', 'solo', '--without-mingle')
         try:
             self.assertEqual(result.get(timeout=LIMIT), 'done by another')
