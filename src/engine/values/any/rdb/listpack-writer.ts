@@ -1,5 +1,6 @@
 /** Writes the packed lists in which Redis keeps small things; listpack.ts reads them. */
 import { assert } from '../../../../lib/assert.ts'
+import { sizeOfLength } from '../../../keyspace/collections/packed-size.ts'
 
 const HEAD_SIZE = 6
 const END = 0xff
@@ -57,10 +58,10 @@ export class ListpackWriter {
 
 /** The length of an element as it stands behind it: 7 bits a byte, the highest first, all but that one marked. */
 function lengthBehind(length: number): Buffer {
-  const bytes = [length & 0x7f]
-  for (let rest = Math.floor(length / 128); rest > 0; rest = Math.floor(rest / 128)) {
-    bytes[0] = (bytes[0] as number) | 0x80
-    bytes.unshift(rest & 0x7f)
+  // Redis gives 16 383 and 2 097 151 one byte more than they need, and its readers count on that.
+  const bytes = Buffer.allocUnsafe(sizeOfLength(length))
+  for (let at = bytes.length - 1, rest = length; at >= 0; at--, rest >>>= 7) {
+    bytes[at] = (rest & 0x7f) | (at === 0 ? 0 : 0x80)
   }
-  return Buffer.from(bytes)
+  return bytes
 }

@@ -66,6 +66,17 @@ for (const version of ['', '7.4']) {
       }
     })
 
+    test('takes values at whose lengths its listpacks change their form', async () => {
+      // An element takes 1, 2 or 5 bytes more than its text; behind it stands how many these are, 7 bits a byte.
+      for (const length of [64, 126, 4_096, 2 ** 14 - 6, 2 ** 21 - 6].flatMap((n) => [n - 1, n, n + 1])) {
+        const client = new EngineClient()
+        client.run('XADD', 'k', '1-1', 'f', Buffer.alloc(length, 'v'))
+        const dump = bytesIn(client.run('DUMP', 'k'))
+        assert.equal(await redis.client.text('RESTORE', 'edge', 0, dump, 'REPLACE'), '+OK\r\n', `${length}`)
+        assert.equal(client.run('RESTORE', 'back', 0, dump), '+OK\r\n', `${length}`)
+      }
+    })
+
     test('has streams with consumer groups, which are refused by name', async () => {
       await redis.client.command('XGROUP', 'CREATE', 'grouped', 'g', '0', 'MKSTREAM')
       const dump = bytesIn(await redis.client.command('DUMP', 'grouped'))
