@@ -165,6 +165,8 @@ test('C13: a key that is named again and again is no work without end', () => {
   const keys = new Array(60_000).fill('a')
   assert.match(client.run('ZUNION', keys.length, ...keys), /^-.*named again have more than 4194304 entries/)
   assert.equal(client.run('ZINTERCARD', 30_000, ...keys.slice(0, 30_000)), ':100\r\n')
+  client.run('ZADD', 'a', 1, 'x'.repeat(limits.keyBytes))
+  assert.match(client.run('ZINTERSTORE', 'b', 1_100, ...keys.slice(0, 1_100)), /^-.*named again have more/)
 })
 
 test('ZINTERCARD ends at its limit, however many pages that takes', () => {

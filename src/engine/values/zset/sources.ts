@@ -13,7 +13,7 @@ const SCORE_IN_SETS = 1
 /** Each mention of a key counts, and a short command may have a million of the same. */
 const TOO_OFTEN = errorCodeReply(
   'TOO_LARGE',
-  `keys that are named again have more than ${limits.commandLookups} entries`,
+  `keys that are named again have more than ${limits.commandLookups} entries or ${limits.requestBytes} bytes`,
 )
 
 export interface Source {
@@ -36,13 +36,15 @@ export function openSources(
   const known = new Map<ByteString, Source | null>()
   const sources: (Source | null)[] = []
   let repeated = 0
+  let repeatedBytes = 0
   for (const key of keys) {
     const name = toByteString(key)
     const before = known.get(name)
     const source = before === undefined ? openSource(context, key) : before
     if (Buffer.isBuffer(source)) return source
-    if (before != null) repeated += before.length
-    if (repeated > limits.commandLookups) return TOO_OFTEN
+    repeated += before?.length ?? 0
+    repeatedBytes += before?.bytes ?? 0
+    if (repeated > limits.commandLookups || repeatedBytes > limits.requestBytes) return TOO_OFTEN
     known.set(name, source)
     sources.push(source)
   }
