@@ -16,6 +16,8 @@ export type VisitMember = (member: Buffer, score: number) => unknown
 const SCORE_SIZE = 8
 /** So many members to look for are worth an index of a small one, which is gone through for each otherwise. */
 const INDEXED_FROM = 32
+/** Fewer members may miss one by one: that costs less than a second walk for each of them. */
+const LEAVES_FROM = 8
 const BEHIND = Buffer.from([0])
 
 /** The sorted set at `key`, null when there is none, or the error reply for a key of another type. */
@@ -56,6 +58,25 @@ export class SortedSet {
     const known = new Map<ByteString, number>()
     this.each(0, this.length, (member, score) => known.set(toByteString(member), score))
     this.#known = known
+  }
+
+  /**
+   * C2: the same of the leaves that many members leave and come to: each level of the tree is one miss, where each leaf
+   * would be one. `scoreAfter` of the member at `place`: null = it goes, or does not come.
+   */
+  needLeaves(
+    members: readonly Buffer[],
+    scoreAfter: (before: number | null, place: number) => number | null,
+  ): void {
+    if (this.#head.root === 0 || members.length < LEAVES_FROM) return
+    const keys = members.flatMap((member, place) => {
+      const before = this.scoreOf(member)
+      const after = scoreAfter(before, place)
+      return before === after
+        ? []
+        : [before, after].flatMap((one) => (one === null ? [] : keyOf(member, one)))
+    })
+    this.#context.rows.needEach(keys, (key) => this.#order.countBelow(key))
   }
 
   /** Null when it is not there. */

@@ -77,7 +77,12 @@ function addAll(
   const first = found === null ? (members[0] as Scored).member.length : 0
   head.encoding = encodingWith(context, head.encoding, members.length, first)
   context.work.expect(members.length)
-  set.need(members.map(({ member }) => member))
+  const names = members.map(({ member }) => member)
+  set.need(names)
+  set.needLeaves(names, (before, place) => {
+    const { score } = members[place] as Scored
+    return isWanted(options, before, score) ? score : before
+  })
   let added = 0
   let moved = 0
   for (const one of members) {

@@ -14,6 +14,7 @@ function zrem(context: CommandContext, [key, ...members]: readonly Buffer[]): Bu
   if (set === null) return integerReply(0)
   context.work.expect(members.length)
   set.need(members)
+  set.needLeaves(members, () => null)
   let removed = 0
   for (const member of members) if (set.delete(member) !== null) removed++
   if (removed > 0) set.saveFewer('zrem')

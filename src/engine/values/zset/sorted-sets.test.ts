@@ -213,3 +213,31 @@ test('C13: names count, whether they change anything or not', () => {
     assert.match(String(client.execute({ ...command, args: [key, ...many] })), /^-.*more than 65536 entries/)
   }
 })
+
+test('C2: many members that come, move or go in a cold set run their command a few times only', () => {
+  const client = new EngineClient(new MapStore({ random: new SeededRandom(2) }))
+  client.run('ZADD', 'z', ...pairs(0, 10_000))
+  client.store.missShare = 1
+  let runs = 0
+  const undo = patch(MapStore.prototype, 'fetch', (fetch) => {
+    return function (this: MapStore, ...wanted) {
+      runs++
+      fetch.apply(this, wanted)
+    }
+  })
+  const spread = Array.from({ length: 100 }, (_, i) => 100 * i)
+  const commands: Word[][] = [
+    ['ZADD', 'z', ...spread.flatMap((i) => [i + 0.5, `new${i}`])],
+    ['ZADD', 'z', 'CH', ...spread.flatMap((i) => [10_050 - i, `m${i}`])],
+    ['ZREM', 'z', ...spread.map((i) => `m${i + 1}`)],
+  ]
+  try {
+    for (const words of commands) {
+      runs = 0
+      assert.equal(client.run(...words), ':100\r\n')
+      assert(runs < 25, `${words[0]} ran ${runs} times`)
+    }
+  } finally {
+    undo()
+  }
+})
