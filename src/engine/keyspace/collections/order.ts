@@ -84,13 +84,14 @@ export class Order {
   each(rank: number, count: number, visit: VisitOrdered): void {
     const to = Math.min(rank + count, this.length)
     if (to <= rank) return
-    this.#work.look(to - rank)
     const treeAt = this.#front.count
     const backAt = treeAt + this.#tree.length
+    this.#lookAtEnds(rank, to)
     if (rank < treeAt && !this.#visit(this.#front.bytes, 0, rank, to, visit)) return
     let from = Math.max(rank, treeAt)
     for (let size = READ_TOGETHER; from < Math.min(to, backAt); size *= 4) {
       const until = Math.min(from + size, to, backAt)
+      this.#work.look(until - from)
       for (const { bytes, start } of this.#tree.leavesWithin(from - treeAt, until - treeAt)) {
         const first = start + treeAt
         if (!this.#visit(bytes, CONTENT_AT, Math.max(from, first) - first, until - first, visit)) return
@@ -105,15 +106,16 @@ export class Order {
     const from = Math.max(rank - count + 1, 0)
     let to = Math.min(rank + 1, this.length)
     if (to <= from) return
-    this.#work.look(to - from)
     const treeAt = this.#front.count
     const backAt = treeAt + this.#tree.length
+    this.#lookAtEnds(from, to)
     if (to > backAt) {
       if (!this.#visitBack(this.#back.bytes, 0, Math.max(from, backAt) - backAt, to - backAt, visit)) return
       to = backAt
     }
     for (let size = READ_TOGETHER; to > Math.max(from, treeAt); size *= 4) {
       const since = Math.max(to - size, from, treeAt)
+      this.#work.look(to - since)
       for (const { bytes, start } of this.#tree.leavesWithin(since - treeAt, to - treeAt).reverse()) {
         const first = start + treeAt
         if (!this.#visitBack(bytes, CONTENT_AT, Math.max(since, first) - first, to - first, visit)) return
@@ -352,6 +354,13 @@ export class Order {
       const row = this.#form.isByText ? 0 : rowOfText(bytes, at + this.#form.prefix)
       if (row !== 0) this.#rows.put(RowKind.value, row, null, true)
     }
+  }
+
+  /** C13: of ranks [from, to). Those in the tree count when their leaves are read, for a walk may end early. */
+  #lookAtEnds(from: number, to: number): void {
+    const treeAt = this.#front.count
+    const inTree = Math.min(to, treeAt + this.#tree.length) - Math.max(from, treeAt)
+    this.#work.look(to - from - Math.max(0, inTree))
   }
 
   /** False: enough. */

@@ -1,23 +1,33 @@
 /** Elements of lists: how they are found, read, looked for, added, taken away, and made a new list together. */
 import { readVarint } from '../../../lib/varint.ts'
 import { limits } from '../../../protocol/limits.ts'
+import { errorCodeReply } from '../../../protocol/reply.ts'
 import type { CommandContext } from '../../context.ts'
 import { Collection, openCollection } from '../../keyspace/collections/collection.ts'
 import { longText, readText, rowOfText, textsOf } from '../../keyspace/collections/entries.ts'
 import type { Encoding } from '../../keyspace/collections/head.ts'
 import { RowKind } from '../../keyspace/collections/row-keys.ts'
 import { RecordType } from '../../keyspace/records.ts'
+import { CommandAborted } from '../../state/abort.ts'
 import { encodingOfNew, growEncoding } from './encoding.ts'
 
 /** Of a list: its head is on the left. */
 export const ENDS = ['LEFT', 'RIGHT'] as const
 export type End = (typeof ENDS)[number]
 
-/** Elements that are looked at together while one is looked for, and how many times more each time. */
+/**
+ * Elements that are looked at together while one is looked for: so many, or a quarter of those that were passed. Parts
+ * grow, so that what is not in memory is missed a few times only; slowly, for what lies behind a match counts (C13).
+ */
 const FIRST_PART = 128
-const PART_GROWTH = 32
+const PASSED_PER_PART = 4
 /** Of long elements that are compared together. */
 const BYTES_TOGETHER = 4 * 1024 * 1024
+/** Every row that a command has read stays in memory until it ends. */
+const TOO_MUCH_ALIKE = errorCodeReply(
+  'TOO_LARGE',
+  `more than ${limits.multipleReplyBytes} bytes of elements to compare in one step`,
+)
 
 /** The list at `key`, null when there is none, or the error reply for a key of another type. */
 export function openList(context: CommandContext, key: Buffer): Collection | null | Buffer {
@@ -61,55 +71,47 @@ export function allElements({ order, rows }: Collection): Buffer[] {
  * backwards from the last. At most `most` elements are looked at; false = enough.
  */
 export function eachEqual(
+  context: CommandContext,
   list: Collection,
   element: Buffer,
   { isBackwards, most }: { readonly isBackwards: boolean; readonly most: number },
   visit: (rank: number) => boolean,
 ): void {
-  const { length } = list.order
-  const end = Math.min(most, length)
-  const together = Math.ceil(BYTES_TOGETHER / (element.length + 1))
-  // Parts that grow: what is found early costs little, and what is not in memory is missed a few times only.
-  for (let passed = 0, size = FIRST_PART; passed < end; passed += size, size *= PART_GROWTH) {
-    const count = Math.min(size, end - passed)
-    const alike = isBackwards
-      ? alikeIn(list, element, length - 1 - passed, count, -1)
-      : alikeIn(list, element, passed, count, 1)
-    for (let at = 0; at < alike.length; at += together) {
-      const some = alike.slice(at, at + together)
-      for (const { rank } of equalAmong(list, element, some)) if (!visit(rank)) return
-    }
+  const { order } = list
+  const { length } = element
+  let alike: Alike[] = []
+  let passed = 0
+  let partEnd = FIRST_PART
+  let compared = 0
+  const tell = (): boolean => {
+    const part = alike
+    alike = []
+    const bytes = part.length * length
+    compared += bytes
+    if (compared > limits.multipleReplyBytes) throw new CommandAborted(TOO_MUCH_ALIKE)
+    context.scannedBytes += bytes
+    return equalAmong(list, element, part).every(({ rank }) => visit(rank))
   }
+  const look = (entries: Buffer, at: number, end: number): boolean => {
+    const rank = isBackwards ? order.length - 1 - passed : passed
+    passed++
+    if (Math.floor(readVarint(entries, at) / 2) === length) {
+      const row = rowOfText(entries, at)
+      if (row !== 0 || element.compare(entries, end - length, end) === 0) alike.push({ rank, row })
+    }
+    if (passed < partEnd && alike.length * length < BYTES_TOGETHER) return true
+    partEnd = passed + Math.max(FIRST_PART, passed / PASSED_PER_PART)
+    return tell()
+  }
+  if (isBackwards) order.eachBack(order.length - 1, most, look)
+  else order.each(0, most, look)
+  tell()
 }
 
 /** An element that is equal, or may be, when it is a row of that number. */
 interface Alike {
   readonly rank: number
   readonly row: number
-}
-
-/** Among `count` elements from `first` on, or backwards from it. */
-function alikeIn(
-  { order }: Collection,
-  element: Buffer,
-  first: number,
-  count: number,
-  step: 1 | -1,
-): Alike[] {
-  const { length } = element
-  const found: Alike[] = []
-  let rank = first
-  const look = (entries: Buffer, at: number, end: number): void => {
-    const tag = readVarint(entries, at)
-    if (Math.floor(tag / 2) === length) {
-      const row = rowOfText(entries, at)
-      if (row !== 0 || element.compare(entries, end - length, end) === 0) found.push({ rank, row })
-    }
-    rank += step
-  }
-  if (step < 0) order.eachBack(first, count, look)
-  else order.each(first, count, look)
-  return found
 }
 
 /** Reads the rows of long ones together. */

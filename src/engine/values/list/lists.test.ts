@@ -125,7 +125,7 @@ test('an expiry stays while elements come and go', () => {
   }
 })
 
-test('R20: more than one reply may tell is neither told nor removed', () => {
+test('R20: more than one reply may tell is neither told, compared nor removed', () => {
   const client = new EngineClient()
   const value = Buffer.alloc(limits.valueBytes, 'x')
   const many = Math.ceil(limits.multipleReplyBytes / limits.valueBytes) + 1
@@ -136,6 +136,7 @@ test('R20: more than one reply may tell is neither told nor removed', () => {
     ['LMPOP', 1, 'a', 'RIGHT', 'COUNT', many],
   ]
   for (const line of commands) assert.match(client.run(...line), /the reply exceeds/, String(line[0]))
+  assert.match(client.run('LREM', 'a', 0, value), /bytes of elements to compare/)
   assert.equal(client.run('LLEN', 'a'), `:${many}\r\n`)
 })
 
@@ -170,4 +171,21 @@ test('C10: a list that is cut on both sides leaves no row behind, however long i
   client.removeLeft()
   const found = client.store.range('', null, Infinity)
   assert.deepEqual(judgeCollections(found), { faults: [], waiting: 0 })
+})
+
+test('C13: what is found early is found, however long the list is behind it', () => {
+  // Four of them fill a leaf; and each is a row of its own.
+  for (const [size, length] of [
+    [96, 70_000],
+    [200, 25_000],
+  ] as const) {
+    const client = new EngineClient()
+    const element = (i: number): string => `${i}`.padEnd(size, 'x')
+    for (let from = 0; from < length; from += 5_000) {
+      client.run('RPUSH', 'a', ...Array.from({ length: 5_000 }, (_, i) => element(from + i)))
+    }
+    assert.equal(client.run('LREM', 'a', 1, element(12_000)), ':1\r\n')
+    assert.equal(client.run('LREM', 'a', -1, element(length - 12_000)), ':1\r\n')
+    assert.equal(client.run('LINSERT', 'a', 'AFTER', element(5_000), 'x'), `:${length - 1}\r\n`)
+  }
 })

@@ -90,7 +90,7 @@ function lpos(context: CommandContext, [key, element, ...options]: readonly Buff
   const found: Buffer[] = []
   let left = Math.abs(rank)
   if (list !== null) {
-    eachEqual(list, element as Buffer, { isBackwards: rank < 0, most }, (place) => {
+    eachEqual(context, list, element as Buffer, { isBackwards: rank < 0, most }, (place) => {
       if (--left <= 0) found.push(integerReply(place))
       return found.length < (count ?? 1)
     })

@@ -22,18 +22,19 @@ function lrem(context: CommandContext, args: readonly Buffer[]): Buffer {
   if (count < COUNT_MIN) return COUNT_OUT_OF_RANGE
   const list = openList(context, key)
   if (Buffer.isBuffer(list)) return list
-  const ranks = list === null ? [] : ranksOf(list, element, count)
+  const ranks = list === null ? [] : ranksOf(context, list, element, count)
   if (list === null || ranks.length === 0) return integerReply(0)
   removeEach(context, list, ranks)
   return integerReply(ranks.length)
 }
 
 /** Ascending. */
-function ranksOf(list: Collection, element: Buffer, count: Integer): number[] {
+function ranksOf(context: CommandContext, list: Collection, element: Buffer, count: Integer): number[] {
   const ranks: number[] = []
   const isBackwards = count < 0
   const wanted = count === 0 ? Number.POSITIVE_INFINITY : Math.abs(Number(count))
-  eachEqual(list, element, { isBackwards, most: list.order.length }, (rank) => ranks.push(rank) < wanted)
+  const most = list.order.length
+  eachEqual(context, list, element, { isBackwards, most }, (rank) => ranks.push(rank) < wanted)
   return isBackwards ? ranks.reverse() : ranks
 }
 

@@ -40,7 +40,7 @@ function linsert(context: CommandContext, args: readonly Buffer[]): Buffer {
   if (list === null) return integerReply(0)
   if (Buffer.isBuffer(list)) return list
   let rank = -1
-  eachEqual(list, pivot, { isBackwards: false, most: list.order.length }, (found) => {
+  eachEqual(context, list, pivot, { isBackwards: false, most: list.order.length }, (found) => {
     rank = found
     return false
   })
