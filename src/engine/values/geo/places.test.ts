@@ -1,6 +1,7 @@
 /** Places by command: the examples of Redis' documentation, and what a comparison with it leaves out. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { limits } from '../../../protocol/limits.ts'
 import { EngineClient } from '../../../testing/engine/engine-client.ts'
 import { script } from '../../../testing/engine/engine-script.ts'
 import { placeOfScore } from './cells.ts'
@@ -29,4 +30,12 @@ test('any score is some place', () => {
   client.run('ZADD', 'a', '-inf', 'x', 'inf', 'y', '1.5', 'z')
   const found = client.run('GEOSEARCH', 'a', 'FROMMEMBER', 'z', 'BYRADIUS', '1e300', 'm', 'WITHHASH')
   assert.equal(found, '*1\r\n*2\r\n$1\r\nz\r\n:1\r\n')
+})
+
+test('R20: the key to store in is no longer than any other', () => {
+  const client = new EngineClient()
+  const longest = 'k'.repeat(limits.keyBytes)
+  client.run('GEOADD', 'a', 1, 1, 'x')
+  assert.equal(client.run('GEORADIUS', 'a', 1, 1, 1, 'km', 'STORE', longest), ':1\r\n')
+  assert.match(client.run('GEORADIUS', 'a', 1, 1, 1, 'km', 'STORE', `${longest}k`), /^-.*limit is 65536/)
 })

@@ -1,7 +1,7 @@
 /** GEOSEARCH and GEOSEARCHSTORE: members within a circle or a box; and GEORADIUS, which came before them. */
 import { limits } from '../../../protocol/limits.ts'
 import { arrayReply, bulkReply, EMPTY_ARRAY_REPLY, integerReply } from '../../../protocol/reply.ts'
-import { REPLY_TOO_LARGE } from '../../commands/arguments.ts'
+import { REPLY_TOO_LARGE, refuseLongNames } from '../../commands/arguments.ts'
 import { command } from '../../commands/command.ts'
 import type { CommandContext } from '../../context.ts'
 import { openSortedSet, type SortedSet } from '../../keyspace/collections/sorted-set.ts'
@@ -79,6 +79,9 @@ function answer(context: CommandContext, set: SortedSet | null, search: Search):
     if (bytesOf(found) > limits.multipleReplyBytes) return REPLY_TOO_LARGE
     return found.length === 0 ? EMPTY_ARRAY_REPLY : arrayReply(found.map((one) => foundReply(one, search)))
   }
+  // Doors bound only keys that have a fixed place.
+  const refused = refuseLongNames([target])
+  if (refused !== null) return refused
   const members = found.map(({ member, score, distance }) => {
     return { member, score: storesDistance ? distance / shape.unit : score }
   })

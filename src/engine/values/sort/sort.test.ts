@@ -121,3 +121,10 @@ test('R20: so many are sorted and looked up in one step, and no more', () => {
   assert.match(client.run('SORT_RO', 's', 'LIMIT', 0, 1), /^-.*more than 65536 entries/)
   assert.match(client.run('SORT_RO', 's', 'BY', 'x', 'LIMIT', 0, 1), /^\*1\r\n/)
 })
+
+test('R20: the key to store in is no longer than any other', () => {
+  const client = filled()
+  const longest = 'k'.repeat(limits.keyBytes)
+  assert.equal(client.run('SORT', 'a', 'STORE', longest), ':3\r\n')
+  assert.match(client.run('SORT', 'a', 'STORE', `${longest}k`), /^-.*limit is 65536/)
+})

@@ -5,7 +5,7 @@
 import { limits } from '../../../protocol/limits.ts'
 import { errorCodeReply, errorReply, integerReply, NULL_REPLY } from '../../../protocol/reply.ts'
 import { FRAME_BYTES, ReplyWriter } from '../../../protocol/reply-writer.ts'
-import { REPLY_TOO_LARGE, WRONG_TYPE } from '../../commands/arguments.ts'
+import { REPLY_TOO_LARGE, refuseLongNames, WRONG_TYPE } from '../../commands/arguments.ts'
 import { type CommandRow, command } from '../../commands/command.ts'
 import type { CommandContext } from '../../context.ts'
 import type { Collection } from '../../keyspace/collections/collection.ts'
@@ -162,6 +162,9 @@ function valuesReply(values: readonly (Buffer | null)[]): Buffer {
 
 /** Puts the values as a list in the place of whatever is at `key`; how many these are. */
 function store(context: CommandContext, key: Buffer, values: readonly (Buffer | null)[]): Buffer {
+  // Doors bound only keys that have a fixed place.
+  const refused = refuseLongNames([key])
+  if (refused !== null) return refused
   if (values.length > 0) {
     makeList(
       context,
