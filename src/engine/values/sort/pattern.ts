@@ -35,6 +35,13 @@ export class SortPattern {
     return this.#behind === null
   }
 
+  /** Of the keys and fields that it names for these. */
+  nameBytes(elements: readonly Buffer[]): number {
+    if (this.#behind === null) return 0
+    const own = this.#before.length + this.#behind.length + (this.#field?.length ?? 0)
+    return elements.reduce((sum, { length }) => sum + own + length, 0)
+  }
+
   /**
    * What it leads to for each element, null where there is nothing; keys that are not in memory are one miss. Null in
    * the place of all: these are more than one reply may tell.

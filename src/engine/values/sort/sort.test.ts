@@ -128,3 +128,14 @@ test('R20: the key to store in is no longer than any other', () => {
   assert.equal(client.run('SORT', 'a', 'STORE', longest), ':3\r\n')
   assert.match(client.run('SORT', 'a', 'STORE', `${longest}k`), /^-.*limit is 65536/)
 })
+
+test('C13: a long pattern is no work without end', () => {
+  const client = new EngineClient()
+  client.run('RPUSH', 'a', ...Array.from({ length: 100 }, (_, i) => i))
+  const long = 'x'.repeat(1_000_000)
+  for (const option of ['BY', 'GET']) {
+    for (const pattern of [`${long}*`, `*->${long}`]) {
+      assert.match(client.run('SORT', 'a', option, pattern, 'STORE', 'b'), /^-.*names that patterns make/)
+    }
+  }
+})

@@ -23,6 +23,10 @@ const TOO_MANY = errorCodeReply(
   'TOO_LARGE',
   `more than ${limits.commandEntries} entries to sort or to look up in one step`,
 )
+const NAMES_TOO_LONG = errorCodeReply(
+  'TOO_LARGE',
+  `the names that patterns make have more than ${limits.requestBytes} bytes`,
+)
 const NOTHING = Buffer.alloc(0)
 
 /** SORT key [BY pattern] [LIMIT offset count] [GET pattern]... [ASC|DESC] [ALPHA] [STORE destination]. */
@@ -123,7 +127,9 @@ function inOrder(context: CommandContext, source: Source, options: SortOptions):
   if (length > limits.commandEntries) return TOO_MANY
   const elements = source.read(0, length, false)
   if (elements === null) return REPLY_TOO_LARGE
-  const weights = isForced || options.by === null ? undefined : options.by.valuesOf(context, elements)
+  const by = isForced ? null : options.by
+  if (by !== null && namesTooMuch([by], elements)) return NAMES_TOO_LONG
+  const weights = by?.valuesOf(context, elements)
   if (weights === null) return REPLY_TOO_LARGE
   const found = sorted(elements, weights ?? null, isForced || options.isByText, isDescending)
   return found === null ? NO_NUMBERS : found.slice(start, start + size)
@@ -137,6 +143,7 @@ function valuesOf(
 ): readonly (Buffer | null)[] | Buffer {
   if (gets.length === 0) return elements
   if (elements.length * gets.length > limits.commandEntries) return TOO_MANY
+  if (namesTooMuch(gets, elements)) return NAMES_TOO_LONG
   const columns: (readonly (Buffer | null)[])[] = []
   let bytes = 0
   for (const pattern of gets) {
@@ -147,6 +154,11 @@ function valuesOf(
     columns.push(values)
   }
   return elements.flatMap((_, i) => columns.map((values) => values[i] as Buffer | null))
+}
+
+/** A long pattern is work for each element: together they name no more than one request could. */
+function namesTooMuch(patterns: readonly SortPattern[], elements: readonly Buffer[]): boolean {
+  return patterns.reduce((sum, pattern) => sum + pattern.nameBytes(elements), 0) > limits.requestBytes
 }
 
 function valuesReply(values: readonly (Buffer | null)[]): Buffer {
