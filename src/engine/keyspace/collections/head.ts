@@ -183,7 +183,7 @@ function hasBuckets(type: RecordType): boolean {
   return type === RecordType.hash || type === RecordType.set || type === RecordType.sortedSet
 }
 
-function hasOrder(type: RecordType): boolean {
+export function hasOrder(type: RecordType): boolean {
   return type === RecordType.list || type === RecordType.sortedSet || type === RecordType.stream
 }
 

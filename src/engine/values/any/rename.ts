@@ -1,18 +1,23 @@
 /** RENAME, RENAMENX, COPY and MOVE: a key's value and expiry in another place. */
 import { grouped } from '../../../lib/grouped.ts'
 import { limits } from '../../../protocol/limits.ts'
-import { errorReply, integerReply, OK_REPLY } from '../../../protocol/reply.ts'
+import { errorCodeReply, errorReply, integerReply, OK_REPLY } from '../../../protocol/reply.ts'
 import { databaseOf, optionWord, SYNTAX_ERROR } from '../../commands/arguments.ts'
 import { type CommandRow, command } from '../../commands/command.ts'
 import type { CommandContext } from '../../context.ts'
 import { giveRowsTo } from '../../keyspace/collections/collection.ts'
-import { decodeHead, membersOf } from '../../keyspace/collections/head.ts'
+import { decodeHead, hasOrder, membersOf } from '../../keyspace/collections/head.ts'
 import { type KeyRecord, RecordType } from '../../keyspace/records.ts'
+import { CommandAborted } from '../../state/abort.ts'
 import { putCollection, readWhole } from './whole.ts'
 
 const FIRST_OPTION = 2
 const NO_SUCH_KEY = errorReply('ERR no such key')
 const SAME_OBJECT = errorReply('ERR source and destination objects are the same')
+const TOO_LARGE = errorCodeReply(
+  'TOO_LARGE',
+  `the key holds more than ${limits.entryWriteBytes} bytes: read it and write it in parts`,
+)
 
 /** RENAME key newkey: replaces what `newkey` held. */
 export function rename(context: CommandContext, args: readonly Buffer[]): Buffer {
@@ -99,6 +104,10 @@ function putInto(
   const isTaken = context.within(database, () => context.read(key) !== null)
   if (isTaken && !replace) return false
   if (record.type !== RecordType.string) context.work.expect(membersOf(record.value))
+  // Rows say nothing of long elements, which every node would hold in its memory at once.
+  if (hasOrder(record.type) && decodeHead(record.type, record.value).bytes > limits.entryWriteBytes) {
+    throw new CommandAborted(TOO_LARGE)
+  }
   const whole = readWhole(context, source, record)
   context.within(database, () => {
     if (isTaken) context.notify('n', 'new', key)

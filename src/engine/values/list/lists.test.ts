@@ -125,7 +125,7 @@ test('an expiry stays while elements come and go', () => {
   }
 })
 
-test('R20: more than one reply may tell is neither told, compared nor removed', () => {
+test('R20: more than one reply may tell is neither told, compared, copied nor removed', () => {
   const client = new EngineClient()
   const value = Buffer.alloc(limits.valueBytes, 'x')
   const many = Math.ceil(limits.multipleReplyBytes / limits.valueBytes) + 1
@@ -137,6 +137,8 @@ test('R20: more than one reply may tell is neither told, compared nor removed', 
   ]
   for (const line of commands) assert.match(client.run(...line), /the reply exceeds/, String(line[0]))
   assert.match(client.run('LREM', 'a', 0, value), /bytes of elements to compare/)
+  assert.match(client.run('COPY', 'a', 'b'), /the key holds more than/)
+  assert.match(client.run('MOVE', 'a', 1), /the key holds more than/)
   assert.equal(client.run('LLEN', 'a'), `:${many}\r\n`)
 })
 
