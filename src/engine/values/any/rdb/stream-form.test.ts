@@ -176,3 +176,24 @@ test('long names that many entries share are refused: here each has its own', ()
   assert.equal(client.run('XLEN', 'k'), ':80\r\n')
   assert.match(client.run('RESTORE', 'l', 0, dump(1_000_000)), /: a dump may hold/)
 })
+
+test('C13: fields and deleted entries count, however short they are', () => {
+  const dump = (nodes: number) => {
+    const fields = 90_000
+    const writer = new ByteWriter()
+    const head = new ListpackWriter()
+    // No entry lives, one is deleted, and they have no names in common.
+    for (const number of [0, 1, 0, 0, 1, 0, 0, fields]) head.integer(number)
+    const empty = Buffer.alloc(2 * (2 * fields + 1), '8001', 'hex')
+    const listpack = Buffer.concat([head.finish().subarray(0, -1), empty, Buffer.of(0xff)])
+    listpack.writeUInt32LE(listpack.length)
+    writer.u8(19)
+    writeLength(writer, nodes)
+    for (let i = 0; i < nodes; i++) for (const part of [Buffer.alloc(16), listpack]) writeString(writer, part)
+    writer.raw(Buffer.alloc(9))
+    return sealed(writer.finish())
+  }
+  const client = new EngineClient()
+  assert.equal(client.run('RESTORE', 'k', 0, dump(1)), '+OK\r\n')
+  assert.match(client.run('RESTORE', 'l', 0, dump(6)), /: a dump may hold/)
+})

@@ -23,6 +23,8 @@ const SAME_NAMES = 2
 /** About what Redis puts into one listpack. */
 const NODE_ENTRIES = 100
 const NODE_BYTES = 4_096
+/** What an element of a listpack counts for among the bytes that a dump unfolds to: the shortest is work, too. */
+const ELEMENT_BYTES = 64
 const HALF_SIZE = 8
 const LENGTH_64 = 0x81
 const GROUPS = errorReply('ERR streams with consumer groups are not supported yet: this dump has some')
@@ -115,6 +117,8 @@ function namesOf(words: readonly Buffer[]): Buffer[] {
 /** Adds what the next listpack holds; its elements come as texts. */
 function readNode(reader: RdbReader, found: StreamEntry[], first: Buffer): void {
   const elements = readListpack(readString(reader))
+  // Neither fields nor deleted entries are counted elsewhere.
+  reader.unpacks(ELEMENT_BYTES * elements.length)
   let at = 0
   const take = (count: number): readonly Buffer[] => {
     if (count < 0 || at + count > elements.length) throw new DumpError()
