@@ -31,6 +31,8 @@ test('people see it without types', () => {
     'key seconds [NX | XX | GT | LT]',
   )
   assert.equal(shownSyntax('( key:key value:string )...'), '<key value>...')
+  assert.equal(shownSyntax('[AGGREGATE ( SUM | MIN )]'), '[AGGREGATE <SUM | MIN>]')
+  assert.equal(shownSyntax('[( MAXLEN | MINID ) threshold:string]'), '[<MAXLEN | MINID> threshold]')
   assert.equal(shownSyntax('shardchannel:channel...'), 'shardchannel...')
 })
 

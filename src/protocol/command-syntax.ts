@@ -37,9 +37,8 @@ export function parseSyntax(text: string): Argument[] {
 export function shownSyntax(text: string): string {
   return text
     .replace(/:(key|channel|string|integer|double|pattern|unix-time)\b(?!:)/g, '')
-    .replaceAll('[( ', '[')
+    .replace(/\[\( ((?:[^()]|\([^()]*\))*) \)\]/g, '[$1]')
     .replaceAll('[ ', '[')
-    .replaceAll(' )]', ']')
     .replaceAll('( ', '<')
     .replaceAll(' )', '>')
 }
