@@ -81,9 +81,14 @@ async function onServer(use: (port: number) => Promise<{ readonly hasPassed: boo
 }
 
 async function failover(jobs: number, kills: number): Promise<void> {
-  const { seconds, again, longestGapMs } = await runFailover({ jobs, kills, say: console.log })
+  const { seconds, again, longestGapMs, longestStartMs } = await runFailover({
+    jobs,
+    kills,
+    say: console.log,
+  })
   console.log(
     `${jobs} jobs, all of them done, in ${seconds.toFixed(0)} s with ${kills} leaders killed; ` +
-      `${again} ran more than once; longest time without one ${(longestGapMs / 1_000).toFixed(1)} s`,
+      `${again} ran more than once; a node was away for ${(longestStartMs / 1_000).toFixed(1)} s at most, ` +
+      `and meanwhile no job ran for ${(longestGapMs / 1_000).toFixed(1)} s at most`,
   )
 }

@@ -26,8 +26,10 @@ export interface FailoverResult {
   readonly seconds: number
   /** Jobs that were run more than once. */
   readonly again: number
-  /** The longest time in which no job was run. */
+  /** The longest time in which no job was run while a node was away. */
   readonly longestGapMs: number
+  /** The longest time from a kill until that node was ready again. */
+  readonly longestStartMs: number
 }
 
 export function runFailover(options: FailoverOptions): Promise<FailoverResult> {
@@ -44,6 +46,8 @@ class Failover {
   #again = 0
   #lastMs = 0
   #longestGapMs = 0
+  #longestStartMs = 0
+  #isAway = false
 
   constructor(cluster: TestCluster, options: FailoverOptions) {
     this.#cluster = cluster
@@ -60,8 +64,7 @@ class Failover {
       for (let kill = 1; kill <= kills; kill++) {
         await this.#doneUpTo(Math.floor((jobs * kill) / (kills + 1)))
         const leader = await this.#cluster.leader()
-        await leader.kill()
-        await leader.restart()
+        await this.#killAndRestart(leader)
         say(`${this.#done} jobs done; ${leader.name} led, was killed and is back`)
       }
       await this.#doneUpTo(jobs)
@@ -70,7 +73,27 @@ class Failover {
       for (const child of [producer, ...workers]) child.kill('SIGKILL')
     }
     const seconds = (performance.now() - this.#started) / 1_000
-    return { seconds, again: this.#again, longestGapMs: this.#longestGapMs }
+    return {
+      seconds,
+      again: this.#again,
+      longestGapMs: this.#longestGapMs,
+      longestStartMs: this.#longestStartMs,
+    }
+  }
+
+  async #killAndRestart(node: NodeProcess): Promise<void> {
+    const sinceMs = performance.now()
+    this.#isAway = true
+    await node.kill()
+    await node.restart()
+    this.#noteGap(performance.now())
+    this.#isAway = false
+    this.#longestStartMs = Math.max(this.#longestStartMs, performance.now() - sinceMs)
+  }
+
+  /** At other times a gap says nothing of failovers: the last jobs wait until their locks are over. */
+  #noteGap(nowMs: number): void {
+    if (this.#isAway) this.#longestGapMs = Math.max(this.#longestGapMs, nowMs - this.#lastMs)
   }
 
   #doneUpTo(count: number): Promise<boolean> {
@@ -106,7 +129,7 @@ class Failover {
     if (runs === 1) this.#done++
     if (runs === 2) this.#again++
     const nowMs = performance.now()
-    this.#longestGapMs = Math.max(this.#longestGapMs, nowMs - this.#lastMs)
+    this.#noteGap(nowMs)
     this.#lastMs = nowMs
   }
 }
