@@ -111,6 +111,8 @@ export const limits = {
   commandEntries: 65_536,
   /** Entries of collections that one command, transaction or script goes through or looks for. */
   commandLookups: 4 * 1024 * 1024,
+  /** Members that ZUNION and its like, a search for places or SORT hold at once; each takes some 400 bytes of heap. */
+  gatheredMembers: 262_144,
   /** The reply of MGET, and of all commands of one transaction, in bytes. */
   multipleReplyBytes: 256 * MiB,
   /** The text of a script, in bytes. */

@@ -18,6 +18,11 @@ export function workOf({ work }: { readonly work: WorkSize }, writable: boolean)
   return writable ? 'command' : 'plain'
 }
 
+/** Refuses what would hold too many members at once, plain reads too: a large collection does not fit into the heap. */
+export function assureRoomFor(members: number): void {
+  if (members > limits.gatheredMembers) throw new CommandAborted(tooMany(limits.gatheredMembers, 'members'))
+}
+
 export class Work {
   #rowsMax = Number.POSITIVE_INFINITY
   #entriesMax = Number.POSITIVE_INFINITY

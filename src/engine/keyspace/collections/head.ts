@@ -7,7 +7,7 @@
  *        1    1  encoding as Redis tells it
  *        2    7  id of the collection's rows; 0 = it has none yet
  *        9    6  members
- *       15    6  bytes of all names and values
+ *       15    6  bytes of all names and values, with scores and ids; of a list those of its listpack in Redis
  *       21    6  number of the next row that is none of the buckets, from 1
  *       27    6  rows that there are
  *       33    6  hashes only: fields that expire

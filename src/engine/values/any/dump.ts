@@ -146,7 +146,7 @@ export const dumpCommands: readonly CommandRow[] = [
     does: 'grow',
     since: '2.6.0',
     summary: 'Makes a key from what DUMP gave.',
-    note: `every type, streams without consumer groups; at most ${grouped(limits.commandEntries)} entries`,
+    note: `every type, streams without consumer groups; at most ${grouped(limits.commandEntries)} entries, fewer when they are long`,
     uses: 'OW update',
     categories: ['@keyspace', '@write', '@slow', '@dangerous'],
     execute: restore,

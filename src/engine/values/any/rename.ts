@@ -119,7 +119,7 @@ function putInto(
 }
 
 /** Their rows are written anew. */
-const REBUILT = `collections have at most ${grouped(limits.commandEntries)} entries`
+const REBUILT = `collections have at most ${grouped(limits.commandEntries)} entries, fewer when they are long`
 
 export const renameCommands: readonly CommandRow[] = [
   command(115, 'rename', {

@@ -1,4 +1,5 @@
 /** GEOSEARCH and GEOSEARCHSTORE: members within a circle or a box; and GEORADIUS, which came before them. */
+import { grouped } from '../../../lib/grouped.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { arrayReply, bulkReply, EMPTY_ARRAY_REPLY, integerReply } from '../../../protocol/reply.ts'
 import { REPLY_TOO_LARGE, refuseLongNames } from '../../commands/arguments.ts'
@@ -6,6 +7,7 @@ import { command } from '../../commands/command.ts'
 import type { CommandContext } from '../../context.ts'
 import { openSortedSet, type SortedSet } from '../../keyspace/collections/sorted-set.ts'
 import { ORDERS_LEVEL } from '../../level.ts'
+import { assureRoomFor } from '../../state/work.ts'
 import { bytesOf, inOrder, type Scored, storeMembers } from '../zset/members.ts'
 import { type Place, placeOfScore, scoresOf } from './cells.ts'
 import { parseRadius, parseSearch, placeOfMember, type Search } from './search-words.ts'
@@ -100,6 +102,7 @@ function searchIn(set: SortedSet, { shape, count, order, takesAny }: Search): Fo
       const place = placeOfScore(score)
       const distance = distanceWithin(shape, place)
       if (distance !== null) found.push({ member, score, place, distance })
+      assureRoomFor(found.length)
       return found.length < enough
     })
   }
@@ -122,7 +125,13 @@ const BY = `( BYRADIUS radius:double ${UNIT} | BYBOX width:double height:double 
 const ORDER = '[( ASC | DESC )] [COUNT count:integer [ANY]]'
 const TOLD = '[WITHCOORD] [WITHDIST] [WITHHASH]'
 const TARGET = '[STORE key:key] [STOREDIST key:key]'
-const row = { group: 'geo', work: 'large', since: '6.2.0', level: ORDERS_LEVEL } as const
+const row = {
+  group: 'geo',
+  work: 'large',
+  since: '6.2.0',
+  level: ORDERS_LEVEL,
+  note: `an area with more than ${grouped(limits.gatheredMembers)} members wants \`COUNT … ANY\``,
+} as const
 
 const older = { ...row, since: '3.2.0' } as const
 const storing = {

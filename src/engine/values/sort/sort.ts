@@ -12,6 +12,7 @@ import type { Collection } from '../../keyspace/collections/collection.ts'
 import { openSortedSet, type SortedSet } from '../../keyspace/collections/sorted-set.ts'
 import { RecordType } from '../../keyspace/records.ts'
 import { ORDERS_LEVEL } from '../../level.ts'
+import { assureRoomFor } from '../../state/work.ts'
 import { makeList, openList, readElements } from '../list/elements.ts'
 import { membersOf, openSet } from '../set/members.ts'
 import { sorted } from './compare.ts'
@@ -119,6 +120,7 @@ function inOrder(context: CommandContext, source: Source, options: SortOptions):
   // As in Redis: what is stored, or read by a script, must not depend on how a set is kept.
   const isForced = options.isUnsorted && isSet && (options.destination !== null || context.effects.isScripted)
   if (options.isUnsorted && !isForced) {
+    assureRoomFor(isSet ? length : size)
     const found = isSet
       ? source.read(0, length, false)?.slice(start, start + size)
       : source.read(isDescending ? length - 1 - start : start, size, isDescending)
@@ -194,7 +196,7 @@ const row = {
   group: 'generic',
   work: 'large',
   level: ORDERS_LEVEL,
-  note: 'up to 65 536 elements; `ALPHA` compares bytes; equal weights leave the order as it is',
+  note: 'up to 65 536 elements, 16 384 with a pattern and `STORE`; `ALPHA` compares bytes; equal weights leave the order as it is',
 } as const
 const SORTING =
   '[BY by-pattern:pattern] [LIMIT offset:integer count:integer] [GET get-pattern:pattern]... [ASC | DESC] [ALPHA]'

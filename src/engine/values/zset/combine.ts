@@ -9,6 +9,7 @@ import { parseDouble } from '../../commands/doubles.ts'
 import { parseInteger } from '../../commands/integers.ts'
 import type { CommandContext } from '../../context.ts'
 import { ORDERS_LEVEL } from '../../level.ts'
+import { assureRoomFor } from '../../state/work.ts'
 import { inOrder, membersReply, type Scored, storeMembers } from './members.ts'
 import { allOf, openSources, type Source } from './sources.ts'
 
@@ -94,6 +95,7 @@ function countInAll(smallest: Source, others: readonly Weighted[], limit: number
   let found = 0
   let cursor = 0
   for (let size = Math.min(limit, smallest.length); ; size *= 2) {
+    assureRoomFor(size)
     const { next, members } = smallest.page(cursor, size)
     found += inAll(others, members).length
     if (next === 0 || found >= limit) return Math.min(found, limit)
@@ -113,6 +115,7 @@ function union(wanted: Wanted): Scored[] | null {
       if (before === undefined) bytes += member.length
       found.set(name, { member, score: before === undefined ? value : wanted.aggregate(before.score, value) })
     }
+    assureRoomFor(found.size)
   }
   return [...found.values()]
 }
@@ -136,7 +139,7 @@ function difference({ sources: [first, ...others] }: Wanted): Scored[] {
   const sources = [...new Set(others)].filter((source) => source !== null)
   const sizes = sources.reduce((sum, { length }) => sum + length, 0)
   // To look for each member in each of the others, or to go through all of them: whichever is less.
-  if ((first.length * (sources.length - 1)) / 2 <= sizes) {
+  if ((first.length * (sources.length - 1)) / 2 <= sizes || sizes > limits.gatheredMembers) {
     return sources.reduce((found, source) => {
       source.need(found.map(({ member }) => member))
       return found.filter(({ member }) => source.scoreOf(member) === null)
@@ -221,7 +224,9 @@ const row = {
   group: 'sorted-set',
   since: '6.2.0',
   level: ORDERS_LEVEL,
-  note: `keys named more than once: up to ${grouped(limits.commandLookups)} members, each mention counted`,
+  note:
+    `gathers ${grouped(limits.gatheredMembers)} members at most; keys named more than once: ` +
+    `up to ${grouped(limits.commandLookups)} members or 64 MiB, each mention counted`,
 } as const
 const storing = { ...row, does: 'grow', uses: 'OW update, RO access' } as const
 

@@ -169,6 +169,33 @@ test('C13: a key that is named again and again is no work without end', () => {
   assert.match(client.run('ZINTERSTORE', 'b', 1_100, ...keys.slice(0, 1_100)), /^-.*named again have more/)
 })
 
+test('C13: no read gathers more members than the heap has room for', () => {
+  const client = new EngineClient()
+  const members = limits.gatheredMembers + 1
+  for (let from = 0; from < members; from += 30_000) {
+    const numbers = Array.from({ length: Math.min(30_000, members - from) }, (_, i) => from + i)
+    client.run('ZADD', 'large', ...numbers.flatMap((n) => [n, n]))
+  }
+  client.run('ZADD', 'small', 1, 7, 2, 'other')
+  const everywhere = 'GEOSEARCH large FROMMEMBER 0 BYRADIUS 100 km'
+  const run = (line: string): string => client.run(...line.split(' '))
+  for (const line of [
+    'ZUNION 1 large',
+    'ZINTER 1 large',
+    'ZDIFF 2 large small',
+    'ZINTERCARD 1 large',
+    everywhere,
+  ]) {
+    assert.match(run(line), /^-.*more than 262144 members/, line)
+  }
+  assert.match(run('SORT_RO large BY nosort'), /^-.*more than 262144 members/)
+  assert.equal(run('ZINTER 2 large small'), '*1\r\n$1\r\n7\r\n')
+  assert.equal(run('ZDIFF 2 small large'), '*1\r\n$5\r\nother\r\n')
+  assert.equal(run('ZINTERCARD 1 large LIMIT 5'), ':5\r\n')
+  assert.equal(run('SORT_RO large BY nosort LIMIT 5 1'), '*1\r\n$1\r\n5\r\n')
+  assert.match(run(`${everywhere} COUNT 2 ANY`), /^\*2\r\n/)
+})
+
 test('ZINTERCARD ends at its limit, however many pages that takes', () => {
   const client = new EngineClient()
   client.run('ZADD', 'a', ...pairs(0, 2_000))

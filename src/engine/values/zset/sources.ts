@@ -7,6 +7,7 @@ import type { CommandContext } from '../../context.ts'
 import { Collection } from '../../keyspace/collections/collection.ts'
 import { openSortedSet, type SortedSet } from '../../keyspace/collections/sorted-set.ts'
 import { type KeyRecord, RecordType } from '../../keyspace/records.ts'
+import { assureRoomFor } from '../../state/work.ts'
 import { membersOf, type Scored } from './members.ts'
 
 const SCORE_IN_SETS = 1
@@ -53,6 +54,7 @@ export function openSources(
 
 /** All members. */
 export function allOf(source: Source): Scored[] {
+  assureRoomFor(source.length)
   return source.page(0, source.length).members
 }
 
