@@ -2,18 +2,25 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { SeededRandom } from '../../lib/random.ts'
-import { NULL_ARRAY_REPLY } from '../../protocol/reply.ts'
-import { ModelLog, type ModelNode, requestOf, wordsOf } from '../../testing/waiting-model.ts'
-import type { Session } from '../execute.ts'
+import { arrayReply, errorCodeReply, NULL_ARRAY_REPLY, textReply } from '../../protocol/reply.ts'
+import { ModelLog, type ModelNode, ModelTime, requestOf, TYPE, wordsOf } from '../../testing/waiting-model.ts'
+import type { Result, Session } from '../execute.ts'
 import { KeyLines } from './key-lines.ts'
 import { Waiter } from './waiter.ts'
+import { WaitingRoom } from './waiting-room.ts'
 
 const FOREVER = Number.POSITIVE_INFINITY
 let lastSession = 0
 const newSession = (): Session => ({ id: ++lastSession, closed: false, lastWrite: 0 })
 
 /** What a client that waits was told: its element, 'null', 'closed', or an error. */
-function waitAt({ room }: ModelNode, keys: string[], timeoutMs: number, told: string[], name = ''): Session {
+function waitAt(
+  { room }: Pick<ModelNode, 'room'>,
+  keys: string[],
+  timeoutMs: number,
+  told: string[],
+  name = '',
+): Session {
   const session = newSession()
   room.begin(requestOf(session, keys, timeoutMs), (reply) => told.push(`${name}${wordOf(reply)}`))
   return session
@@ -158,6 +165,56 @@ describe('C15: when the time is over', () => {
       isClosed = true
     })
     assert.deepEqual([told, isClosed], [['closed', 'closed'], true])
+  })
+})
+
+const NO_QUORUM: Result = { reply: errorCodeReply('NO_QUORUM'), error: 'NO_QUORUM' }
+
+/** A node whose commands are answered by the test; without a majority it refuses within the call, as real ones do. */
+class SteeredNode {
+  readonly time = new ModelTime()
+  /** Commands that are under way, oldest first. */
+  readonly given: ((result: Result) => void)[] = []
+  hasMajority = true
+  #members: Record<string, number> = {}
+  readonly room = new WaitingRoom({
+    clock: this.time,
+    give: (_request, done) => (this.hasMajority ? void this.given.push(done) : done(NO_QUORUM)),
+    look: (_database, keys, done) => {
+      const counts = keys.map((key) => this.#members[key] ?? 0)
+      done(counts.map((members) => ({ type: members === 0 ? null : TYPE, members, expiresAt: 0 })))
+    },
+    confirm: (_session, done) => (this.hasMajority ? this.time.defer(() => done(true)) : done(false)),
+    isAhead: () => false,
+    putBack: (_request, _reply, _expiryOf, done) => done(),
+  })
+
+  /** So many members are at these keys from now on. */
+  have(members: Record<string, number>): void {
+    this.#members = members
+    this.room.reset()
+    this.time.pass(1)
+  }
+
+  /** All that is under way finds something. */
+  serve(): void {
+    const reply = arrayReply([textReply('key'), textReply('element')])
+    for (const done of this.given.splice(0)) done({ reply, error: null })
+  }
+}
+
+describe('C14: when the cluster refuses for the moment', () => {
+  test('who waits for other keys is served afterwards, too', () => {
+    const node = new SteeredNode()
+    const told: string[] = []
+    for (const key of ['a', 'b']) waitAt(node, [key], FOREVER, told, `${key}:`)
+    node.hasMajority = false
+    node.have({ a: 1, b: 1 })
+    node.time.pass(1_000)
+    node.hasMajority = true
+    node.time.pass(1_000)
+    node.serve()
+    assert.deepEqual(told.sort(), ['a:element', 'b:element'])
   })
 })
 

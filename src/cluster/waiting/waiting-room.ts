@@ -230,7 +230,9 @@ export class WaitingRoom implements Waiting, EffectsListener {
   #serveLine(line: KeyLine): void {
     for (const waiter of line.waiters) {
       const { isTaking, type } = waiter.request.wish
-      if (this.#isResting || (isTaking && line.members <= line.underWay)) return
+      // A command was refused within the call: nothing else would bring this line up again.
+      if (this.#isResting) return this.#lines.touch(line)
+      if (isTaking && line.members <= line.underWay) return
       if (isTaking && this.#held !== null) continue
       if (line.type !== type || waiter.isBusy || waiter.isOver) continue
       if (isTaking) this.#give(waiter, line)
