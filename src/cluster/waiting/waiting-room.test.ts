@@ -216,6 +216,18 @@ describe('C14: when the cluster refuses for the moment', () => {
     node.serve()
     assert.deepEqual(told.sort(), ['a:element', 'b:element'])
   })
+
+  test('what came to another key of that client meanwhile is not forgotten', () => {
+    const node = new SteeredNode()
+    const told: string[] = []
+    waitAt(node, ['a', 'b'], FOREVER, told)
+    node.have({ a: 1 })
+    node.have({ b: 1 })
+    node.given.shift()?.(NO_QUORUM)
+    node.time.pass(1_000)
+    node.serve()
+    assert.deepEqual(told, ['element'])
+  })
 })
 
 test('C16: what comes for somebody who is gone goes back, and to the next', () => {

@@ -299,7 +299,8 @@ export class WaitingRoom implements Waiting, EffectsListener {
   /** It goes back to its place, and tries again. */
   #refused(waiter: Waiter, cause: KeyLine | null): void {
     if (cause === null) this.#makeDue(waiter)
-    else this.#lines.touch(cause)
+    // It was passed by at all its keys while its command was under way.
+    for (const line of waiter.lines) this.#lines.touch(line)
     // Without a majority it would wait for ever.
     if (waiter.ending === 'late')
       this.#confirmation.since(this.#host.clock.monotonicMs(), (isConfirmed) => {
