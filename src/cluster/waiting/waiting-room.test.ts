@@ -228,6 +228,20 @@ describe('C14: when the cluster refuses for the moment', () => {
     node.serve()
     assert.deepEqual(told, ['element'])
   })
+
+  test('C15: without a majority the time ends also for those who stand behind others', () => {
+    for (const isUnderWay of [false, true]) {
+      const node = new SteeredNode()
+      const told: string[] = []
+      waitAt(node, ['a'], FOREVER, told, 'first:')
+      waitAt(node, ['a'], 500, told, 'second:')
+      node.hasMajority = isUnderWay
+      node.have({ a: 1 })
+      node.hasMajority = false
+      node.time.pass(1_000)
+      assert.deepEqual(told, ['second:closed'])
+    }
+  })
 })
 
 test('C16: what comes for somebody who is gone goes back, and to the next', () => {

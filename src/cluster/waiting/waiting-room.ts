@@ -301,11 +301,6 @@ export class WaitingRoom implements Waiting, EffectsListener {
     if (cause === null) this.#makeDue(waiter)
     // It was passed by at all its keys while its command was under way.
     for (const line of waiter.lines) this.#lines.touch(line)
-    // Without a majority it would wait for ever.
-    if (waiter.ending === 'late')
-      this.#confirmation.since(this.#host.clock.monotonicMs(), (isConfirmed) => {
-        if (!isConfirmed) this.#judged(waiter, false)
-      })
     this.#settle(waiter)
     this.#rest()
   }
@@ -334,9 +329,11 @@ export class WaitingRoom implements Waiting, EffectsListener {
     if (waiter.ending !== 'late') return this.#over(waiter, null)
     if (waiter.isConfirmed) return this.#over(waiter, NULL_ARRAY_REPLY)
     this.#late.add(waiter)
-    if (waiter.isAsking || !waiter.isInformed || waiter.hasChance) return
+    if (waiter.isAsking || !waiter.isInformed) return
     waiter.isAsking = true
-    this.#confirmation.since(waiter.beganMs, (isConfirmed) => this.#judged(waiter, isConfirmed))
+    // For what is there it would wait for ever without a majority: only a new round tells that there is one.
+    const sinceMs = waiter.hasChance ? this.#host.clock.monotonicMs() : waiter.beganMs
+    this.#confirmation.since(sinceMs, (isConfirmed) => this.#judged(waiter, isConfirmed))
   }
 
   /**
