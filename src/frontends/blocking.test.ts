@@ -293,6 +293,20 @@ test('RESP3 tells null and scores in its own way', async () => {
   modern.destroy()
 })
 
+test('CLIENT TRACKING remembers the streams that XREAD BLOCK has read', async () => {
+  const modern = await fixture.client()
+  modern.send('HELLO 3\r\n')
+  await modern.takeUntil('$7\r\nmodules\r\n*0\r\n')
+  await ask(modern, 'CLIENT TRACKING ON', '+OK\r\n')
+  await ask(other, 'XADD s 1-1 f a', '$3\r\n1-1\r\n')
+  modern.send('XREAD BLOCK 0 STREAMS s 0\r\n')
+  await modern.takeUntil('$1\r\na\r\n')
+  await ask(other, 'XADD s 1-2 f b', '$3\r\n1-2\r\n')
+  modern.send('PING\r\n')
+  assert.equal(await modern.takeUntil('+PONG\r\n'), '>2\r\n$10\r\ninvalidate\r\n*1\r\n$1\r\ns\r\n+PONG\r\n')
+  modern.destroy()
+})
+
 test('when the doors close, who waits is cut off without a word', async () => {
   const own = await openFixture()
   const waiting = await own.client()

@@ -68,13 +68,18 @@ function begin(client: Client, door: Door, command: Command, wish: Wish, answer:
   client.unblocker = (withError) => room.unblock(session, withError)
   // A client that died looks just like one that only has nothing more to say.
   client.onHangUp = () => room.leave(session)
+  // What XREAD gives may be kept in a client's cache, whether it has waited or not.
+  const note = door.live.tracking.noting(client, command, () => {})
   door.gate.wait(client, { command, wish }, (reply, sinceMs) => {
     client.unblocker = null
     client.onHangUp = null
     if (reply === null) {
       client.closeAfterReply()
       answer.drop()
-    } else answer.answer(reply, undefined, sinceMs)
+    } else {
+      if (!isErrorReply(reply)) note({ reply, error: null })
+      answer.answer(reply, undefined, sinceMs)
+    }
     client.unblock()
   })
   if (client.hasHungUp) client.onHangUp?.()
