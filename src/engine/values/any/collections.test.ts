@@ -202,3 +202,15 @@ for (const [type, makers] of Object.entries(LARGE)) {
     removeAll(client, 'other')
   })
 }
+
+test('R7: a hash that is too large for a dump is refused in the words of released programs', () => {
+  const client = new EngineClient()
+  const long = Buffer.alloc(14 * 1024 * 1024)
+  for (const name of 'abcde') {
+    client.run('HSET', 'h', name, long)
+    client.run('RPUSH', 'l', long)
+  }
+  const refusal = 'the key holds too much for one dump: read it with HSCAN or SSCAN, and write it in parts'
+  assert.ok(client.run('DUMP', 'h').includes(refusal))
+  assert.match(client.run('DUMP', 'l'), /too much for one dump: .*LRANGE/)
+})

@@ -6,7 +6,7 @@ import { invalidExpireTime, NOT_AN_INTEGER, optionWord, SYNTAX_ERROR } from '../
 import { type CommandRow, command } from '../../commands/command.ts'
 import { parseInteger } from '../../commands/integers.ts'
 import type { CommandContext } from '../../context.ts'
-import { decodeHead } from '../../keyspace/collections/head.ts'
+import { decodeHead, hasOrder } from '../../keyspace/collections/head.ts'
 import { anyExpiry, MILLISECOND_MS } from '../../keyspace/expiry-time.ts'
 import { type KeyRecord, RecordType } from '../../keyspace/records.ts'
 import { COLLECTIONS_LEVEL, DUMP_12_LEVEL } from '../../level.ts'
@@ -24,10 +24,6 @@ const INVALID_TTL = errorReply('ERR Invalid TTL value, must be >= 0')
 const INVALID_IDLETIME = errorReply('ERR Invalid IDLETIME value, must be >= 0')
 const INVALID_FREQ = errorReply('ERR Invalid FREQ value, must be >= 0 and <= 255')
 const WRONG_PAYLOAD = errorReply('ERR DUMP payload version or checksum are wrong')
-const TOO_LARGE = errorCodeReply(
-  'TOO_LARGE',
-  'the key holds too much for one dump: read it with HSCAN, SSCAN, ZSCAN, LRANGE or XRANGE, and write it in parts',
-)
 /** What an entry takes besides its bytes while the dump is made. */
 const ENTRY_BYTES = 256
 /** Fields keep their times in 48 bits. */
@@ -41,13 +37,22 @@ interface RestoreOptions {
   hint: 'IDLETIME' | 'FREQ' | null
 }
 
+/** Scripts can store this text: of a hash or set it must be that of older programs in the cluster (R7). */
+function tooLarge({ type }: KeyRecord): Buffer {
+  const readers = hasOrder(type) ? 'ZSCAN, LRANGE or XRANGE' : 'HSCAN or SSCAN'
+  return errorCodeReply(
+    'TOO_LARGE',
+    `the key holds too much for one dump: read it with ${readers}, and write it in parts`,
+  )
+}
+
 /** DUMP key: null when there is none. */
 export function dump(context: CommandContext, args: readonly Buffer[]): Buffer {
   const key = args[0] as Buffer
   const record = context.read(key)
   if (record === null) return NULL_REPLY
   const bytes = bytesToTell(record)
-  if (bytes > limits.requestBytes) return TOO_LARGE
+  if (bytes > limits.requestBytes) return tooLarge(record)
   context.scannedBytes += bytes * CHECKSUM_WEIGHT
   const whole = readWhole(context, key, record)
   const toWall = (ms: number): number => context.wallTime.toWall(ms)
