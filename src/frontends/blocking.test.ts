@@ -307,6 +307,21 @@ test('CLIENT TRACKING remembers the streams that XREAD BLOCK has read', async ()
   modern.destroy()
 })
 
+test('who waits in RESP3 gets his messages meanwhile, behind the replies that he is owed', async () => {
+  const modern = await fixture.client()
+  modern.send('HELLO 3\r\nSUBSCRIBE news\r\n')
+  await modern.takeUntil('$4\r\nnews\r\n:1\r\n')
+  const message = (text: string): string => `>3\r\n$7\r\nmessage\r\n$4\r\nnews\r\n$1\r\n${text}\r\n`
+  modern.send('SET before 1\r\nPUBLISH news a\r\nBLPOP k 0\r\nPING\r\n')
+  assert.equal(await modern.takeUntil(message('a')), `+OK\r\n:1\r\n${message('a')}`)
+  await untilWaiting()
+  await ask(other, 'PUBLISH news b', ':1\r\n')
+  assert.equal(await modern.takeUntil(message('b')), message('b'))
+  await ask(other, 'RPUSH k x', ':1\r\n')
+  assert.equal(await modern.takeUntil('+PONG\r\n'), `${pair('k', 'x')}+PONG\r\n`)
+  modern.destroy()
+})
+
 test('when the doors close, who waits is cut off without a word', async () => {
   const own = await openFixture()
   const waiting = await own.client()

@@ -35,6 +35,7 @@ function waiting(spec: CommandRow, waitsFor: WishOf): LocalCommand {
       if (wish.keys.length > limits.waitingKeys) return TOO_MANY_KEYS
       const answer = client.promise()
       client.block()
+      answer.letPushesPass?.()
       if (wish.isTaking || !isOpen(args.slice(-wish.keys.length))) begin(client, door, command, wish, answer)
       else
         fixStarts(client, command, wish, (fixed) => {
@@ -75,7 +76,7 @@ function begin(client: Client, door: Door, command: Command, wish: Wish, answer:
     client.onHangUp = null
     if (reply === null) {
       client.closeAfterReply()
-      answer.drop()
+      answer.drop(sinceMs)
     } else {
       if (!isErrorReply(reply)) note({ reply, error: null })
       answer.answer(reply, undefined, sinceMs)

@@ -40,7 +40,9 @@ export interface Answer {
    */
   answer(reply: Buffer, protocol?: 2 | 3, sinceMs?: number): void
   /** Gives none. */
-  drop(): void
+  drop(sinceMs?: number): void
+  /** Messages and invalidations do not wait for it. Only for a client that is blocked until it is given. */
+  letPushesPass?(): void
 }
 
 /** Implemented by resp/connection.ts. */

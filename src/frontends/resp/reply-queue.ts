@@ -38,6 +38,8 @@ export class Pending implements Ticket {
   protocol: 2 | 3 = 2
   isSilent = false
   isOpen = false
+  /** Only pushes come behind it, and they leave before it. */
+  isPassed = false
   /** Where it counts with `bytes` while it is open; null: its command is not in execution. */
   inFlight: InFlight | null = null
   bytes = 0
@@ -61,9 +63,13 @@ export class Pending implements Ticket {
     else queue.resolve(this, reply)
   }
 
-  drop(): void {
+  drop(sinceMs = this.sinceMs): void {
     this.isSilent = true
-    this.answer(NULL_REPLY)
+    this.answer(NULL_REPLY, this.protocol, sinceMs)
+  }
+
+  letPushesPass(): void {
+    this.isPassed = true
   }
 }
 
@@ -81,6 +87,7 @@ function takePending(): Pending {
 
 function recycle(pending: Pending): void {
   pending.reply = null
+  pending.isPassed = false
   pending.queue = null
   pending.inFlight = null
   pending.stats = null
@@ -146,10 +153,11 @@ export class ReplyQueue implements Unsent {
 
   /**
    * Bytes in the client's protocol that answer nothing. They leave behind the replies of all commands read before: what
-   * is told of a change never comes before the reply that the change makes outdated.
+   * is told of a change never comes before the reply that the change makes outdated. But not behind that of a command
+   * that waits for a key, which may never come.
    */
   push(bytes: Buffer): void {
-    if (this.#head === null) {
+    if (this.#head === null || this.#head.isPassed) {
       this.#emit(bytes)
       this.#touch()
       return
@@ -263,7 +271,16 @@ export class ReplyQueue implements Unsent {
   }
 
   #sweep(): void {
-    let pending = this.#head
+    const head = this.#emitKnown(this.#head)
+    this.#head = head
+    if (head?.isPassed) head.next = this.#emitKnown(head.next)
+    if (head === null || head.next === null) this.#tail = head
+    this.#touch()
+  }
+
+  /** From `first` on; the first one that is not known. */
+  #emitKnown(first: Pending | null): Pending | null {
+    let pending = first
     while (pending !== null && pending.reply !== null) {
       const next: Pending | null = pending.next
       this.#waitingBytes -= pending.reply.length
@@ -272,9 +289,7 @@ export class ReplyQueue implements Unsent {
       recycle(pending)
       pending = next
     }
-    this.#head = pending
-    if (pending === null) this.#tail = null
-    this.#touch()
+    return pending
   }
 
   /** Most writes have one reply: an array that grows by push() would begin with room for many. */
