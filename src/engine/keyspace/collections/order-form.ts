@@ -160,3 +160,38 @@ export function cutEntries(form: OrderForm, entries: Buffer, full: number, max: 
   if (count > 0) runs.push({ bytes: entries.subarray(start), count })
   return runs
 }
+
+/** The entry is bytes [at, end) of `entries`; false = enough. */
+export type VisitOrdered = (entries: Buffer, at: number, end: number) => unknown
+
+/** Of the entries that begin at `start`, those of the places [from, to). False: the visitor had enough. */
+export function visitEntries(
+  form: OrderForm,
+  entries: Buffer,
+  start: number,
+  from: number,
+  to: number,
+  visit: VisitOrdered,
+): boolean {
+  let at = skipEntries(form, entries, start, from)
+  for (let left = to - from; left > 0 && at < entries.length; left--) {
+    const end = entryEnd(form, entries, at)
+    if (visit(entries, at, end) === false) return false
+    at = end
+  }
+  return true
+}
+
+/** The same backwards. */
+export function visitEntriesBack(
+  form: OrderForm,
+  entries: Buffer,
+  start: number,
+  from: number,
+  to: number,
+  visit: VisitOrdered,
+): boolean {
+  const places: number[] = []
+  visitEntries(form, entries, start, from, to, (_entries, at) => places.push(at))
+  return places.reverse().every((at) => visit(entries, at, entryEnd(form, entries, at)) !== false)
+}

@@ -22,13 +22,13 @@ import {
   type Run,
   skipEntries,
   takenOut,
+  type VisitOrdered,
+  visitEntries,
+  visitEntriesBack,
 } from './order-form.ts'
 import { CONTENT_AT } from './order-node.ts'
 import { OrderTree } from './order-tree.ts'
 import { RowKind } from './row-keys.ts'
-
-/** The entry is bytes [at, end) of `entries`; false = enough. */
-export type VisitOrdered = (entries: Buffer, at: number, end: number) => unknown
 
 type End = { -readonly [Part in keyof Run]: Run[Part] }
 
@@ -84,21 +84,23 @@ export class Order {
   each(rank: number, count: number, visit: VisitOrdered): void {
     const to = Math.min(rank + count, this.length)
     if (to <= rank) return
+    const form = this.#form
     const treeAt = this.#front.count
     const backAt = treeAt + this.#tree.length
     this.#lookAtEnds(rank, to)
-    if (rank < treeAt && !this.#visit(this.#front.bytes, 0, rank, to, visit)) return
+    if (rank < treeAt && !visitEntries(form, this.#front.bytes, 0, rank, to, visit)) return
     let from = Math.max(rank, treeAt)
     for (let size = READ_TOGETHER; from < Math.min(to, backAt); size *= 4) {
       const until = Math.min(from + size, to, backAt)
       this.#work.look(until - from)
       for (const { bytes, start } of this.#tree.leavesWithin(from - treeAt, until - treeAt)) {
         const first = start + treeAt
-        if (!this.#visit(bytes, CONTENT_AT, Math.max(from, first) - first, until - first, visit)) return
+        if (!visitEntries(form, bytes, CONTENT_AT, Math.max(from, first) - first, until - first, visit))
+          return
       }
       from = until
     }
-    if (to > backAt) this.#visit(this.#back.bytes, 0, from - backAt, to - backAt, visit)
+    if (to > backAt) visitEntries(form, this.#back.bytes, 0, from - backAt, to - backAt, visit)
   }
 
   /** The same backwards. */
@@ -106,11 +108,13 @@ export class Order {
     const from = Math.max(rank - count + 1, 0)
     let to = Math.min(rank + 1, this.length)
     if (to <= from) return
+    const form = this.#form
     const treeAt = this.#front.count
     const backAt = treeAt + this.#tree.length
     this.#lookAtEnds(from, to)
     if (to > backAt) {
-      if (!this.#visitBack(this.#back.bytes, 0, Math.max(from, backAt) - backAt, to - backAt, visit)) return
+      if (!visitEntriesBack(form, this.#back.bytes, 0, Math.max(from, backAt) - backAt, to - backAt, visit))
+        return
       to = backAt
     }
     for (let size = READ_TOGETHER; to > Math.max(from, treeAt); size *= 4) {
@@ -118,11 +122,12 @@ export class Order {
       this.#work.look(to - since)
       for (const { bytes, start } of this.#tree.leavesWithin(since - treeAt, to - treeAt).reverse()) {
         const first = start + treeAt
-        if (!this.#visitBack(bytes, CONTENT_AT, Math.max(since, first) - first, to - first, visit)) return
+        if (!visitEntriesBack(form, bytes, CONTENT_AT, Math.max(since, first) - first, to - first, visit))
+          return
       }
       to = since
     }
-    if (from < treeAt) this.#visitBack(this.#front.bytes, 0, from, to, visit)
+    if (from < treeAt) visitEntriesBack(form, this.#front.bytes, 0, from, to, visit)
   }
 
   /** Puts whole entries in front of what has that rank, or at the end. */
@@ -361,26 +366,6 @@ export class Order {
     const treeAt = this.#front.count
     const inTree = Math.min(to, treeAt + this.#tree.length) - Math.max(from, treeAt)
     this.#work.look(to - from - Math.max(0, inTree))
-  }
-
-  /** False: enough. */
-  #visit(entries: Buffer, start: number, from: number, to: number, visit: VisitOrdered): boolean {
-    let at = skipEntries(this.#form, entries, start, from)
-    for (let left = to - from; left > 0 && at < entries.length; left--) {
-      const end = entryEnd(this.#form, entries, at)
-      if (visit(entries, at, end) === false) return false
-      at = end
-    }
-    return true
-  }
-
-  #visitBack(entries: Buffer, start: number, from: number, to: number, visit: VisitOrdered): boolean {
-    const places: number[] = []
-    this.#visit(entries, start, from, to, (_entries, at) => places.push(at))
-    for (const at of places.reverse()) {
-      if (visit(entries, at, entryEnd(this.#form, entries, at)) === false) return false
-    }
-    return true
   }
 
   /** Deletes all but these parts by building them under another id, where that is less work; false: it is not. */
