@@ -1,10 +1,10 @@
 /**
- * When the time of those who wait is over. Long waits end together, up to 25 ms later: most of what an idle worker
- * costs is that the process wakes up for it.
+ * When the time of those who wait is over. Long waits end together, up to 100 ms later, as those of an idle Redis do:
+ * most of what an idle worker costs is that the process wakes up for it.
  */
 import type { Clock, Timer } from '../../lib/clock.ts'
 
-const GRAIN_MS = 25
+const GRAIN_MS = 100
 /** Shorter waits end when they should. */
 const LONG_MS = 1_000
 

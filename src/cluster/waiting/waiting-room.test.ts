@@ -145,7 +145,7 @@ describe('C15: when the time is over', () => {
     node.room.leave(gone)
     log.time.pass(4_979)
     assert.equal(told.length, 1)
-    log.time.pass(60)
+    log.time.pass(110)
     assert.equal(told.length, 21)
     waitAt(node, ['a'], 100, told)
     log.time.pass(106)
