@@ -168,6 +168,25 @@ async function statesOf(node: NodeProcess): Promise<Map<number, string>> {
   return states
 }
 
+/** Parts of large collections, each of which must end by itself; how many there were. */
+async function removeUnfinished(node: NodeProcess): Promise<number> {
+  const connection = await node.connect()
+  let count = 0
+  for (let database = 0; database < 16; database++) {
+    await connection.command('SELECT', database)
+    const keys = await connection.command('KEYS', 'kvorum:unfinished:*')
+    for (const key of keys.kind === 'array' ? keys.items : []) {
+      assert.equal(key.kind, 'bulk')
+      const left = await connection.command('PTTL', key.bytes)
+      assert.ok(left.kind === 'integer' && Number(left.value) > 0)
+      await connection.command('DEL', key.bytes)
+      count++
+    }
+  }
+  connection.close()
+  return count
+}
+
 function words(...args: readonly string[]): readonly string[] {
   const urls = cluster.running.map(({ options }) => `redis://${options.host}:${options.redisPort}`)
   return ['--url', urls.join(','), ...args]
@@ -297,6 +316,8 @@ test('only what is asked for; Ctrl-C leaves no files; a leader that is killed me
   await until('more keys to be back', count)
   await leader.kill()
   await bringing
-  const states = await statesOf(cluster.running[0] ?? node)
+  const survivor = cluster.running[0] ?? node
+  assert.ok((await removeUnfinished(survivor)) <= 1, 'only the run that was interrupted leaves a part')
+  const states = await statesOf(survivor)
   for (let database = 0; database < 16; database++) assert.equal(states.get(database), expected.get(database))
 })
