@@ -13,8 +13,7 @@
  *      of scripts get numbers in the fewest digits
  *   6  SQL (codes 30-39): the state has tables
  *   7  accounts and what each owns (codes 40-49)
- *   8  sorted sets, lists and streams (codes 500-599 and 700-949); numbers of scripts get the digits of scores. Not
- *      released yet: it grows, and its forms may change
+ *   8  sorted sets, lists and streams (codes 500-599 and 700-949); numbers of scripts get the digits of scores
  */
 
 /** The level of a new cluster, and of a node that says nothing about levels. */

@@ -10,19 +10,25 @@
  * With each release: its commit and its level into `released/program.ts`, then this for that level. What a later
  * version cannot read or do any more fails the tests there from then on; the files of earlier levels stay as they are.
  */
+import assert from 'node:assert/strict'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
+import { ORDERS_LEVEL } from '../engine/level.ts'
 import type * as clients from './engine/engine-client.ts'
 import type * as engines from './engine/sql-engine.ts'
 import { withCluster } from './processes/cluster.ts'
 import { heldBy, makeBackup } from './released/backups.ts'
 import { fill, SMALL_FILES } from './released/contents.ts'
 import { pack, writeMade } from './released/files.ts'
+import { fillOrders } from './released/orders.ts'
 import { playSql } from './released/programs.ts'
 import { play } from './released/replies.ts'
 import { fillTables } from './released/tables.ts'
+
+/** The memtable has room for all that is to stay in the log. */
+const FOLDER_FLAGS = { ...SMALL_FILES, 'memtable-bytes': 1024 * 1024, 'memtable-log-bytes': 1024 * 1024 }
 
 const [dist = '', writtenBy = '', levelText = '', ...wanted] = process.argv.slice(2)
 const level = Number(levelText)
@@ -44,11 +50,14 @@ const kinds: Readonly<Record<string, () => Promise<void>>> = {
   },
   folder: async () => {
     const folder = await mkdtemp(join(tmpdir(), 'kvorum-data-folder-'))
-    await withCluster({ size: 1, entry, flags: SMALL_FILES, dataFolders: [folder] }, async (cluster) => {
+    await withCluster({ size: 1, entry, flags: FOLDER_FLAGS, dataFolders: [folder] }, async (cluster) => {
       const node = cluster.node(0)
+      if (level >= ORDERS_LEVEL) await fillOrders(node, 'table')
       await fill(node, level)
       await fillTables(node, level)
+      if (level >= ORDERS_LEVEL) await fillOrders(node, 'log', 'table')
       const held = await heldBy(node, level)
+      assert.equal((await node.status()).counters.flushes, 1, 'only the first part is in tables')
       // Not told to leave: the newest writes are in the log alone.
       await node.kill()
       await writeMade('folder', level, { writtenBy, node: node.name, files: await pack(folder), ...held })

@@ -24,7 +24,7 @@ for (let level = BACKUP_LEVEL; level <= RELEASED.engineLevel; level++) {
 }
 
 async function restored(kind: 'backup' | 'encrypted', level: number): Promise<void> {
-  const { writtenBy, key, files, contents, tables } = await readMade(kind, level)
+  const { writtenBy, key, files, contents, tables, orders = {} } = await readMade(kind, level)
   const folder = await mkdtemp(join(tmpdir(), 'kvorum-backup-'))
   const [place, data, keyFile] = ['place', 'data', 'key'].map((name) => join(folder, name)) as [
     string,
@@ -44,6 +44,7 @@ async function restored(kind: 'backup' | 'encrypted', level: number): Promise<vo
       const found = await heldBy(cluster.node(0), level)
       assert.deepEqual(withoutFooters(found.contents), withoutFooters(contents), `made by ${writtenBy}`)
       assert.deepEqual(found.tables, tables, `made by ${writtenBy}`)
+      assert.deepEqual(found.orders, orders, `made by ${writtenBy}`)
     })
   } finally {
     await rm(folder, { recursive: true, force: true })

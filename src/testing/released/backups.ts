@@ -4,12 +4,13 @@
 import { mkdir, mkdtemp, readdir, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { SQL_LEVEL } from '../../engine/level.ts'
+import { ORDERS_LEVEL, SQL_LEVEL } from '../../engine/level.ts'
 import { withCluster } from '../processes/cluster.ts'
 import type { NodeProcess } from '../processes/node-process.ts'
 import { until } from '../processes/wait.ts'
 import { type Contents, contentsOf, fill, fillPart, SMALL_FILES } from './contents.ts'
 import { pack, writeMade } from './files.ts'
+import { fillOrders, ordersOf } from './orders.ts'
 import { fillTables, tablesOf } from './tables.ts'
 
 const KEY = 'a key that everybody may know: it encrypts nothing of value'
@@ -41,6 +42,7 @@ export async function makeBackup(
     await writeFile(keyFile, key)
     await mkdir(place)
     await withCluster({ ...node, flags: SMALL_FILES }, async (cluster) => {
+      if (level >= ORDERS_LEVEL) await fillOrders(cluster.node(0), 'table')
       await fill(cluster.node(0), level)
       if (level >= SQL_LEVEL) await fillTables(cluster.node(0), level)
     })
@@ -57,11 +59,13 @@ export async function makeBackup(
 interface Held {
   readonly contents: Contents
   readonly tables: Contents
+  readonly orders: Contents
 }
 
 async function madeBy(node: NodeProcess, level: number, place: string): Promise<Held> {
   await until('a backup', async () => (await filesIn(place)).some((name) => name.endsWith('.backup')))
   await fillPart(node, level, 'later')
+  if (level >= ORDERS_LEVEL) await fillOrders(node, 'later', 'table')
   const { commitIndex } = await node.status()
   await until('the log to be there', async (saw) => {
     const names = await filesIn(place)
@@ -77,5 +81,9 @@ async function filesIn(place: string): Promise<string[]> {
 }
 
 export async function heldBy(node: NodeProcess, level: number): Promise<Held> {
-  return { contents: await contentsOf(node), tables: level >= SQL_LEVEL ? await tablesOf(node, level) : {} }
+  return {
+    contents: await contentsOf(node),
+    tables: level >= SQL_LEVEL ? await tablesOf(node, level) : {},
+    orders: level >= ORDERS_LEVEL ? await ordersOf(node) : {},
+  }
 }

@@ -19,7 +19,7 @@ export const SMALL_FILES = {
 
 export const DATABASES = [0, 1, 2, 15]
 /** The year 2100: no clock of a test comes near. */
-const FAR_MS = 4_102_444_800_000
+export const FAR_MS = 4_102_444_800_000
 /** Of a DUMP. */
 const FOOTER = 10
 const SCRIPT = "return redis.call('incrby', KEYS[1], ARGV[1])"

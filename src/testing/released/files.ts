@@ -22,6 +22,8 @@ interface Kinds {
     readonly contents: Contents
     /** From the level on that has them. */
     readonly tables?: Contents
+    /** Sorted sets, lists and streams, likewise. */
+    readonly orders?: Contents
   }
   readonly replies: Session
   readonly programs: SqlSession
@@ -39,6 +41,8 @@ interface StoredPlace {
   readonly contents: Contents
   /** From the level on that has them. */
   readonly tables: Contents
+  /** Sorted sets, lists and streams, likewise. */
+  readonly orders?: Contents
 }
 
 /** Which program made it, and what. */

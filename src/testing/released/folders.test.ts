@@ -22,11 +22,12 @@ const DAY_MS = 86_400_000
 
 for (let level = FIRST_LEVEL; level <= RELEASED.engineLevel; level++) {
   test(`R7: a data folder of engine level ${level} opens whole, twice`, async () => {
-    const { contents, tables = {}, writtenBy } = await readMade('folder', level)
+    const { contents, tables = {}, orders = {}, writtenBy } = await readMade('folder', level)
     const judge = async (node: NodeProcess): Promise<void> => {
       const found = await heldBy(node, level)
       assert.deepEqual(withoutFooters(found.contents), withoutFooters(contents), `written by ${writtenBy}`)
       assert.deepEqual(found.tables, tables, `written by ${writtenBy}`)
+      assert.deepEqual(found.orders, orders, `written by ${writtenBy}`)
       if (level >= ACCOUNTS_LEVEL) await comeBack(node)
     }
     await withFolder(level, DAY_MS, async (node) => {

@@ -9,9 +9,9 @@ import { fileURLToPath } from 'node:url'
 import { runProgram } from '../processes/kvorum.ts'
 
 export const RELEASED: { readonly commit: string; readonly engineLevel: number } = {
-  commit: '7707b382',
+  commit: 'd70f034f',
   /** What it can execute (engine/level.ts). */
-  engineLevel: 7,
+  engineLevel: 8,
 }
 
 const ROOT = fileURLToPath(new URL('../../..', import.meta.url))

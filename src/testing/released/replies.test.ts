@@ -1,7 +1,8 @@
 /** Nodes of two versions execute the same log: at a released level this engine does what the released one did. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { ENGINE_LEVEL, FIRST_LEVEL } from '../../engine/level.ts'
+import { commandTable } from '../../engine/commands/command-table.ts'
+import { ENGINE_LEVEL, FIRST_LEVEL, ORDERS_LEVEL } from '../../engine/level.ts'
 import { EngineClient } from '../engine/engine-client.ts'
 import { readMade } from './files.ts'
 import { RELEASED } from './program.ts'
@@ -20,3 +21,18 @@ for (let level = FIRST_LEVEL; level <= Math.min(RELEASED.engineLevel, ENGINE_LEV
     assert.deepEqual(now.digests, digests, `The state differs. ${HINT}`)
   })
 }
+
+test(`R7: each command of engine level ${ORDERS_LEVEL} is among those, and not only refused`, async () => {
+  const { commands, replies } = await readMade('replies', ORDERS_LEVEL)
+  const done = commands.filter((_, i) => !replies[i]?.startsWith('-'))
+  const names = new Set(
+    done.flatMap(([name, sub]) => [`${name}`, `${name}|${sub}`]).map((name) => name.toLowerCase()),
+  )
+  const missing = [...commandTable.values()].filter(
+    ({ name, level }) => level === ORDERS_LEVEL && !names.has(name),
+  )
+  assert.deepEqual(
+    missing.map(({ name }) => name),
+    [],
+  )
+})

@@ -4,8 +4,8 @@
  * that is an option of some command somewhere: one that takes a new option at an old level is found.
  */
 import { createHash } from 'node:crypto'
-import { commandTable } from '../../engine/commands/command-table.ts'
-import { ACCOUNTS_LEVEL, FIRST_LEVEL } from '../../engine/level.ts'
+import { commandTable, internalCommands } from '../../engine/commands/command-table.ts'
+import { ACCOUNTS_LEVEL, FIRST_LEVEL, ORDERS_LEVEL } from '../../engine/level.ts'
 import { toByteString } from '../../lib/bytes.ts'
 import { CommandScript } from '../engine/command-script.ts'
 import type { EngineClient, Word } from '../engine/engine-client.ts'
@@ -13,6 +13,7 @@ import { HashScript } from '../engine/hash-script.ts'
 import { ScriptScript } from '../engine/script-script.ts'
 import { SetScript } from '../engine/set-script.ts'
 import { StringScript } from '../engine/string-script.ts'
+import { ORDER_OPTIONS, orderSession } from './order-replies.ts'
 
 export interface Session {
   readonly level: number
@@ -25,6 +26,9 @@ export interface Session {
 
 const RANDOM_COMMANDS = 3_000
 const DIGEST_EACH = 100
+const INTERNAL_CODES = new Map<Word | undefined, number>(
+  Object.values(internalCommands).map(({ name, code }) => [name, code]),
+)
 /** Options of Redis' and its relatives' commands on keys and strings, those that Kvorum does not have included. */
 const OPTIONS = `
   NX XX GT LT GET EX PX EXAT PXAT KEEPTTL PERSIST IFEQ IFNE IFGT IFLT IFDEQ IFDNE IFVALUE REPLACE DB ABSTTL
@@ -37,7 +41,8 @@ const OPTIONS = `
 
 /** Plays a session of its own; `client` may be of another build. */
 export function play(client: EngineClient, level: number): Session {
-  const commands = [...optionCommands(level), ...randomCommands(level)]
+  const orders = level >= ORDERS_LEVEL ? orderSession(level).map((words) => words.map(textOf)) : []
+  const commands = [...orders, ...optionCommands(level), ...randomCommands(level)]
   return { level, commands, ...run(client, commands) }
 }
 
@@ -49,11 +54,19 @@ export function run(
   const replies = commands.map((words, i) => {
     // A time of its own for each: lifetimes end on the way.
     client.nowMs += 7
-    const reply = client.run(...words)
+    const reply = runOne(client, words)
     if (i % DIGEST_EACH === DIGEST_EACH - 1) digests.push(digestOf(client))
     return reply
   })
   return { replies, digests }
+}
+
+/** Also a write that only nodes send, by its name. */
+function runOne(client: EngineClient, words: readonly Word[]): string {
+  const code = INTERNAL_CODES.get(words[0])
+  if (code === undefined) return client.run(...words)
+  const args = words.slice(1).map((word) => Buffer.from(String(word), 'latin1'))
+  return toByteString(client.write({ code, database: 0, args }))
 }
 
 export function digestOf({ engine, store }: Pick<EngineClient, 'engine' | 'store'>): string {
@@ -66,14 +79,14 @@ export function digestOf({ engine, store }: Pick<EngineClient, 'engine' | 'store
 
 function optionCommands(level: number): Word[][] {
   const rows = [...commandTable.values()].filter((row) => row.level <= level && row.group !== 'scripting')
-  return rows.flatMap(({ name, arity }) => {
+  return rows.flatMap(({ name, arity, level: since }) => {
     const words = name.split('|')
     const least = [
       ...words,
       ...Array.from({ length: Math.abs(arity) - words.length }, (_, i) => String(i + 1)),
     ]
     if (arity > 0) return [least, [...least, 'x']]
-    return OPTIONS.flatMap((option) => [
+    return (since === ORDERS_LEVEL ? ORDER_OPTIONS : OPTIONS).flatMap((option) => [
       [...least, option],
       [...least, option, '1'],
     ])
