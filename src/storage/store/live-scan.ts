@@ -191,7 +191,7 @@ export class LiveScan {
   }
 
   #sources(): Source[] {
-    const sources = this.#state.memtableSources(this.#cursor)
+    const sources = this.#state.memtableSources(this.#cursor, this.#to)
     for (const source of this.#state.runSources(this.#cursor, this.#block)) {
       try {
         if (source.seek(this.#cursor)) sources.push(source)

@@ -11,11 +11,17 @@ import { type KeyRun, OrderedKeys } from './ordered-keys.ts'
 
 /** What a key counts for beside its record: its slots in index and order, and what the flush makes of it. */
 const KEY_OVERHEAD = 96
+/**
+ * Keys below this one are kept in order apart from the others. The node's duties read ranges there many times a second
+ * (what is due, what is to be removed), and the keys of clients need not be merged for that.
+ */
+const LOW_END = '\0\0\0\x01'
 
 export class Memtable {
   readonly #arena = new Arena()
   readonly #index = new KeyIndex(this.#arena)
-  readonly #ordered = new OrderedKeys(this.#arena)
+  readonly #low = new OrderedKeys(this.#arena)
+  readonly #high = new OrderedKeys(this.#arena)
   #keys = 0
   #charged = 0
   /** While pinned: places of records up to #pinnedIndex that were overwritten since, oldest first. */
@@ -43,7 +49,8 @@ export class Memtable {
     const before = this.#index.set(key, hash, place)
     if (before === -1) {
       this.#keys++
-      this.#ordered.add(place)
+      const ordered = key < LOW_END ? this.#low : this.#high
+      ordered.add(place)
     } else if (this.#older !== null) {
       this.#keepOlder(key, before)
     }
@@ -83,9 +90,11 @@ export class Memtable {
     return this.#arena.value(place)
   }
 
-  /** Sorted, disjoint runs that together hold every key; bounded work per call. */
-  orderedRuns(): readonly KeyRun[] {
-    return this.#ordered.runs()
+  /** Sorted, disjoint runs that together hold every key of [from, to), and others; bounded work per call. */
+  orderedRuns(from: ByteString, to: ByteString | null): readonly KeyRun[] {
+    if (from >= LOW_END) return this.#high.runs()
+    const low = this.#low.runs()
+    return to !== null && to <= LOW_END ? low : [...low, ...this.#high.runs()]
   }
 
   /** A record that a pin may see was overwritten. */

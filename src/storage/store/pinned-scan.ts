@@ -190,7 +190,7 @@ export class PinnedScan {
     const step = this.#isReverse ? -1 : 1
     const sources: AnySource[] = []
     memtables.forEach((memtable, i) => {
-      for (const keys of memtable.orderedRuns()) {
+      for (const keys of memtable.orderedRuns(this.#from, this.#to)) {
         const source = new PinnedMemtableSource(-1 - i, memtable, keys, index, step)
         if (source.seek(this.#cursor)) sources.push(source)
       }

@@ -29,7 +29,7 @@ export function seekPlace(state: State, from: ByteString, to: ByteString, fracti
 function memtableSources(state: State, from: ByteString, to: ByteString): Source[] {
   const memtables = [state.active, ...state.sealed.map(({ memtable }) => memtable)]
   return memtables
-    .flatMap((memtable) => memtable.orderedRuns())
+    .flatMap((memtable) => memtable.orderedRuns(from, to))
     .map((keys) => {
       const first = keys.seek(from)
       const rows = keys.seek(to) - first

@@ -100,12 +100,12 @@ export class State {
     return place === undefined ? undefined : this.#valueAt(memtable, place, key)
   }
 
-  /** Sources of a merge over everything in memory, from `from` on. */
-  memtableSources(from: ByteString): Source[] {
+  /** Sources of a merge over what is in memory of [from, to); they may go on behind it. */
+  memtableSources(from: ByteString, to: ByteString | null): Source[] {
     const sources: Source[] = []
     const memtables = [...this.sealed.map((sealed) => sealed.memtable), this.active]
     memtables.forEach((memtable, i) => {
-      for (const keys of memtable.orderedRuns()) {
+      for (const keys of memtable.orderedRuns(from, to)) {
         const at = keys.seek(from)
         if (at < keys.length) sources.push(new MemtableSource(-1 - i, memtable, keys, at))
       }

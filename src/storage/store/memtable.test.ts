@@ -1,0 +1,62 @@
+/** The order of a memtable's keys: every range gets its keys, and pays for no others than those of its side. */
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { patch } from '../../testing/patch.ts'
+import { Arena } from './arena.ts'
+import { hashKey } from './hash.ts'
+import { Memtable } from './memtable.ts'
+
+const SYSTEM = '\0\0\0\0'
+const CLIENTS = '\0\0\0\x01'
+const KEYS = [
+  '',
+  '\0',
+  SYSTEM,
+  `${SYSTEM}\x01a`,
+  `${SYSTEM}\xff`,
+  CLIENTS,
+  `${CLIENTS}\x01a`,
+  '\0\0\x01',
+  'a',
+]
+
+function put(memtable: Memtable, key: string): void {
+  memtable.put(key, hashKey(key), 1, null)
+}
+
+function keysOf(memtable: Memtable, from: string, to: string | null): string[] {
+  return memtable.orderedRuns(from, to).flatMap((run) => Array.from(run.places, (_, at) => run.key(at)))
+}
+
+test('the runs for a range hold each of its keys once, wherever it begins and ends', () => {
+  const memtable = new Memtable()
+  for (const key of KEYS.toReversed()) put(memtable, key)
+  for (const from of KEYS) {
+    for (const to of [...KEYS, null]) {
+      const isWithin = (key: string): boolean => key >= from && (to === null || key < to)
+      const found = keysOf(memtable, from, to).filter(isWithin)
+      assert.deepEqual(found.sort(), KEYS.filter(isWithin), JSON.stringify([from, to]))
+    }
+  }
+})
+
+test('to look for what is due compares no keys of clients', (t) => {
+  let compared = 0
+  const count = (order: Arena['order']): Arena['order'] =>
+    function (this: Arena, a, b) {
+      compared++
+      return order.call(this, a, b)
+    }
+  t.after(patch(Arena.prototype, 'order', count))
+  const comparedFor = (to: string | null): number => {
+    const memtable = new Memtable()
+    compared = 0
+    for (let n = 0; n < 100; n++) {
+      put(memtable, `${CLIENTS}\x01${n}`)
+      memtable.orderedRuns(`${SYSTEM}\x01`, to)
+    }
+    return compared
+  }
+  assert.equal(comparedFor(`${SYSTEM}\x02`), 0)
+  assert.ok(comparedFor(null) > 100)
+})
