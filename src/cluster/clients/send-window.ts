@@ -28,9 +28,15 @@ interface Frame {
   readonly sentMs: number
 }
 
+interface OnItsWay {
+  readonly frame: Frame
+  /** Bytes that were on their way when it left, its own included. */
+  readonly ahead: number
+}
+
 export class SendWindow {
-  /** On their way, oldest first, each with the bytes that were when it left, its own included. */
-  readonly #frames: (Frame & { readonly ahead: number })[] = []
+  /** Oldest first. */
+  readonly #frames: OnItsWay[] = []
   #bytes = 0
   #bytesMax = BYTES_AT_FIRST
   #isFull = false
@@ -62,32 +68,32 @@ export class SendWindow {
   }
 
   sent(frame: Frame): void {
-    const last = this.#frames.at(-1)
+    const last = this.#frames.at(-1)?.frame
     assert(
       last === undefined || frame.from >= last.to,
       () => `Frame from ${frame.from} follows one to ${last?.to}`,
     )
     this.#bytes += frame.bytes
-    this.#frames.push({ ...frame, ahead: this.#bytes })
+    this.#frames.push({ frame, ahead: this.#bytes })
   }
 
   /** The write at `sequence` is applied here, and with it whatever was sent ahead of it is settled. */
   settled(sequence: number, nowMs: number): void {
     while (this.#frames.length > 0) {
-      const frame = this.#frames[0] as Frame & { ahead: number }
+      const { frame, ahead } = this.#frames[0] as OnItsWay
       if (frame.to > sequence + 1) return
       this.#frames.shift()
       this.#bytes -= frame.bytes
       this.#tookMs = nowMs - frame.sentMs
       this.#leastMs = Math.min(this.#leastMs, this.#tookMs)
-      this.#adapt(frame.ahead)
+      this.#adapt(ahead)
     }
     assert(this.#bytes === 0, () => `Nothing is on its way, but ${this.#bytes} bytes`)
   }
 
   /** The first sequence of the frame with this number; null when it is settled. */
   firstOf(number: number): number | null {
-    return this.#frames.find((frame) => frame.number === number)?.from ?? null
+    return this.#frames.find(({ frame }) => frame.number === number)?.frame.from ?? null
   }
 
   /** Another stream begins: nothing is on its way any more. */
