@@ -60,6 +60,8 @@ export class CommandContext {
   #writable = false
   /** A client of this node gave the command. */
   isOwn = false
+  /** Its reply is read here: by that client, or by the command that runs it. */
+  isHeard = false
   /** It may answer what it took away, so the reply must not be lost (C18). */
   isTaking = false
   /** What the account that gave the command may do, for what it calls further; null: root. */
@@ -223,13 +225,12 @@ export class CommandContext {
     return { record, physicalKey: this.#lastPhysicalKey }
   }
 
-  /**
-   * Runs one command of a transaction inside this one; `spec` and `database` are this command's again
-   * afterwards.
-   */
+  /** Runs one command of a transaction inside this one, and is this one again afterwards. */
   runInner(command: DecodedCommand): Buffer {
-    const { spec, database } = this
+    const { spec, database, isHeard } = this
+    this.isHeard = true
     const reply = this.#runInner(this, command)
+    this.isHeard = isHeard
     this.spec = spec
     this.database = database
     return reply
@@ -281,6 +282,7 @@ export class CommandContext {
     this.readBytes = 0
     this.scannedBytes = 0
     this.isOwn = options.isOwn
+    this.isHeard = options.isOwn
     this.isTaking = false
     this.rules = options.rules
     this.scripts.begin(options.isOwn)

@@ -7,17 +7,14 @@
 import { assert, must } from '../lib/assert.ts'
 import type { ByteString } from '../lib/bytes.ts'
 import type { Command, DecodedCommand } from '../protocol/commands.ts'
-import { errorCodeReply, errorReply, isErrorReply } from '../protocol/reply.ts'
+import { errorCodeReply } from '../protocol/reply.ts'
 import type { AclRules } from './accounts/acl/rules.ts'
 import { underWarrant } from './accounts/under-warrant.ts'
 import { encodeGrowth } from './cluster/housekeeping.ts'
 import type { SettingName } from './cluster/settings.ts'
-import { wrongArity } from './commands/arguments.ts'
-import { hasArity } from './commands/check-command.ts'
 import type { CommandRow } from './commands/command.ts'
-import { declaredKeys, PROGRAM_CODES } from './commands/command-keys.ts'
-import { commandRow, commandTable, INTERNAL_CODE_MAX, internalCommands } from './commands/command-table.ts'
-import { grows, writesRecords } from './commands/growth.ts'
+import { declaredKeys } from './commands/command-keys.ts'
+import { commandRow, commandTable, internalCommands } from './commands/command-table.ts'
 import { CommandContext } from './context.ts'
 import type { Effects } from './effects/effects.ts'
 import type { BeginOptions } from './execution.ts'
@@ -27,16 +24,10 @@ import { LongRead } from './keyspace/collections/long-read.ts'
 import { encodeDueKey, expiryRangeUntil, parseExpiryRow } from './keyspace/expiry-index.ts'
 import type { KeyRange } from './keyspace/keys.ts'
 import type { WallTime } from './keyspace/wall-time.ts'
-import {
-  ACCOUNTS_LEVEL,
-  COLLECTIONS_LEVEL,
-  CREATIONS_LEVEL,
-  ENGINE_LEVEL,
-  ORDERS_LEVEL,
-  SQL_LEVEL,
-} from './level.ts'
+import { ACCOUNTS_LEVEL, COLLECTIONS_LEVEL, CREATIONS_LEVEL, ENGINE_LEVEL, SQL_LEVEL } from './level.ts'
 import { revisionAnew } from './new-beginning.ts'
 import type { ReturnedRows } from './programs/returned-rows.ts'
+import { execute, runInner } from './run-command.ts'
 import { loadState, saveState } from './saved-state.ts'
 import type { ScriptCallListener } from './scripts/script-work.ts'
 import { KeptRows } from './sessions/kept-rows.ts'
@@ -52,9 +43,6 @@ import type { DueKey, Engine, EngineStore, ReadOutcome, RowRange } from './types
 /** Of engines in tests, and of entries that raise the level no further than to one without collections. */
 const NO_SALT = Buffer.alloc(8)
 const UPGRADING = errorCodeReply('UPGRADING')
-const DISK_FULL = errorCodeReply('DISK_FULL')
-const ENTRY_FULL = errorCodeReply('OVERLOADED', 'too much would be written at once')
-const NOT_IN_TRANSACTION = errorReply('ERR command is not possible inside MULTI')
 
 /** The engine over a store; a new one is in the state before the first log entry. */
 export class KvEngine implements Engine {
@@ -196,7 +184,7 @@ export class KvEngine implements Engine {
     this.wallTime.set(offsetMs, this.#stampMs)
   }
 
-  executeWrite(command: DecodedCommand, sessionId: number, sequence: number, isTimed = false): Buffer {
+  executeWrite(command: DecodedCommand, sessionId: number, sequence: number, isOwn = true): Buffer {
     const session = this.#sessions.get(sessionId)
     if (session === null) return CLOSED_SESSION_REPLY
     // Whoever gave it may know it from a snapshot alone, and not have its reply yet (C18).
@@ -205,7 +193,7 @@ export class KvEngine implements Engine {
     if (state !== 'fresh') return state === 'below' ? BELOW_FLOOR_REPLY : ABOVE_WINDOW_REPLY
     this.#context.scripts.seeds.beginWrite(sessionId, sequence, this.#stampMs)
     this.#session = session
-    const reply = this.#run(commandRow(command.code), command, this.#stampMs, true, isTimed)
+    const reply = this.#run(commandRow(command.code), command, this.#stampMs, true, isOwn)
     session.record(sequence, reply, this.#context.isTaking)
     const { effects, scripts } = this.#context
     scripts.tell()
@@ -337,7 +325,7 @@ export class KvEngine implements Engine {
   }
 
   /** Runs one command; on a miss, or any other failure, nothing of it remains (R2). */
-  #run(row: CommandRow, command: DecodedCommand, nowMs: number, writable: boolean, isTimed: boolean): Buffer {
+  #run(row: CommandRow, command: DecodedCommand, nowMs: number, writable: boolean, isOwn: boolean): Buffer {
     const context = this.#context
     const begin = this.#begin
     begin.spec = row
@@ -346,9 +334,9 @@ export class KvEngine implements Engine {
     begin.stampMs = this.#stampMs
     begin.revision = this.#revision + 1
     begin.writable = writable
-    begin.isOwn = isTimed
+    begin.isOwn = isOwn
     begin.work = workOf(row, writable)
-    const sinceMs = isTimed ? this.#stopwatchMs() : 0
+    const sinceMs = isOwn ? this.#stopwatchMs() : 0
     context.begin(begin)
     let reply: Buffer
     try {
@@ -367,34 +355,7 @@ export class KvEngine implements Engine {
       throw error
     }
     if (context.commit()) this.#revision++
-    this.#executedMs = isTimed ? this.#stopwatchMs() - sinceMs : 0
+    this.#executedMs = isOwn ? this.#stopwatchMs() - sinceMs : 0
     return reply
   }
-}
-
-/** Inside a transaction: one of its commands, which may fail without harm to the others. */
-function runInner(context: CommandContext, command: DecodedCommand): Buffer {
-  const row = commandRow(command.code)
-  // Programs of SQL take effect once under a key, as what clients send does.
-  const isClients = row.code > INTERNAL_CODE_MAX || PROGRAM_CODES.includes(row.code)
-  if (!isClients) return NOT_IN_TRANSACTION
-  context.spec = row
-  context.database = command.database
-  context.work.next()
-  return execute(context, row, command.args)
-}
-
-function execute(context: CommandContext, row: CommandRow, args: readonly Buffer[]): Buffer {
-  if (!hasArity(row, args.length)) return wrongArity(row)
-  if (context.growthRefused && grows(row, args)) return DISK_FULL
-  if (context.entryIsFull && writesRecords(row)) return ENTRY_FULL
-  const staged = context.staged
-  if (row.isTaking && context.engineLevel >= ORDERS_LEVEL) context.isTaking = true
-  const reply = row.execute(context, args)
-  // As in Redis, what a script did before it failed stays.
-  assert(
-    !isErrorReply(reply) || context.staged === staged || row.group === 'scripting',
-    () => `Failed ${row.name} left changes behind`,
-  )
-  return reply
 }

@@ -18,6 +18,7 @@ import {
 } from '../../protocol/reply.ts'
 import { CommandAborted } from '../state/abort.ts'
 import { type KeptRows, keysOf } from './kept-rows.ts'
+import { UNMADE_REPLY } from './needed-replies.ts'
 
 /** Stands in the window for a reply that was too large, or one too many, to be kept. */
 const NOT_KEPT_REPLY = errorCodeReply('REPLY_NOT_KEPT')
@@ -106,7 +107,7 @@ export class NodeSession {
 
   /** Remembers that `sequence`, which was fresh, is executed. `isPrecious`: its reply is kept whatever its size. */
   record(sequence: number, reply: Buffer, isPrecious = false): void {
-    const cost = costOf(reply)
+    const cost = reply === UNMADE_REPLY ? Number.POSITIVE_INFINITY : costOf(reply)
     const keep = cost <= limits.keptReplyBytes && this.#keptBytes + cost <= limits.keptRepliesBytes
     if (keep) this.#keptBytes += cost
     else if (isPrecious) {
@@ -190,11 +191,16 @@ function costOf(reply: Buffer): number {
 }
 
 function constantOf(reply: Buffer): number {
-  for (let i = 0; i < CONSTANTS.length; i++) {
-    const constant = CONSTANTS[i] as Buffer
-    if (reply === constant || (reply.length === constant.length && reply.equals(constant))) return i
-  }
+  for (let i = 0; i < CONSTANTS.length; i++) if (isSame(reply, CONSTANTS[i] as Buffer)) return i
   return -1
+}
+
+/** Twice for each write on each node, and most differ in their first bytes: equals() would leave JavaScript. */
+function isSame(reply: Buffer, constant: Buffer): boolean {
+  if (reply === constant) return true
+  if (reply.length !== constant.length) return false
+  for (let i = 0; i < reply.length; i++) if (reply[i] !== constant[i]) return false
+  return true
 }
 
 function saveReply(writer: ByteWriter, reply: Buffer | null): void {

@@ -10,6 +10,7 @@ import { decodeInner, decodeWatched } from '../../protocol/transaction.ts'
 import { internalCommand } from '../commands/command.ts'
 import type { CommandContext } from '../context.ts'
 import { RECEIVERS_LEVEL } from '../level.ts'
+import { joinedReply } from '../sessions/needed-replies.ts'
 import { CommandAborted } from '../state/abort.ts'
 import { hasChangedSince, watchTokenOf } from './watched-keys.ts'
 
@@ -40,7 +41,7 @@ function execute(context: CommandContext, args: readonly Buffer[]): Buffer {
   })
   effects.place = 0
   scripts.endIfWanting()
-  return arrayReply(replies)
+  return joinedReply(context, replies, bytes)
 }
 
 export const exec = internalCommand(3, 'internal|exec', {

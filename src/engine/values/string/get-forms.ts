@@ -4,6 +4,7 @@ import { optionWord, SYNTAX_ERROR } from '../../commands/arguments.ts'
 import { command } from '../../commands/command.ts'
 import type { CommandContext } from '../../context.ts'
 import { type KeyRecord, RecordType } from '../../keyspace/records.ts'
+import { valueReply } from '../../sessions/needed-replies.ts'
 import { type ExpiryOption, expiryOf, isExpiryWord, takeExpiry } from './expiry-option.ts'
 import { readString } from './strings.ts'
 
@@ -46,7 +47,7 @@ export const getex = command(213, 'getex', {
     if (record === null) return NULL_REPLY
     const expiresAt = expiryAfter(context, options, record)
     if (typeof expiresAt !== 'number') return expiresAt
-    const reply = bulkReply(record.value)
+    const reply = valueReply(context, record.value)
     if (expiresAt !== 0 && expiresAt <= context.nowMs) {
       context.remove(key)
       context.notify('g', 'del', key)

@@ -1,8 +1,9 @@
 /** SETNX, SETEX, PSETEX, GETSET: the older forms of SET. */
-import { bulkReply, integerReply, NULL_REPLY, OK_REPLY } from '../../../protocol/reply.ts'
+import { integerReply, NULL_REPLY, OK_REPLY } from '../../../protocol/reply.ts'
 import { command } from '../../commands/command.ts'
 import type { CommandContext } from '../../context.ts'
 import { RecordType } from '../../keyspace/records.ts'
+import { valueReply } from '../../sessions/needed-replies.ts'
 import { type ExpiryWord, expiryOf } from './expiry-option.ts'
 import { readString } from './strings.ts'
 
@@ -54,7 +55,7 @@ export const getset = command(211, 'getset', {
     const [key, value] = args as [Buffer, Buffer]
     const record = readString(context, key)
     if (Buffer.isBuffer(record)) return record
-    const before = record === null ? NULL_REPLY : bulkReply(record.value)
+    const before = record === null ? NULL_REPLY : valueReply(context, record.value)
     context.put(key, RecordType.string, value, 0)
     context.notify('$', 'set', key)
     return before

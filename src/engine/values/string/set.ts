@@ -1,9 +1,10 @@
 /** SET: a string with optional condition, expiry and return of the value before. */
-import { bulkReply, NULL_REPLY, OK_REPLY } from '../../../protocol/reply.ts'
+import { NULL_REPLY, OK_REPLY } from '../../../protocol/reply.ts'
 import { optionWord, SYNTAX_ERROR, WRONG_TYPE } from '../../commands/arguments.ts'
 import { command } from '../../commands/command.ts'
 import type { CommandContext } from '../../context.ts'
 import { type KeyRecord, RecordType } from '../../keyspace/records.ts'
+import { valueReply } from '../../sessions/needed-replies.ts'
 import { type ExpiryOption, expiryOf, isExpiryWord, takeExpiry } from './expiry-option.ts'
 
 const FIRST_OPTION = 2
@@ -41,7 +42,7 @@ function setWithOptions(context: CommandContext, args: readonly Buffer[]): Buffe
   const key = args[0] as Buffer
   const record = context.read(key)
   if (options.get && record !== null && record.type !== RecordType.string) return WRONG_TYPE
-  const before = options.get && record !== null ? bulkReply(record.value) : NULL_REPLY
+  const before = options.get && record !== null ? valueReply(context, record.value) : NULL_REPLY
   if (options.condition === (record === null ? 'XX' : 'NX')) return before
   context.put(key, RecordType.string, args[1] as Buffer, options.keepTtl ? expiresAtOf(record) : expiresAt)
   context.notify('$', 'set', key)

@@ -1,0 +1,43 @@
+/** What stands between the engine and the code of a command: the refusals that hold for all of them. */
+import { assert } from '../lib/assert.ts'
+import type { DecodedCommand } from '../protocol/commands.ts'
+import { errorCodeReply, errorReply, isErrorReply } from '../protocol/reply.ts'
+import { wrongArity } from './commands/arguments.ts'
+import { hasArity } from './commands/check-command.ts'
+import type { CommandRow } from './commands/command.ts'
+import { PROGRAM_CODES } from './commands/command-keys.ts'
+import { commandRow, INTERNAL_CODE_MAX } from './commands/command-table.ts'
+import { grows, writesRecords } from './commands/growth.ts'
+import type { CommandContext } from './context.ts'
+import { ORDERS_LEVEL } from './level.ts'
+
+const DISK_FULL = errorCodeReply('DISK_FULL')
+const ENTRY_FULL = errorCodeReply('OVERLOADED', 'too much would be written at once')
+const NOT_IN_TRANSACTION = errorReply('ERR command is not possible inside MULTI')
+
+/** Inside a transaction: one of its commands, which may fail without harm to the others. */
+export function runInner(context: CommandContext, command: DecodedCommand): Buffer {
+  const row = commandRow(command.code)
+  // Programs of SQL take effect once under a key, as what clients send does.
+  const isClients = row.code > INTERNAL_CODE_MAX || PROGRAM_CODES.includes(row.code)
+  if (!isClients) return NOT_IN_TRANSACTION
+  context.spec = row
+  context.database = command.database
+  context.work.next()
+  return execute(context, row, command.args)
+}
+
+export function execute(context: CommandContext, row: CommandRow, args: readonly Buffer[]): Buffer {
+  if (!hasArity(row, args.length)) return wrongArity(row)
+  if (context.growthRefused && grows(row, args)) return DISK_FULL
+  if (context.entryIsFull && writesRecords(row)) return ENTRY_FULL
+  const staged = context.staged
+  if (row.isTaking && context.engineLevel >= ORDERS_LEVEL) context.isTaking = true
+  const reply = row.execute(context, args)
+  // As in Redis, what a script did before it failed stays.
+  assert(
+    !isErrorReply(reply) || context.staged === staged || row.group === 'scripting',
+    () => `Failed ${row.name} left changes behind`,
+  )
+  return reply
+}
