@@ -4,6 +4,7 @@
  *   npm run bench                       Redis commands, and redis-server beside them (bench/commands-bench.ts)
  *   npm run bench -- --turns OTHER      beside another build, or `redis` with replicas, in turns (turns-bench.ts)
  *   npm run bench -- --growth           1, 10 and 30 million keys (growth-bench.ts)
+ *   npm run bench -- --caches           data of ten times the caches, beside data that fits (caches-bench.ts)
  *   npm run bench -- --collections      lists, sets, hashes, sorted sets, beside redis-server (collections-bench.ts)
  *   npm run bench -- --waiting          1 000 workers at an empty queue (waiting-bench.ts)
  *   npm run bench -- --http             the HTTP API, beside etcd (http-bench.ts)
@@ -12,14 +13,15 @@
  *   npm run bench -- --backup           writes while backups are taken (backup-bench.ts)
  *   npm run bench -- --restore          ten million keys out of a backup (restore-bench.ts)
  *
- * Each takes --quick, for a look instead of a figure, and --json FILE. --turns may be given several times, and takes
- * --rounds N. --growth takes --folder DIR, where the data stays, and --minutes N: the next call goes on from there.
- * --collections takes --members N,N… and --types list,set,hash,zset.
+ * Each takes --quick, for a look instead of a figure, and --json FILE. --turns may be given several times; it and
+ * --caches take --rounds N. --growth takes --folder DIR, where the data stays, and --minutes N: the next call goes on
+ * from there. --collections takes --members N,N… and --types list,set,hash,zset.
  */
 import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'
 import { parseArgs } from 'node:util'
 import { backupBench } from './bench/backup-bench.ts'
+import { cachesBench } from './bench/caches-bench.ts'
 import { collectionsBench } from './bench/collections-bench.ts'
 import { commandsBench } from './bench/commands-bench.ts'
 import { growthBench } from './bench/growth-bench.ts'
@@ -41,6 +43,7 @@ const { values } = parseArgs({
     growth: { type: 'boolean', default: false },
     folder: { type: 'string', default: '' },
     minutes: { type: 'string', default: '600' },
+    caches: { type: 'boolean', default: false },
     collections: { type: 'boolean', default: false },
     members: { type: 'string', default: '1000,1000000' },
     types: { type: 'string', default: '' },
@@ -60,7 +63,8 @@ function positive(name: 'rounds' | 'minutes'): number {
 }
 
 function bench(): Promise<readonly object[]> {
-  const { quick, turns, growth, folder, collections, waiting, http, sql, live, backup, restore } = values
+  const { quick, turns, growth, folder, caches, collections, waiting, http, sql, live, backup, restore } =
+    values
   const print = console.log
   const share = quick ? 0.1 : 1
   const [rounds, minutes] = [positive('rounds'), positive('minutes')]
@@ -69,6 +73,7 @@ function bench(): Promise<readonly object[]> {
     const steps = (quick ? [0.1, 0.3] : [1, 10, 30]).map((millions) => millions * MILLION)
     return growthBench({ steps, ms: 10_000 * share, folder, minutes }, print)
   }
+  if (caches) return cachesBench(rounds, 1_000 * share, print)
   if (collections) {
     const types = values.types.split(',').filter((name) => name !== '')
     return collectionsBench({ sizes: values.members.split(',').map(Number), types, ms: 1_000 * share }, print)

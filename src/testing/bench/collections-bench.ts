@@ -10,7 +10,7 @@ import { join } from 'node:path'
 import { SeededRandom } from '../../lib/random.ts'
 import { openCluster } from '../processes/cluster.ts'
 import { findRedisServer, startRedisServer } from '../redis-server.ts'
-import { type Members, withCosts } from './costs.ts'
+import { type Members, membersOf, withCosts } from './costs.ts'
 import { type MeasuredFigures, medians } from './measured-load.ts'
 import { command, keyOf } from './requests.ts'
 import { RespLoad, type RespWork, times, within } from './resp-load.ts'
@@ -144,8 +144,7 @@ async function withServers<T>(use: (servers: readonly Server[]) => Promise<T>): 
     const ours: Server = {
       name: 'Kvorum',
       port: leader.options.redisPort,
-      pids: nodes.map(({ pid }) => pid),
-      httpPorts: nodes.map(({ options }) => options.httpPort),
+      ...membersOf(nodes),
     }
     return await use([ours, { name: 'redis-server', port: redis.port, pids: [redis.pid], httpPorts: [] }])
   } finally {

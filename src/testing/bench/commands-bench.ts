@@ -10,7 +10,7 @@ import { join } from 'node:path'
 import { withCluster } from '../processes/cluster.ts'
 import { machine } from '../processes/figures.ts'
 import { findRedisServer, startRedisServer } from '../redis-server.ts'
-import { type Costs, costsLine, type Members, withCosts } from './costs.ts'
+import { type Costs, costsLine, type Members, membersOf, withCosts } from './costs.ts'
 import { type BenchmarkFigures, redisBenchmark } from './redis-benchmark.ts'
 import { printTable, withSpaces } from './table.ts'
 
@@ -44,11 +44,7 @@ export async function commandsBench(share: number, print: Print): Promise<Comman
   const ours = await withCluster({}, async (cluster) => {
     const leader = await cluster.leader()
     const [follower = leader, ...rest] = cluster.others(leader)
-    const nodes = [leader, follower, ...rest]
-    const members: Members = {
-      pids: nodes.map(({ pid }) => pid),
-      httpPorts: nodes.map(({ options }) => options.httpPort),
-    }
+    const members = membersOf([leader, follower, ...rest])
     const targets: readonly Target[] = [
       { ...members, target: 'leader', port: leader.options.redisPort },
       { ...members, target: 'follower', port: follower.options.redisPort },

@@ -6,6 +6,7 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { httpRequest } from '../clients/http-client.ts'
 import { parseMetrics } from '../clients/metrics-text.ts'
 import { cpuUs } from '../processes/figures.ts'
+import type { NodeProcess } from '../processes/node-process.ts'
 
 /** Linux counts processor time in these. */
 const TICK_US = 10_000
@@ -15,6 +16,11 @@ export interface Members {
   readonly pids: readonly number[]
   /** Where nodes of ours tell their metrics; none for other servers. */
   readonly httpPorts: readonly number[]
+}
+
+/** The first of `nodes` leads. */
+export function membersOf(nodes: readonly NodeProcess[]): Members {
+  return { pids: nodes.map(({ pid }) => pid), httpPorts: nodes.map(({ options }) => options.httpPort) }
 }
 
 /** For each operation, of all members together where nothing else is said. */

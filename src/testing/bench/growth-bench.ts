@@ -6,28 +6,20 @@
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import type { TestCluster } from '../processes/cluster.ts'
-import { cpuUs } from '../processes/figures.ts'
 import { runProgram } from '../processes/kvorum.ts'
 import type { NodeProcess } from '../processes/node-process.ts'
-import { pause, until } from '../processes/wait.ts'
-import type { Members } from './costs.ts'
+import { until } from '../processes/wait.ts'
+import { membersOf } from './costs.ts'
 import { type GrowthFolder, openGrowthFolder } from './growth-folder.ts'
+import { loadKeys, merged } from './loading.ts'
 import { type MeasuredFigures, measuredLoad } from './measured-load.ts'
-import { msetRequest, scatteredKeyOf, Values } from './requests.ts'
-import { RespLoad } from './resp-load.ts'
 import { printTable, withSpaces } from './table.ts'
 
 const MB = 1_000_000
 const CONNECTIONS = 64
-/** Loading: so many connections send commands of so many keys. */
-const LOADERS = 16
-const KEYS_EACH = 100
 /** Who is interrupted has lost no more than this many keys. */
 const PART = 500_000
 const WARM_UP_MS = 3_000
-/** Nodes that only keep in touch take less than this share of one core, all together. */
-const QUIET = 0.3
-const LOOK_MS = 2_000
 const START_MS = 600_000
 
 export interface GrowthRow {
@@ -54,8 +46,6 @@ export interface GrowthOptions {
 }
 
 type Print = (line: string) => void
-
-const values = new Values()
 
 export async function growthBench(options: GrowthOptions, print: Print): Promise<readonly GrowthRow[]> {
   const { steps, ms, minutes } = options
@@ -91,40 +81,13 @@ async function load(
   keys: number,
   endMs: number,
 ): Promise<boolean> {
-  const leader = await cluster.leader()
-  const sockets = await RespLoad.open(leader.options.redisPort, LOADERS)
-  try {
-    while (folder.loaded < keys && performance.now() < endMs) {
-      const sinceMs = performance.now()
-      let next = folder.loaded
-      const end = Math.min(keys, next + PART)
-      await sockets.run({
-        next: () => {
-          const entries: [string, Buffer][] = []
-          for (; next < end && entries.length < KEYS_EACH; next++) {
-            entries.push([scatteredKeyOf(next), values.of(next)])
-          }
-          return entries.length === 0 ? null : msetRequest(entries)
-        },
-      })
-      folder.tellLoaded(end, performance.now() - sinceMs)
-    }
-    return folder.loaded >= keys
-  } finally {
-    sockets.close()
+  while (folder.loaded < keys && performance.now() < endMs) {
+    const sinceMs = performance.now()
+    const end = Math.min(keys, folder.loaded + PART)
+    await loadKeys(cluster, folder.loaded, end)
+    folder.tellLoaded(end, performance.now() - sinceMs)
   }
-}
-
-/** Waits until tables are merged as far as they will be; false: the time was over first. */
-async function merged(cluster: TestCluster, endMs: number): Promise<boolean> {
-  const pids = cluster.nodes.map(({ pid }) => pid)
-  while (performance.now() < endMs) {
-    const [before, sinceMs] = [cpuUs(pids), performance.now()]
-    await pause(LOOK_MS)
-    const share = (cpuUs(pids) - before) / 1_000 / (performance.now() - sinceMs)
-    if (share < QUIET) return true
-  }
-  return false
+  return folder.loaded >= keys
 }
 
 async function measure(
@@ -135,10 +98,7 @@ async function measure(
 ): Promise<GrowthRow> {
   const leader = await cluster.leader()
   const nodes = [leader, ...cluster.others(leader)]
-  const members: Members = {
-    pids: nodes.map(({ pid }) => pid),
-    httpPorts: nodes.map(({ options }) => options.httpPort),
-  }
+  const members = membersOf(nodes)
   const run = async (operation: 'set' | 'get'): Promise<MeasuredFigures> => {
     const work = { operation, port: leader.options.redisPort, connections: CONNECTIONS, keys } as const
     await measuredLoad(members, { ...work, ms: WARM_UP_MS })

@@ -11,7 +11,7 @@ import { openCluster } from '../processes/cluster.ts'
 import { machine, summarize } from '../processes/figures.ts'
 import { ENTRY } from '../processes/node-process.ts'
 import { findRedisServer } from '../redis-server.ts'
-import type { Members } from './costs.ts'
+import { type Members, membersOf } from './costs.ts'
 import { type MeasuredFigures, measuredLoad, medians } from './measured-load.ts'
 import { openRedisReplicas, WAIT_REQUEST } from './redis-replicas.ts'
 import { printTable, withSpaces } from './table.ts'
@@ -33,8 +33,8 @@ const SHAPES: readonly Shape[] = [
   { work: 'SET at a follower', connections: 64 },
   { work: 'GET', connections: 64 },
 ]
-/** Before anything is counted: a program that has just started runs code that is not compiled yet. */
-const WARM_UPS = 3
+/** Before anything is counted: code that runs once for an entry is compiled only after some 5 000 of them. */
+const WARM_UPS = 6
 
 /** Where a load goes just now. */
 interface Target extends Members {
@@ -118,11 +118,7 @@ async function kvorum(name: string, entry: string): Promise<Competitor> {
       const leader = await cluster.leader()
       const nodes = [leader, ...cluster.others(leader)]
       const asked = work === 'SET at a follower' ? nodes[1] : leader
-      return {
-        pids: nodes.map(({ pid }) => pid),
-        httpPorts: nodes.map(({ options }) => options.httpPort),
-        port: asked?.options.redisPort ?? 0,
-      }
+      return { ...membersOf(nodes), port: asked?.options.redisPort ?? 0 }
     },
     close: () => cluster.close(),
   }

@@ -1,0 +1,41 @@
+/** Fills a cluster with keys for measuredLoad(), and waits until it has digested them. */
+import type { TestCluster } from '../processes/cluster.ts'
+import { cpuUs } from '../processes/figures.ts'
+import { pause } from '../processes/wait.ts'
+import { msetRequest, scatteredKeyOf, Values } from './requests.ts'
+import { respLoad } from './resp-load.ts'
+
+/** So many connections send commands of so many keys. */
+const LOADERS = 16
+const KEYS_EACH = 100
+/** Nodes that only keep in touch take less than this share of one core, all together. */
+const QUIET = 0.3
+const LOOK_MS = 2_000
+
+const values = new Values()
+
+/** Writes the keys with the numbers [from, to). */
+export async function loadKeys(cluster: TestCluster, from: number, to: number): Promise<void> {
+  const leader = await cluster.leader()
+  let next = from
+  await respLoad(leader.options.redisPort, LOADERS, {
+    next: () => {
+      const entries: [string, Buffer][] = []
+      for (; next < to && entries.length < KEYS_EACH; next++)
+        entries.push([scatteredKeyOf(next), values.of(next)])
+      return entries.length === 0 ? null : msetRequest(entries)
+    },
+  })
+}
+
+/** Waits until tables are merged as far as they will be; false: `endMs` came first. */
+export async function merged(cluster: TestCluster, endMs = Number.POSITIVE_INFINITY): Promise<boolean> {
+  const pids = cluster.nodes.map(({ pid }) => pid)
+  while (performance.now() < endMs) {
+    const [before, sinceMs] = [cpuUs(pids), performance.now()]
+    await pause(LOOK_MS)
+    const share = (cpuUs(pids) - before) / 1_000 / (performance.now() - sinceMs)
+    if (share < QUIET) return true
+  }
+  return false
+}
