@@ -1,6 +1,8 @@
 /** The log in normal operation: appends, reads, truncation, compaction, install, state. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { patch } from '../../testing/patch.ts'
+import { SimDiskFile } from '../../testing/sim/disk-file.ts'
 import { hardState, LogFixture, textEntry } from '../../testing/storage/log-fixture.ts'
 import { COMMIT_SIZE } from './format.ts'
 
@@ -25,6 +27,30 @@ test('appended entries and the hard state survive a restart', () => {
   fixture.open()
   assert.deepEqual(fixture.texts(), ['a', 'b'])
   assert.deepEqual(fixture.log.recovered(1).hardState, hardState(1, 1, 7))
+})
+
+test('no write changes a part of a page that the one before has not touched, and no file grows by that', (t) => {
+  const [pageBytes, segmentBytes] = [4096, 14_000]
+  const fixture = new LogFixture({ segmentBytes })
+  fixture.open()
+  const writes: { from: number; to: number }[] = []
+  const noting = (write: SimDiskFile['writeSync']): SimDiskFile['writeSync'] =>
+    function (this: SimDiskFile, offset, chunks, done) {
+      writes.push({ from: offset, to: offset + Buffer.concat(chunks).length })
+      write.call(this, offset, chunks, done)
+    }
+  t.after(patch(SimDiskFile.prototype, 'writeSync', noting))
+  const texts = Array.from({ length: 60 }, (_, i) => 'x'.repeat(1 + ((i * i * 37) % 5_000)))
+  for (const text of texts) fixture.appendTexts(1, text)
+  assert.equal(writes.length, texts.length)
+  for (const { from, to } of writes) {
+    const staysInPage = to <= Math.ceil(from / pageBytes) * pageBytes
+    assert.ok(staysInPage || to % pageBytes === 0 || to === segmentBytes, `${from} to ${to}`)
+    assert.ok(to <= segmentBytes, `${from} to ${to}`)
+  }
+  fixture.close()
+  fixture.open()
+  assert.deepEqual(fixture.texts(), texts)
 })
 
 test('appends are visible at once and acknowledged in order when durable', () => {

@@ -2,6 +2,9 @@
 import type { DiskFile } from '../disk.ts'
 import { SEGMENT_HEADER_SIZE } from './format.ts'
 
+const PAGE_BYTES = 4096
+const ZEROS = Buffer.alloc(PAGE_BYTES)
+
 export class Segment {
   readonly file: DiskFile
   readonly number: number
@@ -24,4 +27,18 @@ export class Segment {
   hasRoom(bytes: number): boolean {
     return this.offset + bytes <= this.size
   }
+
+  /**
+   * Zeros to write behind the next `bytes`, when these end in a page that no batch has touched: to change a part of a
+   * page that it does not have in memory, the system reads it from the medium first.
+   */
+  paddingBehind(bytes: number): Buffer | null {
+    const end = this.offset + bytes
+    const padded = Math.min(pageEnd(end), this.size)
+    return padded > end && padded > pageEnd(this.offset) ? ZEROS.subarray(0, padded - end) : null
+  }
+}
+
+function pageEnd(offset: number): number {
+  return Math.ceil(offset / PAGE_BYTES) * PAGE_BYTES
 }

@@ -189,6 +189,8 @@ export class LogWriter {
     this.#inFlight = batch
     this.#sinceMs = this.#options.clock.monotonicMs()
     this.#inFlightBytes = openingBytes + batch.bytes
+    const padding = segment.paddingBehind(this.#inFlightBytes)
+    if (padding !== null) chunks.push(padding)
     const { offset } = segment
     segment.offset += this.#inFlightBytes
     batch.segment = segment.number
