@@ -30,7 +30,11 @@ function entry(index: number, ...runs: (readonly Buffer[])[]): Entry {
 function fixture() {
   const engine = new KvEngine(new MapStore({ random: new SeededRandom(1), missShare: 0 }))
   const expected: string[] = []
-  const store = { isCold: true, expect: (key: string) => expected.push(key) }
+  const expect = (key: string): boolean => {
+    expected.push(key)
+    return !key.endsWith('cached')
+  }
+  const store = { isCold: true, expect }
   /** By their names: what stands before is the database's. */
   const names = (): string[] => expected.splice(0).map((key) => must(/[a-z]+$/.exec(key)?.[0], key))
   return { ahead: new ReadsAhead(engine, store), engine, store, names }
@@ -63,6 +67,27 @@ test('G6: the keys of a read are asked for as well', () => {
     args: [Buffer.from('a'), Buffer.from('b')],
   })
   assert.deepEqual(names(), ['a', 'b'])
+})
+
+test('G6: while no key needs the disk only a few entries are looked at, and all again when one does', () => {
+  const { ahead, names } = fixture()
+  const lookedAt = (key: string, entries: number): number => {
+    for (let i = 0; i < entries; i++) ahead.onEntries([entry(1, [command('set', key, '1')])])
+    return names().length
+  }
+  assert.equal(lookedAt('cached', 1_024), 1_024)
+  assert.equal(lookedAt('cached', 160), 10)
+  assert.equal(lookedAt('cold', 16), 1)
+  assert.equal(lookedAt('cold', 100), 100)
+})
+
+test('G6: reads of what is in the cache do not keep writes from being looked at', () => {
+  const { ahead, names } = fixture()
+  const read = { spec: must(commandTable.get('get'), 'GET'), database: 0, args: [Buffer.from('cached')] }
+  for (let i = 0; i < 1_024 + 160; i++) ahead.onRead(read)
+  assert.equal(names().length, 1_024 + 10)
+  ahead.onEntries([entry(1, [command('set', 'a', '1')])])
+  assert.deepEqual(names(), ['a'])
 })
 
 test('G7: a command that this version cannot read stops nothing: the applier will judge it', () => {

@@ -79,13 +79,14 @@ export class State {
   }
 
   /** Asks for the block in which get() will look for `key`, if it is in none of those before (G6). */
-  expect(key: ByteString): void {
+  expect(key: ByteString): boolean {
     const hash = hashKey(key)
-    if (this.inMemtable(key, hash)) return
+    if (this.inMemtable(key, hash)) return false
     for (const run of this.version.runs) {
       const part = run.find(key)
       if (part?.table.mayContain(hash)) return part.table.expectBlock(part.table.findBlock(key))
     }
+    return false
   }
 
   /** True when a memtable holds a record of `key`, deletions included. */

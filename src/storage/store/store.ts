@@ -187,8 +187,8 @@ class LogStructuredStore implements Store {
     return this.#options.disk.isCold
   }
 
-  expect(key: ByteString): void {
-    this.#state.expect(key)
+  expect(key: ByteString): boolean {
+    return this.#state.expect(key)
   }
 
   whenExpected(done: () => void): boolean {

@@ -181,11 +181,12 @@ export class Table {
     return bytes !== null && blockChecksum(bytes) === index.crc(block) ? this.#passing(block, bytes) : null
   }
 
-  /** passingBlock() will want it soon (G6). */
-  expectBlock(block: number): void {
+  /** passingBlock() will want it soon (G6). False: the disk is asked for nothing. */
+  expectBlock(block: number): boolean {
     const size = this.#index.blockSize(block)
-    if (this.#isDamaged || this.#slots[block] !== undefined || size > PASSING_BYTES) return
+    if (this.#isDamaged || this.#slots[block] !== undefined || size > PASSING_BYTES) return false
     this.#file.readAhead(this.#index.offset(block), size)
+    return true
   }
 
   /** Reads, checks and caches a block; `done` gets CORRUPT when it is not what was written. */

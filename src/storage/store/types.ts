@@ -160,8 +160,11 @@ export interface Store extends StateView {
 
   /** Records come from the medium: expect() pays. */
   readonly isCold: boolean
-  /** get() will be asked for `key` soon. A hint: it changes no answer, and holds no memory (G7). */
-  expect(key: ByteString): void
+  /**
+   * get() will be asked for `key` soon. A hint: it changes no answer, and holds no memory (G7). False: the disk was
+   * asked for nothing.
+   */
+  expect(key: ByteString): boolean
   /** Calls back when what was expected so far is in memory; false: there is nothing to wait for. */
   whenExpected(done: () => void): boolean
 
