@@ -73,7 +73,7 @@ function bench(): Promise<readonly object[]> {
     const steps = (quick ? [0.1, 0.3] : [1, 10, 30]).map((millions) => millions * MILLION)
     return growthBench({ steps, ms: 10_000 * share, folder, minutes }, print)
   }
-  if (caches) return cachesBench(rounds, 1_000 * share, print)
+  if (caches) return cachesBench(rounds, 8_000 * share, print)
   if (collections) {
     const types = values.types.split(',').filter((name) => name !== '')
     return collectionsBench({ sizes: values.members.split(',').map(Number), types, ms: 1_000 * share }, print)

@@ -1,7 +1,8 @@
 /**
  * `npm run bench -- --caches`: what it costs that data does not fit into the caches. Two clusters with the same small
  * caches take turns under the same load: one has ten times as much data as they hold, the other a third of it. Before
- * each turn all tables are read, for a system may forget files although it has room for them.
+ * each turn all tables are read, for a system may forget files although it has room for them: what is measured are
+ * misses that the system's memory serves.
  */
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -22,7 +23,7 @@ const KEY_BYTES = 200
 const SHARES = [1 / 3, 10]
 const CONNECTIONS = 64
 /** Rounds before anything is counted. */
-const WARM_UPS = 8
+const WARM_UPS = 2
 
 type Operation = 'set' | 'get'
 
@@ -39,7 +40,7 @@ interface Filled {
   readonly keys: number
 }
 
-/** `ms`: of one turn. */
+/** `ms`: of one turn of writes; long enough for several flushes, which are part of what writes cost. */
 export async function cachesBench(
   rounds: number,
   ms: number,
@@ -56,7 +57,7 @@ export async function cachesBench(
       await loadKeys(filled.cluster, 0, filled.keys)
       await merged(filled.cluster)
     }
-    const rows = [...(await inTurns(all, 'set', rounds, ms)), ...(await inTurns(all, 'get', rounds, ms))]
+    const rows = [...(await inTurns(all, 'set', rounds, ms)), ...(await inTurns(all, 'get', rounds, ms / 8))]
     const cells = rows.map((row) => [
       row.operation.toUpperCase(),
       withSpaces(row.keys),
@@ -91,6 +92,8 @@ async function inTurns(
       const load = { operation, port: leader.options.redisPort, connections: CONNECTIONS, ms, keys }
       const found = await measuredLoad(membersOf([leader, ...cluster.others(leader)]), load)
       if (round > 0) figures.push(found)
+      // Or its merges would fall into the turn of the other.
+      if (operation === 'set') await merged(cluster)
     }
   }
   const fitting = turns[0]?.figures ?? []
