@@ -29,24 +29,26 @@ test('appended entries and the hard state survive a restart', () => {
   assert.deepEqual(fixture.log.recovered(1).hardState, hardState(1, 1, 7))
 })
 
-test('no write changes a part of a page that the one before has not touched, and no file grows by that', (t) => {
+test('a write that ends in a new page fills it with zeros, and no file grows by that', (t) => {
   const [pageBytes, segmentBytes] = [4096, 14_000]
+  const pageEnd = (offset: number): number => Math.ceil(offset / pageBytes) * pageBytes
   const fixture = new LogFixture({ segmentBytes })
   fixture.open()
-  const writes: { from: number; to: number }[] = []
+  let last = { offset: 0, bytes: Buffer.alloc(0) }
   const noting = (write: SimDiskFile['writeSync']): SimDiskFile['writeSync'] =>
     function (this: SimDiskFile, offset, chunks, done) {
-      writes.push({ from: offset, to: offset + Buffer.concat(chunks).length })
+      last = { offset, bytes: Buffer.concat(chunks) }
       write.call(this, offset, chunks, done)
     }
   t.after(patch(SimDiskFile.prototype, 'writeSync', noting))
   const texts = Array.from({ length: 60 }, (_, i) => 'x'.repeat(1 + ((i * i * 37) % 5_000)))
-  for (const text of texts) fixture.appendTexts(1, text)
-  assert.equal(writes.length, texts.length)
-  for (const { from, to } of writes) {
-    const staysInPage = to <= Math.ceil(from / pageBytes) * pageBytes
-    assert.ok(staysInPage || to % pageBytes === 0 || to === segmentBytes, `${from} to ${to}`)
-    assert.ok(to <= segmentBytes, `${from} to ${to}`)
+  for (const text of texts) {
+    const before = fixture.log.status().bytesWritten
+    fixture.appendTexts(1, text)
+    const batchBytes = fixture.log.status().bytesWritten - before
+    const end = last.offset + batchBytes
+    const zeros = end <= pageEnd(last.offset) ? 0 : Math.min(pageEnd(end), segmentBytes) - end
+    assert.deepEqual(last.bytes.subarray(batchBytes), Buffer.alloc(zeros), `${last.offset} to ${end}`)
   }
   fixture.close()
   fixture.open()

@@ -1,7 +1,10 @@
 /** The order of a memtable's keys: every range gets its keys, and pays for no others than those of its side. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { expiryRangeUntil } from '../../engine/keyspace/expiry-index.ts'
+import { recordPrefix } from '../../engine/keyspace/keys.ts'
 import { patch } from '../../testing/patch.ts'
+import { StoreFixture } from '../../testing/storage/store-fixture.ts'
 import { Arena } from './arena.ts'
 import { hashKey } from './hash.ts'
 import { Memtable } from './memtable.ts'
@@ -20,17 +23,13 @@ const KEYS = [
   'a',
 ]
 
-function put(memtable: Memtable, key: string): void {
-  memtable.put(key, hashKey(key), 1, null)
-}
-
 function keysOf(memtable: Memtable, from: string, to: string | null): string[] {
   return memtable.orderedRuns(from, to).flatMap((run) => Array.from(run.places, (_, at) => run.key(at)))
 }
 
 test('the runs for a range hold each of its keys once, wherever it begins and ends', () => {
   const memtable = new Memtable()
-  for (const key of KEYS.toReversed()) put(memtable, key)
+  for (const key of KEYS.toReversed()) memtable.put(key, hashKey(key), 1, null)
   for (const from of KEYS) {
     for (const to of [...KEYS, null]) {
       const isWithin = (key: string): boolean => key >= from && (to === null || key < to)
@@ -48,15 +47,16 @@ test('to look for what is due compares no keys of clients', (t) => {
       return order.call(this, a, b)
     }
   t.after(patch(Arena.prototype, 'order', count))
+  const due = expiryRangeUntil(1_000)
   const comparedFor = (to: string | null): number => {
-    const memtable = new Memtable()
+    const store = new StoreFixture({ memtableBytes: 2 ** 20 }).open()
     compared = 0
     for (let n = 0; n < 100; n++) {
-      put(memtable, `${CLIENTS}\x01${n}`)
-      memtable.orderedRuns(`${SYSTEM}\x01`, to)
+      store.put(`${recordPrefix(1)}${n}`, Buffer.from('value'))
+      store.range(due.from, to, 1)
     }
     return compared
   }
-  assert.equal(comparedFor(`${SYSTEM}\x02`), 0)
+  assert.equal(comparedFor(due.to), 0)
   assert.ok(comparedFor(null) > 100)
 })

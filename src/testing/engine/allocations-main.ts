@@ -56,7 +56,7 @@ function set(): void {
   parser.release()
   engine.beginEntry(NOW_MS)
   engine.advanceFloor(SESSION, sequence)
-  engine.executeWrite(decodeCommand(bytes, 0), SESSION, sequence)
+  engine.executeWrite(decodeCommand(bytes, 0), SESSION, sequence, false)
   store.endEntry(++sequence, 1)
 }
 
