@@ -45,6 +45,9 @@ const ALONE: ReadonlySet<string> = new Set([
   'time',
 ])
 
+/** Those of them that are not sure to be mere reads. */
+const MAY_CHANGE = /^(?:s?publish|sort|kvorum|acl|config|slowlog|latency)\b/
+
 interface Wanted {
   readonly entry: CommandEntry
   readonly args: readonly Buffer[]
@@ -96,7 +99,7 @@ async function run(call: Call, given: readonly Buffer[]): Promise<Buffer> {
 
 /** With an Idempotency-Key it takes effect once, and repeats get its reply. */
 async function execute(call: Call, command: Command): Promise<Buffer> {
-  const idempotency = idempotencyOf(call)
+  const idempotency = isForWrites(call) && command.spec.kind === 'read' ? null : idempotencyOf(call)
   const reading = readingOf(call)
   if (idempotency === null) {
     const values = command.spec.kind === 'read' ? command.args.length : 0
@@ -108,12 +111,17 @@ async function execute(call: Call, command: Command): Promise<Buffer> {
   return reply
 }
 
+/** ?once */
+function isForWrites({ query }: Call): boolean {
+  return query.choice('once', ['all', 'writes'], 'all') === 'writes'
+}
+
 async function runHere(
   call: Call,
   { spec, local, stats }: CommandEntry & { local: LocalCommand },
   { database, args }: Command,
 ): Promise<Buffer> {
-  if (call.header('idempotency-key') !== null) {
+  if (call.header('idempotency-key') !== null && !(isForWrites(call) && !MAY_CHANGE.test(spec.name))) {
     throw new ProblemError('BAD_REQUEST', `${spec.name.toUpperCase()} takes no Idempotency-Key`)
   }
   const { door } = call

@@ -42,6 +42,11 @@ export const idempotencyKey = header(
   'A request with the same key takes effect once: later ones get the first answer, with Idempotency-Replayed.',
   { type: 'string', minLength: 1, maxLength: IDEMPOTENCY_KEY_BYTES },
 )
+export const once = query(
+  'once',
+  'writes: the Idempotency-Key is for commands that write; others ignore it, so that reads stay out of the log.',
+  { enum: ['all', 'writes'], default: 'all' },
+)
 export const condition: readonly Parameter[] = [
   header('If-Match', '"<revision>", a list of them, or * for any key that exists.'),
   header('If-None-Match', '"<revision>", a list of them, or * for a key that does not exist.'),
@@ -97,6 +102,7 @@ export const after = query(
 export const lastEventId = header('Last-Event-ID', 'As ?after; browsers send it when they connect again.')
 export const live: readonly Parameter[] = [
   query('sql', 'SELECT … FROM namespace.table [WHERE …].', text),
+  query('params', 'A JSON array with the values of $1, $2 and so on.', text),
   query('from', 'What has changed behind this `_seq`, and no rows before it.', {
     type: 'integer',
     minimum: 0,

@@ -153,7 +153,7 @@ const otherRoutes: readonly ApiRoute[] = [
     tag: 'transactions',
     summary: 'Many operations at one moment',
     description: 'All of them take effect, at one revision, or none does.',
-    parameters: writing,
+    parameters: [...reading, idempotencyKey],
     body: json('In the order in which they run.', reference('BatchRequest'), {
       ops: [
         { op: 'set', key: 'user:1', value: 'Ada', ttl: '1h' },
@@ -172,7 +172,7 @@ const otherRoutes: readonly ApiRoute[] = [
     tag: 'transactions',
     summary: 'Compares, then one of two lists of operations',
     description: '`then` runs when every compare holds, else `else`; all at one moment.',
-    parameters: writing,
+    parameters: [...reading, idempotencyKey],
     body: json('Any of the three may be left out.', reference('TxnRequest'), {
       compare: [{ key: 'seat:12', exists: false }],
       then: [{ op: 'set', key: 'seat:12', value: 'Ada' }],
@@ -240,7 +240,7 @@ const otherRoutes: readonly ApiRoute[] = [
     description:
       'Commands that belong to a connection (MULTI, SUBSCRIBE, SELECT…) are refused. What the cluster executes takes ' +
       'an Idempotency-Key; errors are not kept under it.',
-    parameters: [...reading, idempotencyKey],
+    parameters: [...reading, idempotencyKey, parameters.once],
     body: json('The command and its arguments: text, numbers, or {"base64": …}.', reference('Command'), [
       'SET',
       'greeting',
