@@ -22,7 +22,7 @@ import type { Actor } from '../queries/actor.ts'
 import type { QueryHost } from '../queries/host.ts'
 import { PlanCache, type PlannedCall } from '../queries/plan-cache.ts'
 import { checkRights, toldTo } from '../queries/rights.ts'
-import type { LiveError, LiveShape } from './live.ts'
+import type { LiveError, LiveRequest, LiveShape } from './live.ts'
 
 /** Why a subscription cannot begin, or go on. */
 export class LiveFailure extends Error {
@@ -82,6 +82,12 @@ const CODES: Readonly<Partial<Record<SqlErrorName, LiveError>>> = {
 }
 const FORM = 'a live query is SELECT … FROM namespace.table [WHERE …]'
 
+type LiveText = Pick<LiveRequest, 'sql' | 'parameters'>
+
+export function textBytesOf({ sql, parameters }: LiveText): number {
+  return Buffer.byteLength(sql) + (parameters?.bytes ?? 0)
+}
+
 export class LivePlans {
   readonly #host: QueryHost
   readonly #forms: PlanCache<LiveForm>
@@ -98,9 +104,9 @@ export class LivePlans {
   }
 
   /** As schema and rights are now; `moment` is that of the subscription. Throws LiveFailure. */
-  get(sql: string, moment: Moment, actor: Actor): LivePlan {
+  get(asked: LiveText, moment: Moment, actor: Actor): LivePlan {
     try {
-      return this.#get(sql, moment, actor)
+      return this.#get(asked, moment, actor)
     } catch (error) {
       if (!(error instanceof SqlFailure)) throw error
       const told = toldTo(actor.role, error)
@@ -108,16 +114,18 @@ export class LivePlans {
     }
   }
 
-  #get(sql: string, moment: Moment, actor: Actor): LivePlan {
-    if (Buffer.byteLength(sql) > limits.liveTextBytes)
+  #get(asked: LiveText, moment: Moment, actor: Actor): LivePlan {
+    const { sql, parameters: { values: parameters = [] } = {} } = asked
+    if (textBytesOf(asked) > limits.liveTextBytes)
       throw new LiveFailure('INVALID_SQL', `a live query has at most ${limits.liveTextBytes} bytes`)
     const [parsed, ...others] = parse(sql)
     if (parsed === undefined || others.length > 0) throw new LiveFailure('INVALID_SQL', FORM)
-    if (parsed.parameters > 0) throw new SqlFailure('MISSING_PARAMETER', [`${parsed.parameters}`, '0'])
+    if (parsed.parameters > parameters.length)
+      throw new SqlFailure('MISSING_PARAMETER', [`${parsed.parameters}`, `${parameters.length}`])
     const { catalogue } = this.#host.engine.tables
     const surroundings = { catalogue, namespace: NAMESPACE }
     checkRights(actor, parsed.statement, surroundings)
-    const { plan: form, inputs } = this.#forms.get({ parsed, parameters: [], ...surroundings })
+    const { plan: form, inputs } = this.#forms.get({ parsed, parameters, ...surroundings })
     const values = valuesOf(form.taken, { values: inputs.values, moment })
     const writer = new ByteWriter()
     for (const value of values) writeValue(writer, value)

@@ -2,13 +2,15 @@
 
 import type { Value } from '../../sql/types/value.ts'
 import type { ExecuteOptions } from '../execute.ts'
-import type { ResultColumn } from '../queries/request.ts'
+import type { ParameterValue, ResultColumn } from '../queries/request.ts'
 
 export interface LiveRequest {
   /** Of the subscription, as its client names it, and of what carries it: `system.live` shows both. */
   readonly id: string
   readonly connection: string
   readonly sql: string
+  /** For $1, $2 and so on, and the size of the text in which they came. */
+  readonly parameters?: { readonly values: readonly ParameterValue[]; readonly bytes: number } | undefined
   /**
    * Goes on behind this `_seq`: only what has changed since is told, as changes. Null: begins with the rows; 0: with
    * all of them, whatever `lastRows` says.

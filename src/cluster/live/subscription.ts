@@ -31,7 +31,14 @@ import { OriginMoment } from '../queries/writes/origin-moment.ts'
 import { type Beginning, beginningOf } from './beginning.ts'
 import { InitialRows } from './initial-rows.ts'
 import type { LiveChange, LiveError, LiveFacts, LiveRequest, LiveSink, LiveSubscription } from './live.ts'
-import { LiveFailure, type LiveForm, type LivePlan, type LivePlans, tooOld } from './live-plan.ts'
+import {
+  LiveFailure,
+  type LiveForm,
+  type LivePlan,
+  type LivePlans,
+  textBytesOf,
+  tooOld,
+} from './live-plan.ts'
 import { type LiveMember, LiveQuery } from './live-query.ts'
 
 /** R15's time: a client that takes nothing for so long is told to come back. */
@@ -102,7 +109,7 @@ export class Subscription implements Task, LiveMember, LiveSubscription {
 
   /** Of what its client said. */
   get textBytes(): number {
-    return Buffer.byteLength(this.#request.sql) + Buffer.byteLength(this.#request.id)
+    return textBytesOf(this.#request) + Buffer.byteLength(this.#request.id)
   }
 
   get facts(): LiveFacts {
@@ -236,7 +243,7 @@ export class Subscription implements Task, LiveMember, LiveSubscription {
     const actor = actorOf(principal)
     if (actor === null) throw new LiveFailure('UNAUTHORIZED', 'the account is gone')
     this.#account = principal.account?.now ?? null
-    const plan = this.#hub.plans.get(this.#request.sql, this.#moment, actor)
+    const plan = this.#hub.plans.get(this.#request, this.#moment, actor)
     this.#moment.beginRows()
     this.#reader = new LiveQuery(plan)
     if (before !== null && !this.#fits(before.plan.form, plan.form)) throw tooOld()

@@ -4,7 +4,7 @@
  */
 import type { Socket } from 'node:net'
 import type { WebSocket } from 'ws'
-import type { Session } from '../../cluster/execute.ts'
+import type { ExecuteOptions, Session } from '../../cluster/execute.ts'
 import type { Timer } from '../../lib/clock.ts'
 import { setPatientTimer } from '../../lib/patient-timer.ts'
 import { errorMeaning } from '../../protocol/errors.ts'
@@ -16,11 +16,12 @@ import type { HttpClient } from '../http/http-client.ts'
 import { errorMessage, nameOf } from '../http/live/messages.ts'
 import type { Refusal } from '../http/safety.ts'
 import { authorize } from '../security/authorization.ts'
-import { type Identity, watchStanding } from '../security/identity.ts'
+import { AS_STRANGER, type Identity, watchStanding } from '../security/identity.ts'
 import { ROOT_USER } from '../security/tokens.ts'
 import { MessageRate } from './message-rate.ts'
 import { RefusedSubscription, readRequest, type Subscription, UnreadableMessage } from './requests.ts'
 import { Subscribed } from './subscribed.ts'
+import { Watched } from './watched.ts'
 
 const LOGIN_MS = 3_000
 const BEAT_MS = 5_000
@@ -48,10 +49,11 @@ export interface SocketParts {
 export class SocketConnection implements Flushable {
   readonly #door: Door
   readonly #parts: SocketParts
-  readonly #subscriptions = new Map<string, Subscribed>()
+  readonly #subscriptions = new Map<string, Subscribed | Watched>()
   readonly #rate: MessageRate
   readonly #claim: Claim
   readonly #waiter: Waiter = { bytes: 1, go: () => this.#hasRoomAgain() }
+  #who = AS_STRANGER
   #whenIn: (() => void) | null = null
   /** Messages that wait until it is known who the client is. */
   #held: [data: Buffer, isBinary: boolean][] | null = null
@@ -118,7 +120,7 @@ export class SocketConnection implements Flushable {
     if (socket.writableLength >= ROOM_BYTES) webSocket.pause()
   }
 
-  forget(subscription: Subscribed): void {
+  forget(subscription: Subscribed | Watched): void {
     if (this.#subscriptions.get(subscription.id) === subscription) this.#subscriptions.delete(subscription.id)
   }
 
@@ -160,6 +162,7 @@ export class SocketConnection implements Flushable {
     const request = readRequest(text)
     if (request.kind === 'authenticate') this.#authenticate(request.authorization)
     else if (request.kind === 'subscribe') this.#subscribe(request.subscription)
+    else if (request.kind === 'watch') this.#watch(request.id, request.query)
     else if (request.kind === 'unsubscribe') this.#subscriptions.get(request.id)?.close()
   }
 
@@ -184,6 +187,7 @@ export class SocketConnection implements Flushable {
     this.#login?.cancel()
     this.#whenIn?.()
     this.#whenIn = null
+    this.#who = who
     this.#parts.client.principal = principal
     this.#letGo()
     // What it may read is judged where its queries are.
@@ -198,8 +202,8 @@ export class SocketConnection implements Flushable {
     this.close(1008, message)
   }
 
-  #subscribe(request: Subscription): void {
-    const { id } = request
+  /** Throws when there can be no subscription of this name. */
+  #makeRoom(id: string): void {
     if (this.#whenIn !== null) {
       throw new RefusedSubscription(id, 'AUTH_REQUIRED', 'Authentication required before subscribing')
     }
@@ -208,12 +212,26 @@ export class SocketConnection implements Flushable {
     if (this.#subscriptions.size >= limits.socketSubscriptions) {
       throw new RefusedSubscription(id, 'SUBSCRIPTION_LIMIT_EXCEEDED', 'Maximum subscriptions reached')
     }
+  }
+
+  #subscribe(request: Subscription): void {
+    this.#makeRoom(request.id)
+    const subscribed = new Subscribed(this, request.id)
+    this.#subscriptions.set(request.id, subscribed)
+    subscribed.open(this.#door, { ...request, connection: this.#parts.client.peer }, this.#options(this.#who))
+  }
+
+  #watch(id: string, query: string): void {
+    this.#makeRoom(id)
+    const who = this.#who
+    const watched = new Watched(this.#door, this, id)
+    this.#subscriptions.set(id, watched)
+    watched.open(query, { who, peer: this.#parts.client.peer, options: () => this.#options(who) })
+  }
+
+  #options({ principal }: Identity): ExecuteOptions {
     const { gate, clock } = this.#door
-    const subscribed = new Subscribed(this, id)
-    this.#subscriptions.set(id, subscribed)
-    const { session, client } = this.#parts
-    const options = gate.executeOptions(session, client.principal, clock.monotonicMs())
-    subscribed.open(this.#door, { ...request, connection: client.peer }, options)
+    return gate.executeOptions(this.#parts.session, principal, clock.monotonicMs())
   }
 
   #refuse(id: string, code: string, message: string): void {

@@ -1,5 +1,8 @@
-/** What clients of /v1/ws may say, in KalamDB's words. Members that nobody knows are ignored. */
+/** What clients of /v1/ws may say, in KalamDB's words but for watches. Members that nobody knows are ignored. */
 import type { IncomingHttpHeaders } from 'node:http'
+import type { LiveRequest } from '../../cluster/live/live.ts'
+import { type Json, readJson } from '../../lib/exact-json.ts'
+import { liveParameters } from '../http/live/parameters.ts'
 
 /** Rows of a batch, when the client does not say. */
 const BATCH_ROWS = 1_000
@@ -12,6 +15,8 @@ export type SocketRequest =
   /** `authorization` as the header has it. */
   | { readonly kind: 'authenticate'; readonly authorization: string }
   | { readonly kind: 'subscribe'; readonly subscription: Subscription }
+  /** `query` as that of GET /v1/watch. */
+  | { readonly kind: 'watch'; readonly id: string; readonly query: string }
   | { readonly kind: 'unsubscribe'; readonly id: string }
   /** All batches are sent without being asked for, and every message is a sign of life. */
   | { readonly kind: 'nothing' }
@@ -19,6 +24,7 @@ export type SocketRequest =
 export interface Subscription {
   readonly id: string
   readonly sql: string
+  readonly parameters: LiveRequest['parameters']
   readonly from: number | null
   readonly lastRows: number | null
   readonly batchRows: number
@@ -50,7 +56,13 @@ export function readRequest(text: string): SocketRequest {
     case 'subscribe':
       return {
         kind: 'subscribe',
-        subscription: subscriptionOf(objectOf(message.subscription, 'subscription')),
+        subscription: subscriptionOf(objectOf(message.subscription, 'subscription'), text),
+      }
+    case 'watch':
+      return {
+        kind: 'watch',
+        id: idOf(textOf(message.subscription_id, 'subscription_id')),
+        query: textOf(message.query, 'query'),
       }
     case 'unsubscribe':
       return { kind: 'unsubscribe', id: textOf(message.subscription_id, 'subscription_id') }
@@ -83,11 +95,25 @@ function authorizationOf({ method, token, username, user, password }: Members): 
   return `Basic ${Buffer.from(pair).toString('base64')}`
 }
 
-function subscriptionOf({ id: given, sql, options }: Members): Subscription {
-  const id = textOf(given, 'subscription.id')
-  if (id.trim() === '') {
-    throw new RefusedSubscription('subscribe', 'INVALID_SUBSCRIPTION_ID', 'Subscription ID cannot be empty')
+function idOf(id: string): string {
+  if (id.trim() !== '') return id
+  throw new RefusedSubscription('subscribe', 'INVALID_SUBSCRIPTION_ID', 'Subscription ID cannot be empty')
+}
+
+/** The message is read once more, so that numbers keep their digits. */
+function parametersIn(id: string, message: string): LiveRequest['parameters'] {
+  try {
+    const { subscription } = readJson(message) as unknown as { subscription: { params: Json } }
+    const parameters = liveParameters(subscription.params)
+    if (parameters !== null) return parameters
+  } catch {
+    // Nested too deep.
   }
+  throw new RefusedSubscription(id, 'INVALID_SQL', 'params is an array')
+}
+
+function subscriptionOf({ id: given, sql, params, options }: Members, message: string): Subscription {
+  const id = idOf(textOf(given, 'subscription.id'))
   const said = options === undefined || options === null ? {} : objectOf(options, 'options')
   const number = (name: string, least: number): number | null => {
     const value = said[name]
@@ -99,6 +125,7 @@ function subscriptionOf({ id: given, sql, options }: Members): Subscription {
   return {
     id,
     sql: textOf(sql, 'subscription.sql'),
+    parameters: params === undefined || params === null ? undefined : parametersIn(id, message),
     from: number('from', 0) ?? number('from_seq_id', 0),
     lastRows: number('last_rows', 0),
     batchRows: Math.min(number('batch_size', 1) ?? BATCH_ROWS, BATCH_ROWS_MAX),

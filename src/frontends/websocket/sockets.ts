@@ -1,5 +1,5 @@
 /**
- * The WebSockets of a node, /v1/ws: live queries as KalamDB's clients speak them. The frames are `ws`'s business, which
+ * The WebSockets of a node, /v1/ws: live queries as KalamDB's clients speak them, and watches. The frames are `ws`'s business, which
  * is loaded with the first of them.
  */
 import type { IncomingMessage } from 'node:http'

@@ -23,7 +23,7 @@ export const subscribe: SchemaRunner<'subscribe'> = (host, call, { sql, options:
   }
   answer(host, call, done, () => {
     try {
-      new LivePlans(host).get(sql, new OriginMoment(host, call.actor.user), call.actor)
+      new LivePlans(host).get({ sql }, new OriginMoment(host, call.actor.user), call.actor)
     } catch (error) {
       if (error instanceof LiveFailure) throw new SqlFailure('INVALID_OPTION', [error.message], at)
       throw error

@@ -2,7 +2,8 @@
  * GET /v1/live: a live query as server-sent events or as lines of JSON, in the same messages as over a WebSocket. The
  * id of an event is where to go on behind it, which browsers do by themselves.
  */
-import type { LiveError, LiveSubscription } from '../../../cluster/live/live.ts'
+import type { LiveError, LiveRequest, LiveSubscription } from '../../../cluster/live/live.ts'
+import { readJson } from '../../../lib/exact-json.ts'
 import type { ErrorCode } from '../../../protocol/errors.ts'
 import { peerOf } from '../../connection/ends.ts'
 import { watchStanding } from '../../security/identity.ts'
@@ -14,6 +15,7 @@ import { stamp } from '../v1/answer.ts'
 import { readingOf } from '../v1/ask.ts'
 import type { Native } from '../v1/native.ts'
 import { LiveFeed, type LiveOutput } from './feed.ts'
+import { liveParameters } from './parameters.ts'
 
 /** The one subscription of the stream. */
 const ID = 'live'
@@ -42,6 +44,7 @@ export async function live(call: Call, { streams }: Native): Promise<void> {
     id: ID,
     connection: peerOf(call.request.raw.socket),
     sql,
+    parameters: parametersOf(call),
     from: goesOnFrom(call) ?? count('from', 0),
     lastRows: count('last_rows', 0),
     batchRows: query.integer('batch_size', 1, BATCH_ROWS, BATCH_ROWS),
@@ -60,6 +63,18 @@ export async function live(call: Call, { streams }: Native): Promise<void> {
       stream.opened(opened),
     )
   })
+}
+
+function parametersOf({ query }: Call): LiveRequest['parameters'] {
+  const text = query.text('params')
+  if (text === null) return undefined
+  try {
+    const parameters = liveParameters(readJson(text))
+    if (parameters !== null) return parameters
+  } catch {
+    // No JSON is no list either.
+  }
+  throw badRequest('?params', text, 'a JSON array')
 }
 
 /** Of a browser that connects again. */

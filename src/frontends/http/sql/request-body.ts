@@ -37,7 +37,7 @@ export function sqlBodyOf(call: Call): SqlBody {
 }
 
 /** Numbers keep their digits. Lists of numbers are embeddings; what else is nested is JSON, as its text. */
-function parameterOf(value: Json): ParameterValue {
+export function parameterOf(value: Json): ParameterValue {
   if (typeof value !== 'object' || value === null || value instanceof JsonNumber) return value
   if (Array.isArray(value) && value.every((element) => typeof element === 'number')) return value
   return writeJson(value)

@@ -16,7 +16,7 @@ const DATABASES = 16
 export const IDEMPOTENCY_KEY_BYTES = limits.idempotencyKeyBytes - 15
 
 /** ?db */
-export function databaseOf({ query }: Call): number {
+export function databaseOf({ query }: Pick<Call, 'query'>): number {
   return query.integer('db', 0, DATABASES - 1, 0)
 }
 

@@ -1,0 +1,68 @@
+/** Where a watch begins, and why it cannot: the same for a request and for a WebSocket. */
+import type { ExecuteOptions, Result } from '../../../cluster/execute.ts'
+import type { Watch, WatchOptions } from '../../../cluster/watches/watch.ts'
+import { kvCommand } from '../../../engine/kv/kv-command.ts'
+import type { Command } from '../../../protocol/commands.ts'
+import { decodeKvReply, isKvFailure } from '../../../protocol/kv-reply.ts'
+import { limits } from '../../../protocol/limits.ts'
+import type { Door } from '../../door.ts'
+import { badRequest, ProblemError } from '../problem.ts'
+
+const POSITION = /^(\d{1,16})(?:-(\d{1,10}))?$/
+/** Reads nothing: its reply tells the revision. */
+const ANY_READ = kvCommand(0, { compares: [], then: [], otherwise: [], idempotency: null })
+
+export interface Position {
+  readonly after: number
+  readonly afterSub?: number
+}
+
+export interface Watcher {
+  /** Whose watch it is; the time of a command counts from the call. */
+  options(): ExecuteOptions
+  read(command: Command): Promise<Result>
+  isGone(): boolean
+  /** There is something to take. */
+  onReady(): void
+}
+
+/** Of the id of an event, or a revision; null: from now on. `what` names it in a refusal. */
+export function parsePosition({ executor }: Door, what: string, text: string | null): Position {
+  if (text === null) return { after: executor.position().revision }
+  const match = POSITION.exec(text)
+  const after = Number(match?.[1] ?? Number.NaN)
+  if (!Number.isSafeInteger(after))
+    throw badRequest(what, text, 'a revision, or the id of an event such as 42-0')
+  const sub = match?.[2]
+  return sub === undefined ? { after } : { after, afterSub: Number(sub) }
+}
+
+/** Null: its client has gone meanwhile. Throws ProblemError. */
+export async function openWatch(door: Door, wish: WatchOptions, watcher: Watcher): Promise<Watch | null> {
+  const { executor, gate } = door
+  const oldest = executor.oldestWatchRevision
+  if (wish.after < oldest) {
+    throw new ProblemError('COMPACTED', `this node's history begins behind ${oldest}`, { oldest })
+  }
+  if (wish.after > executor.position().revision) await refuseForeign(watcher, wish.after)
+  if (watcher.isGone()) return null
+  const opened = await new Promise<Watch | 'forbidden' | null>((resolve) => {
+    gate.watch(watcher.options(), wish, watcher.onReady, resolve)
+  })
+  if (opened === 'forbidden') throw new ProblemError('FORBIDDEN', '')
+  if (opened === null)
+    throw new ProblemError('OVERLOADED', `${limits.watchers} watches are open at this node`)
+  return opened
+}
+
+/**
+ * A client is ahead of this node. Either the node lags behind, or the client's revisions are of another history: the
+ * data was removed since, and waiting for them would miss what came before them. A linearizable read tells, if any.
+ */
+async function refuseForeign(watcher: Watcher, after: number): Promise<void> {
+  const result = await watcher.read(ANY_READ).catch(() => null)
+  const state = result === null || result.error !== null ? null : decodeKvReply(result.reply)
+  if (state === null || isKvFailure(state) || state.revision >= after) return
+  const newest = state.revision
+  throw new ProblemError('COMPACTED', `the last change of this cluster is ${newest}`, { newest })
+}

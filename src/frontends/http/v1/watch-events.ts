@@ -1,0 +1,33 @@
+/** What a watch tells, as JSON, whatever carries it. */
+import type { Watch, WatchEvent } from '../../../cluster/watches/watch.ts'
+import type { Door } from '../../door.ts'
+import { bytesJson, detailsJson } from './values.ts'
+
+/** What is taken from the history at a time. */
+const TAKE_EVENTS = 500
+const TAKE_BYTES = 64 * 1024
+
+type EventJson = Record<string, unknown>
+
+export function takeEvents(watch: Watch): ReturnType<Watch['take']> {
+  return watch.take(TAKE_EVENTS, TAKE_BYTES)
+}
+
+export function eventJson({ revision, sub, kind, key, item, database, other }: WatchEvent): EventJson {
+  const json: EventJson = { id: `${revision}-${sub}`, event: kind, revision }
+  if (key !== null) Object.assign(json, bytesJson('key', key))
+  if (item !== null) json.item = detailsJson(item, item.updatedAt)
+  if (kind === 'flush' || kind === 'swap') json.database = database
+  if (kind === 'swap') json.other_database = other
+  return json
+}
+
+/** Tells how far the client is (everything up to here was sent, or is of no concern to it), and the node. */
+export function progressJson({ executor }: Door, { revision }: Watch): EventJson {
+  const { leader } = executor.position()
+  return { id: String(revision), event: 'progress', revision, leader: leader === '' ? null : leader }
+}
+
+export function compactedJson({ executor }: Door, { revision }: Watch): EventJson {
+  return { id: String(revision), event: 'compacted', revision, oldest: executor.oldestWatchRevision }
+}
