@@ -1,0 +1,118 @@
+/**
+ * A lease that its holder renews for as long as he runs. The cluster counts its time from when a renewal applies, the
+ * holder from when he sent it: so he gives it up before the cluster does.
+ */
+import { durationOf } from '../keys/operations.ts'
+import { hasCode, KvorumError } from '../link/error.ts'
+import type { Link } from '../link/link.ts'
+import { Scope, sleep } from '../link/scope.ts'
+import type { CallOptions } from '../link/settings.ts'
+
+declare global {
+  interface SymbolConstructor {
+    readonly asyncDispose: unique symbol
+  }
+}
+
+/** Of a new lease. */
+export interface LeaseOptions extends CallOptions {
+  /** How long it outlives its holder: 10 s unless given, 1 s at least. */
+  readonly ttlMs?: number | undefined
+}
+
+const TTL_MS = 10_000
+/** Clocks run at different speeds. */
+const TRUSTED = 0.99
+/** Renewals within its time: some may fail. */
+const RENEWALS = 3
+const AGAIN_MS = 100
+
+/** Keys that are set with it are deleted together, when it is released or its holder stops renewing it. */
+export class Lease {
+  /** By which others can put keys under it, and the HTTP API knows it. */
+  readonly id: number
+  readonly #link: Link
+  readonly #ttlMs: number
+  readonly #scope = new Scope()
+  /** By this process's monotonic clock. */
+  #endsMs = 0
+  #cancelEnd = (): void => {}
+
+  private constructor(link: Link, id: number, ttlMs: number) {
+    this.#link = link
+    this.id = id
+    this.#ttlMs = ttlMs
+  }
+
+  /** @internal */
+  static async grant(link: Link, options: LeaseOptions): Promise<Lease> {
+    const { ttlMs = TTL_MS } = options
+    const body = JSON.stringify({ ttl: durationOf(ttlMs) })
+    let sentMs = performance.now()
+    const { id } = await link.ask<{ id: number }>({ path: '/v1/leases', body, kind: 'harmless' }, options)
+    const lease = new Lease(link, id, ttlMs)
+    // Through a failover the answer may have taken much of its time.
+    if (performance.now() - sentMs > ttlMs / RENEWALS) sentMs = await lease.#renew(options)
+    lease.#keep(sentMs)
+    return lease
+  }
+
+  /** Aborts when the lease cannot be counted on any more; its `reason` says why. */
+  get signal(): AbortSignal {
+    // A process that was stopped runs on before its timers fire.
+    if (performance.now() >= this.#endsMs) this.#scope.abort(this.#lost())
+    return this.#scope.signal
+  }
+
+  /** Ends it now, with its keys. When that fails it ends by its time. */
+  async release(options: CallOptions = {}): Promise<void> {
+    this.#scope.abort(new KvorumError('LEASE_GONE', `Lease ${this.id} was released`))
+    this.#cancelEnd()
+    if (this.#link.closed.aborted) return
+    try {
+      await this.#link.ask({ method: 'DELETE', path: `/v1/leases/${this.id}`, kind: 'harmless' }, options)
+    } catch (error) {
+      if (!hasCode(error, 'LEASE_GONE')) throw error
+    }
+  }
+
+  /** `await using` releases it. */
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.release()
+  }
+
+  /** Resolves with when it was sent. */
+  async #renew(options: CallOptions): Promise<number> {
+    const sentMs = performance.now()
+    await this.#link.ask({ method: 'POST', path: `/v1/leases/${this.id}/renew`, kind: 'harmless' }, options)
+    return sentMs
+  }
+
+  /** Never rejects. */
+  async #keep(grantedMs: number): Promise<void> {
+    const { signal } = this.#scope
+    let waitMs = this.#renewed(grantedMs)
+    for (await sleep(waitMs, signal); !this.signal.aborted; await sleep(waitMs, signal)) {
+      try {
+        waitMs = this.#renewed(await this.#renew({ signal, timeoutMs: this.#ttlMs }))
+      } catch (error) {
+        if (hasCode(error, 'LEASE_GONE') || hasCode(error, 'CLOSED')) this.#scope.abort(error)
+        waitMs = Math.max(AGAIN_MS, (this.#endsMs - performance.now()) / RENEWALS)
+      }
+    }
+    this.#cancelEnd()
+  }
+
+  /** Returns how long until the next renewal. */
+  #renewed(sentMs: number): number {
+    const nowMs = performance.now()
+    this.#endsMs = sentMs + TRUSTED * this.#ttlMs
+    this.#cancelEnd()
+    this.#cancelEnd = this.#scope.abortAfter(this.#endsMs - nowMs, () => this.#lost())
+    return sentMs + this.#ttlMs / RENEWALS - nowMs
+  }
+
+  #lost(): KvorumError {
+    return new KvorumError('LEASE_GONE', `Lease ${this.id} could not be renewed within ${this.#ttlMs} ms`)
+  }
+}

@@ -1,0 +1,77 @@
+/**
+ * The line of those who want a lock, or to lead. Each has a key `name#random` under his lease; the one whose key was
+ * created first has his turn. So turns come in the order of asking, and each has a higher revision than all before it.
+ */
+import type { Entry } from '../keys/entry.ts'
+import { pagesOf } from '../keys/list.ts'
+import { watch } from '../keys/watch.ts'
+import { randomId } from '../link/bytes.ts'
+import { hasCode, KvorumError } from '../link/error.ts'
+import type { Link } from '../link/link.ts'
+import type { CallOptions } from '../link/settings.ts'
+import type { Subscriptions } from '../link/subscriptions.ts'
+
+const PLACE = /^[0-9a-f]{32}$/
+
+export class Line<T> {
+  readonly #link: Link
+  readonly #subscriptions: Subscriptions
+  readonly #prefix: string
+
+  constructor(link: Link, subscriptions: Subscriptions, name: string) {
+    if (typeof name !== 'string') throw new TypeError(`Cannot use a ${typeof name} as a name: wanted text`)
+    this.#link = link
+    this.#subscriptions = subscriptions
+    this.#prefix = `${name}#`
+  }
+
+  newKey(): string {
+    return this.#prefix + randomId()
+  }
+
+  /** Who stands in it now, the first one first, and the revision of that. */
+  async read(options: CallOptions): Promise<{ entries: Entry<T>[]; revision: number }> {
+    const entries: Entry<T>[] = []
+    let revision = 0
+    for await (const page of pagesOf<T>(this.#link, { ...options, prefix: this.#prefix, oneMoment: true })) {
+      entries.push(...page.entries.filter(({ key }) => this.#isPlace(key)))
+      revision = page.revision
+    }
+    return { entries: entries.sort((a, b) => a.createRevision - b.createRevision), revision }
+  }
+
+  /** The line by its keys, in order: now and behind each change, through any outage, until the signal aborts. */
+  async *follow(signal: AbortSignal | undefined): AsyncGenerator<ReadonlyMap<string, Entry<T>>> {
+    while (signal?.aborted !== true && !this.#link.closed.aborted) {
+      try {
+        yield* this.#changes(signal)
+      } catch (error) {
+        const isPassing = ['COMPACTED', 'CURSOR_EXPIRED', 'ABORTED', 'CLOSED'].some((code) =>
+          hasCode(error, code),
+        )
+        if (!isPassing && !(error instanceof KvorumError && error.retryable)) throw error
+        await this.#link.nodes.pause(Number.MAX_SAFE_INTEGER, signal ?? this.#link.closed)
+      }
+    }
+  }
+
+  /** Ends when the line is to be read anew. */
+  async *#changes(signal: AbortSignal | undefined): AsyncGenerator<ReadonlyMap<string, Entry<T>>> {
+    const { entries, revision } = await this.read({ signal })
+    const line = new Map(entries.map((entry) => [entry.key, entry]))
+    yield line
+    const range = { prefix: this.#prefix, after: revision, signal }
+    for await (const event of watch<T>(this.#link, this.#subscriptions, range)) {
+      if (!('key' in event)) return
+      if (!this.#isPlace(event.key)) continue
+      if (event.type === 'put') line.set(event.key, event.entry)
+      else line.delete(event.key)
+      yield line
+    }
+  }
+
+  /** Not so the keys of a line whose name begins with this one's prefix. */
+  #isPlace(key: string): boolean {
+    return PLACE.test(key.slice(this.#prefix.length))
+  }
+}

@@ -1,0 +1,81 @@
+/**
+ * Keys are bytes in the cluster and strings here. Of a key that is no UTF-8 each byte above 127 is told as U+DC80 to
+ * U+DCFF, which no text holds, so that every key which was told can be named again.
+ */
+import { fromBase64, toBase64, utf8 } from '../link/bytes.ts'
+
+/** A key: text, or any bytes. */
+export type Key = string | Uint8Array
+
+/** Keys in byte order; all of them when nothing is given. */
+export interface KeyRange {
+  /** Those that begin with it. */
+  readonly prefix?: Key | undefined
+  /** From this one on, instead of a prefix. */
+  readonly start?: Key | undefined
+  /** Up to this one, which is left out. */
+  readonly end?: Key | undefined
+}
+
+const ESCAPE = 0xdc00
+const LONE_SURROGATE = /\p{Surrogate}/u
+
+export function isText(text: string): boolean {
+  return !LONE_SURROGATE.test(text)
+}
+
+export function keyBytes(key: Key): Uint8Array {
+  const sent = sentKey(key)
+  return typeof sent === 'string' ? utf8(sent) : sent
+}
+
+/** Text where it is that. */
+export function sentKey(key: Key): Key {
+  if (key instanceof Uint8Array) return key
+  if (typeof key !== 'string')
+    throw new TypeError(`Cannot use a ${typeof key} as a key: wanted text or bytes`)
+  return isText(key) ? key : Uint8Array.from([...key].flatMap(bytesOfCharacter))
+}
+
+function bytesOfCharacter(character: string): number[] {
+  if (isText(character)) return [...utf8(character)]
+  const byte = character.charCodeAt(0) - ESCAPE
+  if (byte >= 0x80 && byte <= 0xff) return [byte]
+  throw new TypeError('Cannot use a key that holds half of a character')
+}
+
+export interface KeyJson {
+  readonly key?: string
+  readonly key_base64?: string
+}
+
+export function keyJson(key: Key): KeyJson {
+  const sent = sentKey(key)
+  return typeof sent === 'string' ? { key: sent } : { key_base64: toBase64(sent) }
+}
+
+export function keyIn({ key, key_base64 = '' }: KeyJson): string {
+  const escaped = (byte: number): string => String.fromCharCode(byte < 0x80 ? byte : ESCAPE + byte)
+  return key ?? Array.from(fromBase64(key_base64), escaped).join('')
+}
+
+/** As the parameters of a listing or a watch. */
+export function rangeQuery({ prefix, start, end }: KeyRange): KeyRange {
+  const sent = (key: Key | undefined): Key | undefined => (key === undefined ? key : sentKey(key))
+  return { prefix: sent(prefix), start: sent(start), end: sent(end) }
+}
+
+/** What is left of a range behind `key`, or before it. */
+export function rangeBeyond({ prefix, start, end }: KeyRange, key: Key, isReverse: boolean): KeyRange {
+  if (isReverse) return { start: prefix ?? start, end: key }
+  return {
+    start: Uint8Array.of(...keyBytes(key), 0),
+    end: prefix === undefined ? end : behind(keyBytes(prefix)),
+  }
+}
+
+/** The first key behind all that begin with `prefix`, if there is one. */
+function behind(prefix: Uint8Array): Uint8Array | undefined {
+  const last = prefix.findLastIndex((byte) => byte < 0xff)
+  return last < 0 ? undefined : Uint8Array.of(...prefix.subarray(0, last), (prefix[last] as number) + 1)
+}

@@ -1,0 +1,77 @@
+/** Keys in order, page by page. The pages of one node show one moment; when it is gone, another goes on behind the last key. */
+import { queryOf } from '../link/bytes.ts'
+import { KvorumError } from '../link/error.ts'
+import type { Answer, Link } from '../link/link.ts'
+import type { ReadOptions } from '../link/settings.ts'
+import { type Entry, entryOf, type ItemJson } from './entry.ts'
+import { type KeyJson, type KeyRange, rangeBeyond, rangeQuery } from './key.ts'
+
+/** Which keys, and how; `timeoutMs` is for each page. */
+export interface ListOptions extends KeyRange, ReadOptions {
+  /** So many at most. */
+  readonly limit?: number | undefined
+  /** From the highest key down. */
+  readonly reverse?: boolean | undefined
+  /** Without values. */
+  readonly keysOnly?: boolean | undefined
+  /** Throws when its node is lost or a page is not asked for within a minute; else it goes on, at a later moment. */
+  readonly oneMoment?: boolean | undefined
+}
+
+export interface Page<T> {
+  readonly entries: readonly Entry<T>[]
+  readonly revision: number
+}
+
+interface PageJson {
+  readonly items: readonly (KeyJson & ItemJson)[]
+  readonly revision: number
+  readonly next_cursor: string | null
+}
+
+const PAGE_KEYS = 1_000
+
+/** One page at least. */
+export async function* pagesOf<T>(link: Link, options: ListOptions): AsyncGenerator<Page<T>> {
+  let range: KeyRange = options
+  let left = options.limit ?? Number.POSITIVE_INFINITY
+  let last: Answer<PageJson> | null = null
+  while (left > 0 && last?.json.next_cursor !== null) {
+    const limit = Math.min(left, PAGE_KEYS)
+    last =
+      (last && (await nextPage(link, last, limit, options))) ?? (await firstPage(link, range, limit, options))
+    const entries = last.json.items.map((item) => entryOf<T>(item, item))
+    const key = entries.at(-1)?.key
+    if (key !== undefined) range = rangeBeyond(options, key, options.reverse === true)
+    left -= entries.length
+    yield { entries, revision: last.json.revision }
+  }
+}
+
+function firstPage(
+  link: Link,
+  range: KeyRange,
+  limit: number,
+  options: ListOptions,
+): Promise<Answer<PageJson>> {
+  const { reverse, keysOnly, consistency } = options
+  const rest = { limit, reverse, keys_only: keysOnly, consistency, db: link.settings.database }
+  return link.answer({ path: `/v1/kv?${queryOf({ ...rangeQuery(range), ...rest })}`, kind: 'read' }, options)
+}
+
+/** Null: its moment is gone. */
+async function nextPage(
+  link: Link,
+  { json, address }: Answer<PageJson>,
+  limit: number,
+  options: ListOptions,
+): Promise<Answer<PageJson> | null> {
+  const path = `/v1/kv?${queryOf({ cursor: json.next_cursor ?? '', limit })}`
+  try {
+    return await link.answer({ path, kind: 'read', address }, options)
+  } catch (error) {
+    const isGone = error instanceof KvorumError && (error.retryable || error.code === 'CURSOR_EXPIRED')
+    if (isGone && options.oneMoment !== true) return null
+    throw error
+  }
+}

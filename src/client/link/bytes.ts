@@ -1,0 +1,45 @@
+/** Bytes in JSON and in URLs, with what every runtime has. */
+
+const encoder = new TextEncoder()
+/** Arguments of one call. */
+const PIECE = 0x2000
+
+export function utf8(text: string): Uint8Array {
+  return encoder.encode(text)
+}
+
+export function toBase64(bytes: Uint8Array): string {
+  let text = ''
+  for (let at = 0; at < bytes.length; at += PIECE)
+    text += String.fromCharCode(...bytes.subarray(at, at + PIECE))
+  return btoa(text)
+}
+
+export function fromBase64(base64: string): Uint8Array {
+  const text = atob(base64)
+  const bytes = new Uint8Array(text.length)
+  for (let at = 0; at < text.length; at++) bytes[at] = text.charCodeAt(at)
+  return bytes
+}
+
+/** Two digits for each byte, with `before` in front of them. */
+export function toHex(bytes: Uint8Array, before = ''): string {
+  return Array.from(bytes, (byte) => before + byte.toString(16).padStart(2, '0')).join('')
+}
+
+/** 32 digits that nobody else draws. Pages that came without TLS have no randomUUID(). */
+export function randomId(): string {
+  return toHex(crypto.getRandomValues(new Uint8Array(16)))
+}
+
+export type QueryValue = string | number | boolean | Uint8Array | undefined
+
+/** 'a=1&b=x', without what is undefined. */
+export function queryOf(values: Readonly<Record<string, QueryValue>>): string {
+  return Object.entries(values)
+    .flatMap(([name, value]) => {
+      if (value === undefined) return []
+      return `${name}=${value instanceof Uint8Array ? toHex(value, '%') : encodeURIComponent(value)}`
+    })
+    .join('&')
+}

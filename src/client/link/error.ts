@@ -1,0 +1,97 @@
+/** The one error of the client, and how the answers of nodes become it. It never says "not applied" unless that is sure. */
+
+/**
+ * What became of a call that failed. `none`: it was not applied, and never will be. `unknown`: it may have been, or
+ * may still be, once. `applied`: it was, but its answer is lost. `partial`: of several statements of SQL those before
+ * the failed one have run.
+ */
+export type Outcome = 'none' | 'unknown' | 'applied' | 'partial'
+
+export interface ErrorFacts {
+  readonly outcome?: Outcome
+  readonly retryable?: boolean
+  readonly details?: Readonly<Record<string, unknown>>
+  readonly cause?: unknown
+}
+
+/** What every call throws, but for wrong arguments, which are a TypeError. */
+export class KvorumError extends Error {
+  override readonly name = 'KvorumError'
+  /** A node's code, or one of the client: `UNREACHABLE`, `TIMEOUT`, `ABORTED`, `CLOSED`, `BAD_ANSWER`, `BAD_VALUE`. */
+  readonly code: string
+  /** Whether the call took effect. */
+  readonly outcome: Outcome
+  /** The same call may succeed later, and cannot take effect twice. */
+  readonly retryable: boolean
+  /** All that the node said; of SQL also `sqlstate`, `line`, `column` and `hint`. */
+  readonly details: Readonly<Record<string, unknown>>
+
+  /** @internal */
+  constructor(code: string, message: string, facts: ErrorFacts = {}) {
+    super(message, 'cause' in facts ? { cause: facts.cause } : undefined)
+    this.code = code
+    this.outcome = facts.outcome ?? 'none'
+    this.retryable = facts.retryable ?? false
+    this.details = facts.details ?? {}
+  }
+}
+
+export function hasCode(error: unknown, code: string): boolean {
+  return error instanceof KvorumError && error.code === code
+}
+
+/** A problem of the native API, or the envelope of SQL. */
+interface Refusal {
+  readonly code?: string
+  readonly title?: string
+  readonly detail?: string
+  readonly effect?: Outcome
+  readonly retryable?: boolean
+  readonly error?: { readonly code: string; readonly message: string }
+}
+
+/** Of an answer whose status is no success. */
+export async function refusalOf(response: Response): Promise<KvorumError> {
+  const { status } = response
+  const body = (await response.json().catch(() => null)) as Refusal | null
+  const isPassing = status === 408 || status === 429 || (status >= 502 && status <= 504)
+  if (typeof body?.code === 'string') {
+    const message = body.detail ?? body.title ?? body.code
+    const facts = { outcome: body.effect ?? 'unknown', retryable: isPassing || body.retryable === true }
+    return new KvorumError(body.code, message, { ...facts, details: { ...body } })
+  }
+  // A proxy does not know what became of a request that it had passed on.
+  const outcome = status >= 500 ? 'unknown' : 'none'
+  if (typeof body?.error?.code !== 'string') {
+    const message = `${response.url} answered ${status}, and not as a node of Kvorum does`
+    return new KvorumError('BAD_ANSWER', message, { outcome, retryable: isPassing })
+  }
+  const { code, message } = body.error
+  const facts = { outcome: sqlOutcome(status, code, message), retryable: isPassing }
+  return new KvorumError(code, message, { ...facts, details: body.error })
+}
+
+function sqlOutcome(status: number, code: string, message: string): Outcome {
+  if (code === 'REPLY_NOT_KEPT') return 'applied'
+  if (status === 500 || status === 504) return 'unknown'
+  return /^Statement (?!1 )\d+ failed/.test(message) ? 'partial' : 'none'
+}
+
+/** Node.js, Bun and Deno tell when no connection came about; browsers do not. */
+const NOT_CONNECTED = /ECONNREFUSED|ENOTFOUND|EAI_AGAIN|ConnectionRefused|error \(Connect\)|CERT|SELF_SIGNED/
+
+/** Of what fetch threw. */
+export function brokenLink(address: string, cause: unknown): KvorumError {
+  const {
+    message,
+    code,
+    cause: inner,
+  } = cause as Error & { code?: string; cause?: Error & { code?: string } }
+  const outcome = NOT_CONNECTED.test(`${inner?.code ?? code ?? message}`) ? 'none' : 'unknown'
+  const reason = inner?.code ?? inner?.message ?? message
+  return new KvorumError('UNREACHABLE', `No answer from ${address}: ${reason}`, {
+    outcome,
+    retryable: true,
+    cause,
+  })
+}

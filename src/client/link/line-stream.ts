@@ -1,0 +1,42 @@
+/** A subscription as a request whose answer is lines of JSON. It is read only as fast as its messages are taken. */
+import { brokenLink, KvorumError, refusalOf } from './error.ts'
+import type { Link } from './link.ts'
+import type { Scope } from './scope.ts'
+import { authorizationOf } from './settings.ts'
+import { checkMessage } from './subscription.ts'
+
+/** Nodes say something every 15 s: a connection that is silent for so long was lost on its way. */
+const SILENCE_MS = 40_000
+
+/** Never ends but by an error. */
+export async function* lineStream(
+  link: Link,
+  address: string,
+  path: string,
+  scope: Scope,
+): AsyncGenerator<unknown> {
+  const headers = { accept: 'application/x-ndjson', ...(await authorizationOf(link.settings)) }
+  const heard = <T>(answer: Promise<T>): Promise<T> =>
+    answer.finally(scope.abortAfter(SILENCE_MS, () => new Error('it is silent')))
+  try {
+    const response = await heard(link.fetch(address + path, { headers, signal: scope.signal }))
+    if (!response.ok || response.body === null) throw await refusalOf(response)
+    const reader = response.body.getReader()
+    const decoder = new TextDecoder()
+    let begun = ''
+    for (let read = await heard(reader.read()); !read.done; read = await heard(reader.read())) {
+      const lines = decoder.decode(read.value, { stream: true }).split('\n')
+      lines[0] = begun + lines[0]
+      begun = lines.pop() as string
+      for (const line of lines) {
+        if (line === '') continue
+        const message = JSON.parse(line)
+        checkMessage(message)
+        yield message
+      }
+    }
+    throw new Error('it has ended the stream')
+  } catch (error) {
+    throw error instanceof KvorumError ? error : brokenLink(address, error)
+  }
+}

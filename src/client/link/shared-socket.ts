@@ -1,0 +1,182 @@
+/**
+ * The subscriptions at one node, on one WebSocket, which is open while there are any. A WebSocket cannot be paused: a
+ * subscription whose reader is too far behind is given up, and asked for again from where he will be.
+ */
+import { brokenLink } from './error.ts'
+import { onAbort } from './scope.ts'
+import { type Settings, tokenOf } from './settings.ts'
+import { checkMessage, type Ending, type Subscription } from './subscription.ts'
+
+/** Of messages that a reader has not taken, in characters. */
+const UNTAKEN_MAX = 4 * 1024 * 1024
+/** Nodes take 200 messages at once and 50 a second; what was sent evenly may arrive together. */
+const BURST = 100
+const MESSAGE_MS = 22
+/** Makes the system notice a connection that was lost on its way. */
+const PING_MS = 10_000
+
+/** So a node closes that is too old to have watches here. */
+const NOT_UNDERSTOOD = 1011
+
+/** What is used of the standard's WebSocket. */
+interface Socket {
+  onopen: () => void
+  onmessage: (event: { readonly data: string }) => void
+  onclose: (event: { readonly code: number }) => void
+  onerror: () => void
+  send(text: string): void
+  close(): void
+}
+
+interface Message extends Ending {
+  readonly subscription_id?: string
+  /** Of a watch. */
+  readonly events?: readonly Ending[]
+}
+
+interface Inbox {
+  readonly messages: Message[]
+  size: number
+  isSlow: boolean
+  wake(): void
+}
+
+export class SharedSocket {
+  readonly #address: string
+  readonly #socket: Socket | null = null
+  readonly #inboxes = new Map<string, Inbox>()
+  /** What waits for its turn, by the subscription that it is about. */
+  readonly #outbox = new Map<string, string>()
+  #lastId = 0
+  /** The node has let the client in. */
+  #isIn = false
+  #isOver = false
+  /** When all that was sent would have been, had it been sent evenly. */
+  #evenMs = 0
+  #timer: ReturnType<typeof setTimeout> | undefined
+
+  constructor(address: string, settings: Settings) {
+    this.#address = address
+    const { WebSocket } = globalThis as unknown as { WebSocket: new (url: string) => Socket }
+    try {
+      const socket = new WebSocket(`${address.replace(/^http/, 'ws')}/v1/ws`)
+      socket.onopen = () => logIn(socket, settings).catch(() => this.#end())
+      socket.onmessage = ({ data }) => this.#hear(data)
+      socket.onclose = ({ code }) => {
+        if (code === NOT_UNDERSTOOD) this.#isIn = false
+        this.#end()
+      }
+      socket.onerror = () => this.#end()
+      this.#socket = socket
+    } catch {
+      this.#isOver = true
+    }
+  }
+
+  get isOver(): boolean {
+    return this.#isOver
+  }
+
+  /**
+   * True: the reader was too slow. False: no WebSocket came about, for a proxy or a password; a request may fare better,
+   * or tell why not.
+   */
+  async *subscribe(subscription: Subscription, signal: AbortSignal): AsyncGenerator<unknown, boolean> {
+    const id = String(++this.#lastId)
+    const inbox: Inbox = { messages: [], size: 0, isSlow: false, wake: () => {} }
+    this.#inboxes.set(id, inbox)
+    this.#send(id, subscription.message(`"${id}"`))
+    const letGo = onAbort(signal, () => this.#drop(id))
+    try {
+      while (this.#inboxes.has(id) || inbox.messages.length > 0) {
+        if (inbox.messages.length === 0) await woken(inbox)
+        inbox.size = 0
+        for (const message of inbox.messages.splice(0).flatMap((one) => one.events ?? one)) {
+          checkMessage(message)
+          yield message
+        }
+      }
+      if (signal.aborted) throw brokenLink(this.#address, signal.reason)
+      if (inbox.isSlow) return true
+      if (this.#isIn) throw brokenLink(this.#address, new Error('the WebSocket was closed'))
+      return false
+    } finally {
+      letGo()
+      this.#drop(id)
+    }
+  }
+
+  #hear(text: string): void {
+    let message: Message
+    try {
+      message = JSON.parse(text)
+    } catch {
+      return this.#end()
+    }
+    if (message.type === 'auth_success') {
+      this.#isIn = true
+      return this.#flush()
+    }
+    // Something was dropped, and nobody knows what.
+    if (message.code === 'RATE_LIMIT_EXCEEDED') return this.#end()
+    const id = message.subscription_id ?? ''
+    const inbox = this.#inboxes.get(id)
+    if (inbox === undefined) return
+    inbox.messages.push(message)
+    inbox.wake()
+    inbox.isSlow = inbox.size > UNTAKEN_MAX
+    inbox.size += text.length
+    if (inbox.isSlow) this.#drop(id)
+  }
+
+  #drop(id: string): void {
+    this.#inboxes.get(id)?.wake()
+    if (!this.#inboxes.delete(id)) return
+    if (this.#inboxes.size === 0) this.#end()
+    else if (!this.#outbox.delete(id)) this.#send(id, `{"type":"unsubscribe","subscription_id":"${id}"}`)
+  }
+
+  #send(id: string, text: string): void {
+    if (this.#isOver) return this.#end()
+    this.#outbox.set(id, text)
+    if (this.#isIn) this.#flush()
+  }
+
+  #flush(): void {
+    clearTimeout(this.#timer)
+    if (this.#isOver) return
+    const nowMs = performance.now()
+    for (const [id, text] of this.#outbox) {
+      if (this.#evenMs - nowMs > BURST * MESSAGE_MS) {
+        this.#timer = setTimeout(() => this.#flush(), MESSAGE_MS)
+        return
+      }
+      this.#evenMs = Math.max(this.#evenMs, nowMs) + MESSAGE_MS
+      this.#outbox.delete(id)
+      this.#socket?.send(text)
+    }
+    this.#timer = setTimeout(() => this.#send('', '{"type":"ping"}'), PING_MS)
+  }
+
+  #end(): void {
+    const wasOver = this.#isOver
+    this.#isOver = true
+    clearTimeout(this.#timer)
+    for (const inbox of this.#inboxes.values()) inbox.wake()
+    this.#inboxes.clear()
+    if (!wasOver) this.#socket?.close()
+  }
+}
+
+function woken(inbox: Inbox): Promise<void> {
+  return new Promise((resolve) => {
+    inbox.wake = resolve
+  })
+}
+
+async function logIn(socket: Socket, settings: Settings): Promise<void> {
+  const { user: username = 'default', password = '' } = settings
+  const token = await tokenOf(settings)
+  const who = token === undefined ? { method: 'basic', username, password } : { method: 'jwt', token }
+  socket.send(JSON.stringify({ type: 'authenticate', ...who }))
+}

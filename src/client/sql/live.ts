@@ -1,0 +1,111 @@
+/** A live query: its rows, then every change of them. A copy that is kept by its events is what the SELECT answers (Q13). */
+import { queryOf } from '../link/bytes.ts'
+import { hasCode } from '../link/error.ts'
+import type { Subscription } from '../link/subscription.ts'
+import type { Subscriptions } from '../link/subscriptions.ts'
+import { type Column, type ColumnJson, columnsOf, rowOf } from './cells.ts'
+import { partsOf, type Query } from './statement.ts'
+
+/** Of a live query. */
+export interface LiveOptions {
+  /** Begins with so many of the newest rows, and not with all. */
+  readonly lastRows?: number | undefined
+  /** Ends the loop, without an error. */
+  readonly signal?: AbortSignal | undefined
+}
+
+/**
+ * `rows` comes first, and again when the query had to begin anew: it replaces all that was told. Of an update or a
+ * deletion `old` has the primary key at least; behind a failover an `insert` may name a row that was told before.
+ */
+export type LiveEvent<Row> =
+  | { readonly type: 'rows'; readonly rows: Row[] }
+  | { readonly type: 'insert'; readonly row: Row }
+  | { readonly type: 'update'; readonly row: Row; readonly old: Partial<Row> }
+  | { readonly type: 'delete'; readonly old: Partial<Row> }
+
+type RowJson = Readonly<Record<string, unknown>>
+
+interface MessageJson {
+  readonly type: 'subscription_ack' | 'initial_data_batch' | 'change'
+  readonly schema?: readonly ColumnJson[]
+  readonly batch_control?: { readonly status: string; readonly last_seq_id?: number }
+  readonly change_type?: 'insert' | 'update' | 'delete'
+  readonly rows?: readonly RowJson[]
+  readonly old_values?: readonly RowJson[]
+}
+
+export async function* live<Row>(
+  subscriptions: Subscriptions,
+  query: Query,
+  options: LiveOptions = {},
+): AsyncGenerator<LiveEvent<Row>> {
+  for (;;) {
+    const reader = new LiveReader<Row>(query, options.lastRows)
+    try {
+      for await (const message of subscriptions.follow<MessageJson>(() => reader.resume(), options.signal)) {
+        yield* reader.read(message)
+      }
+      return
+    } catch (error) {
+      if (!hasCode(error, 'COMPACTED')) throw error
+    }
+  }
+}
+
+class LiveReader<Row> {
+  readonly #query: { readonly text: string; readonly params: string }
+  readonly #lastRows: number | undefined
+  #columns: readonly Column[] = []
+  /** The `_seq` behind which to go on; undefined until all first rows were there. */
+  #from: number | undefined
+  /** While they come. */
+  #first: Row[] | null = null
+
+  constructor(query: Query, lastRows: number | undefined) {
+    this.#query = partsOf(query)
+    this.#lastRows = lastRows
+  }
+
+  resume(): Subscription {
+    const { text, params } = this.#query
+    const from = this.#from
+    // From 0 on nodes begin with all rows.
+    this.#first = from ? null : []
+    const place = from === undefined ? { last_rows: this.#lastRows } : { from }
+    const members = `"sql":${JSON.stringify(text)},"params":${params},"options":${JSON.stringify(place)}`
+    return {
+      path: `/v1/live?${queryOf({ sql: text, params: params === '[]' ? undefined : params, ...place })}`,
+      message: (id) => `{"type":"subscribe","subscription":{"id":${id},${members}}}`,
+    }
+  }
+
+  *read({
+    schema,
+    batch_control: batch,
+    change_type: type,
+    ...message
+  }: MessageJson): Generator<LiveEvent<Row>> {
+    if (schema !== undefined) this.#columns = columnsOf(schema)
+    const { rows = [], old_values: olds = [] } = message
+    if (type === undefined) {
+      for (const row of rows) this.#first?.push(this.#rowOf(row))
+      if (batch?.status !== 'ready' || this.#first === null) return
+      const first = this.#first
+      this.#first = null
+      this.#from = batch.last_seq_id ?? 0
+      return yield { type: 'rows', rows: first }
+    }
+    for (const [at, json] of (type === 'delete' ? olds : rows).entries()) {
+      const row = this.#rowOf(json)
+      this.#from = Math.max(this.#from ?? 0, Number(json._seq))
+      if (type === 'insert') yield { type, row }
+      else if (type === 'delete') yield { type, old: row }
+      else yield { type, row, old: this.#rowOf(olds[at] ?? {}) }
+    }
+  }
+
+  #rowOf(json: RowJson): Row {
+    return rowOf<Row>(this.#columns, (name) => (Object.hasOwn(json, name) ? json[name] : undefined))
+  }
+}

@@ -1,0 +1,65 @@
+/** SQL from templates: values travel beside the text as parameters, and never become part of it. */
+import { bytesIn, wholeJson } from '../keys/entry.ts'
+import { toHex } from '../link/bytes.ts'
+
+/** Text with values in it, as `sql` makes it. One statement may stand in the template of another. */
+export class Statement {
+  /** One more than there are values. */
+  readonly #parts: string[]
+  /** For `$1`, `$2` and so on. */
+  readonly params: readonly unknown[]
+
+  /** @internal */
+  constructor(parts: readonly string[], values: readonly unknown[]) {
+    const params: unknown[] = []
+    this.#parts = [parts[0] as string]
+    for (const [at, value] of values.entries()) {
+      const isNested = value instanceof Statement
+      const [first, ...others] = isNested ? value.#parts : ['', '']
+      this.#parts[this.#parts.length - 1] += first as string
+      for (const part of others) this.#parts.push(part)
+      for (const param of isNested ? value.params : [value]) params.push(param)
+      this.#parts[this.#parts.length - 1] += parts[at + 1] as string
+    }
+    this.params = params
+  }
+
+  /** With `$1`, `$2` and so on in the place of the values. */
+  get text(): string {
+    return this.#parts.map((part, at) => (at === 0 ? part : `$${at}${part}`)).join('')
+  }
+}
+
+/** Makes a statement of a template. */
+export function sql(template: TemplateStringsArray, ...values: readonly unknown[]): Statement {
+  // Called with a text that was put together, it would only look safe.
+  if (!Array.isArray(template?.raw)) throw new TypeError('Cannot call sql(): it is the tag of a template')
+  return new Statement(template, values)
+}
+
+/** The name of a column or a table, whatever it holds: `sql.identifier('shop', 'items')`. */
+sql.identifier = (...names: readonly string[]): Statement =>
+  new Statement([names.map((name) => `"${name.replaceAll('"', '""')}"`).join('.')], [])
+
+/** Values or statements with commas between them, for `IN (…)` and `VALUES`. */
+sql.list = (values: readonly unknown[]): Statement =>
+  new Statement(['', ...values.map((_, at) => (at === values.length - 1 ? '' : ', '))], values)
+
+/** A statement, or a text with its parameters. */
+export type Query = string | { readonly text: string; readonly params?: readonly unknown[] }
+
+/** Its text, and its parameters as a JSON array. */
+export function partsOf(query: Query): { readonly text: string; readonly params: string } {
+  const { text, params = [] } = typeof query === 'string' ? { text: query } : query
+  return { text, params: `[${params.map(paramJson).join(',')}]` }
+}
+
+function paramJson(value: unknown): string {
+  if (typeof value === 'bigint') return String(value)
+  if (typeof value === 'number' && !Number.isFinite(value)) return `"${value}"`
+  if (value instanceof Float32Array) return wholeJson([...value])
+  if (value instanceof Date) return `"${value.toISOString()}"`
+  if (value === undefined) throw new TypeError('Cannot use undefined in SQL: null stands for NULL')
+  const bytes = bytesIn(value)
+  return bytes === undefined ? wholeJson(value) : `"\\\\x${toHex(bytes)}"`
+}
