@@ -14,12 +14,13 @@
  *   6  SQL (codes 30-39): the state has tables
  *   7  accounts and what each owns (codes 40-49)
  *   8  sorted sets, lists and streams (codes 500-599 and 700-949); numbers of scripts get the digits of scores
+ *   9  leases (codes 53-58)
  */
 
 /** The level of a new cluster, and of a node that says nothing about levels. */
 export const FIRST_LEVEL = 1
 /** What this program can execute. */
-export const ENGINE_LEVEL = 8
+export const ENGINE_LEVEL = 9
 /** From this level on there are scripts. */
 export const SCRIPTS_LEVEL = 2
 /** From this level on creations are remembered. */
@@ -44,3 +45,5 @@ export const SQL_LEVEL = 6
 export const ACCOUNTS_LEVEL = 7
 /** From this level on there are sorted sets, lists and streams. */
 export const ORDERS_LEVEL = 8
+/** From this level on there are leases. */
+export const LEASES_LEVEL = 9

@@ -16,6 +16,8 @@
  *
  *     50  what keys hold        51  puts back what was taken    52  where XREAD begins
  *
+ *     53  puts keys under leases    54-58  grants, renews, revokes, reads and ends leases
+ *
  *     30  changes rows          33  gives ids to a node    36-38  flushes
  *     31  only deletes rows     34  fills an index         39     reads rows by their keys
  *     32  changes the schema    35  forgets deleted rows
