@@ -32,7 +32,7 @@ import { isNoRepeat, refusalForSpace } from './guards/refused-growth.ts'
 import type { SpaceWatch } from './guards/space.ts'
 import { SpaceDuty, type SpaceDutyOptions } from './guards/space-duty.ts'
 import { StallGuard } from './guards/stall-guard.ts'
-import { dueFields, dueKeys, dueOwners, whileOwned } from './leader/due-rows.ts'
+import { dueFields, dueKeys, dueLeases, dueOwners, whileOwned } from './leader/due-rows.ts'
 import { Remover } from './leader/remover.ts'
 import { TableDuty } from './leader/table-duty.ts'
 import { Membership } from './members/membership.ts'
@@ -80,8 +80,7 @@ export class ReplicaHost {
   readonly membership: Membership
   readonly expirer: Expirer
   readonly files: TableFiles
-  readonly #fieldExpirer: Expirer
-  readonly #ownerExpirer: Expirer
+  readonly #otherExpirers: readonly Expirer[]
   readonly #remover: Remover
   readonly #tableDuty: TableDuty
   readonly #options: ReplicaHostOptions
@@ -130,9 +129,12 @@ export class ReplicaHost {
       submit: (command: OwnCommand, done: ExecuteDone) => this.submitOwn(command, done),
     }
     this.expirer = new Expirer({ ...duty, due: dueKeys(options.engine) })
-    this.#fieldExpirer = new Expirer({ ...duty, due: dueFields })
     const ownersMs = whileOwned(options.engine, duty.stampMs)
-    this.#ownerExpirer = new Expirer({ ...duty, stampMs: ownersMs, due: dueOwners })
+    this.#otherExpirers = [
+      new Expirer({ ...duty, due: dueFields }),
+      new Expirer({ ...duty, stampMs: ownersMs, due: dueOwners }),
+      new Expirer({ ...duty, due: dueLeases }),
+    ]
     this.#remover = new Remover({ ...duty, leads: () => this.replica.leading })
     this.#tableDuty = new TableDuty({ ...duty, engine: options.engine })
     this.files = new TableFiles({
@@ -329,8 +331,7 @@ export class ReplicaHost {
       this.membership.tick(nowMs)
       if (this.#whereabouts.tick(nowMs)) this.#peersChanged()
       this.expirer.tick(nowMs)
-      this.#fieldExpirer.tick(nowMs)
-      this.#ownerExpirer.tick(nowMs)
+      for (const expirer of this.#otherExpirers) expirer.tick(nowMs)
       this.#remover.tick(nowMs)
       this.#tableDuty.tick(nowMs)
       this.files.tick(nowMs)

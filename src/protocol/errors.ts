@@ -207,6 +207,13 @@ export const errors = {
     http: 410,
     exit: 1,
   },
+  LEASE_GONE: {
+    effect: 'none',
+    retryable: false,
+    resp: 'ERR the lease has ended, or is not one of this user',
+    http: 404,
+    exit: 3,
+  },
   CONTENDED: {
     effect: 'none',
     retryable: true,

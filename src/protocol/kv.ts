@@ -5,7 +5,8 @@
  *   0   the program: u8 format (1), idempotency (text key, bytes fingerprint; an empty key = none), then three lists,
  *       each u32 count and rows: compares, operations of `then`, operations of `otherwise`
  *         compare    u8 target, u8 operator, u8 count, count x u64 (revisions; `value` has none)
- *         operation  u8 kind, u8 flags, u8 expiry, u64 amount, u8 content type's length, content type
+ *         operation  u8 kind, u8 flags, u8 expiry, u64 amount, u8 content type's length, content type;
+ *                    under a lease, whose id is the amount, also text who asks
  *   1…  in the order of the rows: each row's key; behind it the value of a compared value, or of a put
  */
 import { assert, must } from '../lib/assert.ts'
@@ -41,6 +42,13 @@ export type KvExpiry =
   | { readonly kind: 'ttl'; readonly ms: number }
   | { readonly kind: 'at'; readonly ms: number }
 
+/** A key that is put so has no time of its own, and goes with the lease. `asker`: the owner of an account; '' is root. */
+export interface KvLease {
+  readonly kind: 'lease'
+  readonly id: number
+  readonly asker: string
+}
+
 /** One operation. Those behind it in the list see what it did. A key may come more than once. */
 export type KvOperation =
   /** `metadataOnly`: the item comes without its value. */
@@ -51,7 +59,7 @@ export type KvOperation =
       readonly key: Buffer
       readonly value: Buffer
       readonly contentType: string | null
-      readonly expiry: KvExpiry
+      readonly expiry: KvExpiry | KvLease
       readonly previous: boolean
     }
   /** Changes what is known of a key and keeps its value; nothing when it is absent. */
@@ -87,7 +95,7 @@ const FORMAT = 1
 const TARGETS = ['exists', 'modRevision', 'createRevision', 'version', 'value'] as const
 const OPERATORS = ['=', '!=', '<', '>'] as const
 const KINDS = ['get', 'put', 'update', 'delete'] as const
-const EXPIRIES = ['keep', 'none', 'ttl', 'at'] as const
+const EXPIRIES = ['keep', 'none', 'ttl', 'at', 'lease'] as const
 /** Flags of an operation. */
 const METADATA_ONLY = 1
 const PREVIOUS = 1
@@ -193,11 +201,12 @@ function encodeOperation(program: ByteWriter, operation: KvOperation): void {
   program.u8(KINDS.indexOf(operation.kind))
   program.u8(flagsOf(operation))
   program.u8(EXPIRIES.indexOf(expiry.kind))
-  program.u64(expiry.kind === 'ttl' || expiry.kind === 'at' ? expiry.ms : 0)
+  program.u64('ms' in expiry ? expiry.ms : 'id' in expiry ? expiry.id : 0)
   const contentType = writes && operation.contentType !== 'keep' ? operation.contentType : null
   const text = Buffer.from(contentType === null ? '' : contentTypeOf(contentType))
   program.u8(text.length)
   program.raw(text)
+  if (expiry.kind === 'lease') program.bytes(Buffer.from(expiry.asker))
 }
 
 function flagsOf(operation: KvOperation): number {
@@ -245,8 +254,10 @@ function decodeCompare(program: ByteReader, rest: Arguments): KvCompare {
 function decodeOperation(program: ByteReader, rest: Arguments): KvOperation {
   const kind = must(KINDS[program.u8()], 'kind of an operation')
   const flags = program.u8()
-  const expiry = decodeExpiry(must(EXPIRIES[program.u8()], 'kind of an expiry'), program.u64())
+  const expiryKind = must(EXPIRIES[program.u8()], 'kind of an expiry')
+  const amount = program.u64()
   const text = program.raw(program.u8()).toString()
+  const expiry = decodeExpiry(program, expiryKind, amount)
   const contentType = (flags & HAS_CONTENT_TYPE) === 0 ? null : text
   const key = rest.take()
   const previous = (flags & PREVIOUS) !== 0
@@ -256,6 +267,7 @@ function decodeOperation(program: ByteReader, rest: Arguments): KvOperation {
     case 'put':
       return { kind, key, value: rest.take(), contentType, expiry, previous }
     case 'update': {
+      assert(expiry.kind !== 'lease', 'KV program updates a key under a lease')
       const sets = (flags & SETS_CONTENT_TYPE) !== 0
       return { kind, key, contentType: sets ? { set: contentType } : 'keep', expiry }
     }
@@ -264,8 +276,13 @@ function decodeOperation(program: ByteReader, rest: Arguments): KvOperation {
   }
 }
 
-function decodeExpiry(kind: KvExpiry['kind'], ms: number): KvExpiry {
-  return kind === 'ttl' || kind === 'at' ? { kind, ms } : { kind }
+function decodeExpiry(
+  program: ByteReader,
+  kind: (typeof EXPIRIES)[number],
+  amount: number,
+): KvExpiry | KvLease {
+  if (kind === 'lease') return { kind, id: amount, asker: program.bytes().toString() }
+  return kind === 'ttl' || kind === 'at' ? { kind, ms: amount } : { kind }
 }
 
 /** The arguments behind the program, taken in order. */

@@ -243,6 +243,11 @@ export const limits = {
   kvReplyBytes: 64 * MiB,
   /** The longest time to live that the native API takes, in milliseconds (100 years). */
   ttlMs: 100 * 365 * 24 * 60 * 60 * 1000,
+  /** Keys under one lease, and their bytes together: all of them are deleted in one step. */
+  leaseKeys: 1_000,
+  leaseKeyBytes: 1 * MiB,
+  /** The shortest lease, in milliseconds: it has to outlast an election. */
+  leaseMsMin: 1_000,
   /** An idempotency key and the fingerprint of its request, in bytes each. */
   idempotencyKeyBytes: 255,
   /** Idempotency keys are remembered this long, in milliseconds of the log's time. */

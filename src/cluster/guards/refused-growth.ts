@@ -28,9 +28,9 @@ export function refusalForSpace(command: Command, space: SpaceState, growthRefus
 }
 
 function repeatOf({ spec, database, args }: Command): Command | null {
-  const { once, onceRefused, kv, kvPut, kvRefused } = internalCommands
+  const { once, onceRefused, kv, kvPut, kvLeased, kvRefused } = internalCommands
   if (spec.code === once.code) return { spec: onceRefused, database, args }
-  const isKv = spec.code === kv.code || spec.code === kvPut.code
+  const isKv = [kv, kvPut, kvLeased].some(({ code }) => code === spec.code)
   return isKv && decodeKv(args).idempotency !== null ? { spec: kvRefused, database, args } : null
 }
 

@@ -1,11 +1,14 @@
 /**
- * What lies in order of time and is to be removed when its time has come: keys, fields of hashes, and what owners have
- * deleted in tables. The expirer goes through each; the engine judges each row once more where the command applies.
+ * What lies in order of time and is to be removed when its time has come: keys, fields of hashes, leases, and what
+ * owners have deleted in tables. The expirer goes through each; the engine judges each row once more where the command
+ * applies.
  */
 import { internalCommands } from '../../engine/commands/command-table.ts'
 import { encodeDueFields } from '../../engine/keyspace/collections/field-expiry.ts'
 import { fieldExpiryUntil } from '../../engine/keyspace/collections/row-keys.ts'
 import type { KeyRange } from '../../engine/keyspace/keys.ts'
+import { endedMost } from '../../engine/leases/commands.ts'
+import { leaseEndsUntil, leaseOfEnd } from '../../engine/leases/lease.ts'
 import { dueRange } from '../../engine/owners/due.ts'
 import { wasFull } from '../../engine/owners/sweep.ts'
 import type { Engine, Row } from '../../engine/types.ts'
@@ -63,4 +66,14 @@ export const dueOwners: DueRows = {
 export const dueFields: DueRows = {
   range: fieldExpiryUntil,
   command: (rows) => ({ code: internalCommands.expireFields.code, args: encodeDueFields(rows) }),
+}
+
+/** Leases, with their keys. */
+export const dueLeases: DueRows = {
+  range: leaseEndsUntil,
+  command: (rows) => ({
+    code: internalCommands.endLeases.code,
+    args: rows.map(({ key }) => Buffer.from(String(leaseOfEnd(key)))),
+  }),
+  hasMore: endedMost,
 }

@@ -24,6 +24,7 @@ import { parseInteger } from './integers.ts'
 const KV_CODES: readonly number[] = [
   internalCommands.kv.code,
   internalCommands.kvPut.code,
+  internalCommands.kvLeased.code,
   internalCommands.kvRead.code,
 ]
 /** Of programs of SQL. */

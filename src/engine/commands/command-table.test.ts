@@ -274,6 +274,14 @@ const CODES: Readonly<Record<number, Readonly<Record<string, number>>>> = {
     'internal|putback': 51,
     'internal|streamstarts': 52,
   },
+  9: {
+    'internal|kvleased': 53,
+    'internal|grantlease': 54,
+    'internal|renewlease': 55,
+    'internal|revokelease': 56,
+    'internal|readlease': 57,
+    'internal|endleases': 58,
+  },
 }
 
 const rowOf = (name: string) => must(commandTable.get(name), name)

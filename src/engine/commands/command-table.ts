@@ -32,6 +32,7 @@ import { clusterCommands } from '../cluster/commands.ts'
 import { effectCommands } from '../effects/commands.ts'
 import { killLive } from '../effects/kill-live.ts'
 import { kvCommands } from '../kv/commands.ts'
+import { leaseCommands } from '../leases/commands.ts'
 import { sweep } from '../owners/sweep.ts'
 import { programCommands } from '../programs/commands.ts'
 import { scriptCommands } from '../scripts/commands.ts'
@@ -63,6 +64,7 @@ export const internalCommands = {
   ...programCommands,
   ...accountCommands,
   ...waitingCommands,
+  ...leaseCommands,
   killLive,
   sweep,
 }

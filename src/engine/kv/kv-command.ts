@@ -26,6 +26,8 @@ export function isStateCommand(command: Command): boolean {
 /** Puts grow data (R6); updates and deletions go on when growth is refused. */
 function kvSpec({ then, otherwise, idempotency }: KvRequest): CommandSpec {
   const operations = [...then, ...otherwise]
+  if (operations.some((one) => one.kind === 'put' && one.expiry.kind === 'lease'))
+    return internalCommands.kvLeased
   if (operations.some(({ kind }) => kind === 'put')) return internalCommands.kvPut
   const isRead = idempotency === null && operations.every(({ kind }) => kind === 'get')
   return isRead ? internalCommands.kvRead : internalCommands.kv

@@ -72,8 +72,9 @@ class Model {
         if (found) this.#delete(operation.key)
         return { found, item: null, previous }
       case 'put': {
-        const { key, value, contentType } = operation
-        return { found, item: bare(this.#put(key, value, contentType, operation.expiry)), previous }
+        const { key, value, contentType, expiry } = operation
+        assert(expiry.kind !== 'lease')
+        return { found, item: bare(this.#put(key, value, contentType, expiry)), previous }
       }
       case 'update': {
         if (before === null) return { found, item: null, previous }

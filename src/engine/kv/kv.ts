@@ -9,6 +9,7 @@ import {
   type KvCompare,
   type KvExpiry,
   type KvIdempotency,
+  type KvLease,
   type KvOperation,
 } from '../../protocol/kv.ts'
 import { encodeKvReply, type KvItem, type KvResult, markReplayed } from '../../protocol/kv-reply.ts'
@@ -18,7 +19,9 @@ import { internalCommand } from '../commands/command.ts'
 import type { CommandContext } from '../context.ts'
 import { MILLISECOND_MS, positiveExpiry } from '../keyspace/expiry-time.ts'
 import { type KeyRecord, RecordType } from '../keyspace/records.ts'
+import { LEASES_LEVEL } from '../level.ts'
 import { itemOf } from './kv-item.ts'
+import { putUnderLeases } from './kv-leases.ts'
 
 const TOO_LARGE = errorCodeReply(
   'TOO_LARGE',
@@ -41,6 +44,7 @@ function execute(context: CommandContext, args: readonly Buffer[]): Buffer {
   const operations = failedCompare < 0 ? then : otherwise
   if (valueBytes(context, operations) > limits.kvReplyBytes) return TOO_LARGE
   const results = operations.map((operation) => run(context, operation))
+  if (context.spec.code === kvLeased.code) putUnderLeases(context, operations)
   const reply = encodeKvReply({
     succeeded: failedCompare < 0,
     replayed: false,
@@ -67,6 +71,13 @@ export const kvPut = internalCommand(11, 'internal|kvput', {
   ...row,
   does: 'grow',
   summary: 'Compares, then changes and puts keys.',
+})
+
+export const kvLeased = internalCommand(53, 'internal|kvleased', {
+  ...row,
+  does: 'grow',
+  level: LEASES_LEVEL,
+  summary: 'Compares, then changes keys and puts some under leases.',
 })
 
 export const kvRead = internalCommand(12, 'internal|kvread', {
@@ -220,11 +231,12 @@ function contentTypeAfter(
   return contentType.set === null ? null : Buffer.from(contentType.set)
 }
 
-function expiresAtOf(context: CommandContext, expiry: KvExpiry, record: KeyRecord | null): number {
+function expiresAtOf(context: CommandContext, expiry: KvExpiry | KvLease, record: KeyRecord | null): number {
   switch (expiry.kind) {
     case 'keep':
       return record === null ? 0 : record.expiresAt
     case 'none':
+    case 'lease':
       return 0
     case 'at':
       return context.wallTime.toLog(expiry.ms)

@@ -32,7 +32,8 @@ const DEL = named('del')
 const NO_VALUE = Buffer.alloc(0)
 const EVERY_KEY: KeyRange = { from: NO_VALUE, to: null }
 const CHANGED = errorCodeReply('ACCOUNT_CHANGED')
-const { kv, kvPut, kvRead, once, exec, execRead, watch } = internalCommands
+const { kv, kvPut, kvLeased, kvRead, once, exec, execRead, watch } = internalCommands
+const { grantLease, renewLease, revokeLease, readLease } = internalCommands
 
 /** Null: it may be given. `args` are without the command's name. */
 export function denialOf(principal: Principal, spec: CommandSpec, args: readonly Buffer[]): Denial | null {
@@ -99,12 +100,19 @@ function* meaningOf({ code, args }: Pick<DecodedCommand, 'code' | 'args'>): Gene
   switch (code) {
     case kv.code:
     case kvPut.code:
+    case kvLeased.code:
     case kvRead.code: {
       const { compares, then, otherwise } = decodeKv(args)
       for (const { key } of compares) yield { spec: GET, args: [key] }
       for (const operation of [...then, ...otherwise]) yield* meaningOfKv(operation)
       return
     }
+    case grantLease.code:
+    case renewLease.code:
+    case revokeLease.code:
+    case readLease.code:
+      // Whose lease it is the engine judges; its keys were judged when they were put.
+      return yield { spec: SET, args: [] }
     case once.code:
       return yield* meaningOf(decodeOnce(args).command)
     case exec.code:

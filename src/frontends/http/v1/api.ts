@@ -42,7 +42,7 @@ export interface RouteText {
 }
 
 export interface ApiRoute extends RouteText {
-  readonly tag: 'keys' | 'transactions' | 'watch' | 'cluster' | 'commands' | 'about'
+  readonly tag: 'keys' | 'transactions' | 'leases' | 'watch' | 'cluster' | 'commands' | 'about'
   /** What it may refuse with, besides what every route may. */
   readonly problems: readonly ErrorCode[]
   /** How many bytes its body may have; 0: it takes none. */

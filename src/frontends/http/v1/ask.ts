@@ -3,7 +3,14 @@ import { createHash } from 'node:crypto'
 import type { Consistency, Principal } from '../../../cluster/execute.ts'
 import { ownerOf } from '../../../engine/accounts/account.ts'
 import { kvCommand } from '../../../engine/kv/kv-command.ts'
-import { checkKv, type KvIdempotency, type KvOperation, type KvRequest } from '../../../protocol/kv.ts'
+import {
+  checkKv,
+  type KvExpiry,
+  type KvIdempotency,
+  type KvLease,
+  type KvOperation,
+  type KvRequest,
+} from '../../../protocol/kv.ts'
 import { decodeKvReply, isKvFailure, type KvReply } from '../../../protocol/kv-reply.ts'
 import { limits } from '../../../protocol/limits.ts'
 import type { Call, Reading } from '../call.ts'
@@ -41,6 +48,19 @@ export function idempotencyOf(call: Call): KvIdempotency | null {
   const conditions = [headers['if-match'], headers['if-none-match'], headers['content-type']]
   const hash = createHash('sha256').update(JSON.stringify([method, originalUrl, ...conditions]))
   return { key: ownKey(call.principal, key), fingerprint: hash.update(call.body).digest() }
+}
+
+/** Who has leases, as the engine names him. An account that is gone is nobody, and never root. */
+export function askerOf({ account }: Principal): string {
+  if (account === null) return ''
+  return account.now === null ? '\0' : ownerOf(account.now)
+}
+
+/** For a put; `others`: what else was said of its lifetime. */
+export function leaseOf({ principal }: Pick<Call, 'principal'>, id: number, others: KvExpiry): KvLease {
+  if (others.kind !== 'none')
+    throw new ProblemError('BAD_REQUEST', 'lease cannot stand beside ttl or keep_ttl')
+  return { kind: 'lease', id, asker: askerOf(principal) }
 }
 
 /** Of two accounts that choose the same key none gets the other's reply. */

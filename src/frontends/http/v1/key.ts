@@ -11,7 +11,7 @@ import { sendBytes, sendPieces } from '../answers/send-pieces.ts'
 import type { Call } from '../call.ts'
 import { badRequest, ProblemError } from '../problem.ts'
 import { sendEmpty, sendJson, sendNotModified, stamp } from './answer.ts'
-import { idempotencyOf, kv, readingOf } from './ask.ts'
+import { idempotencyOf, kv, leaseOf, readingOf } from './ask.ts'
 import {
   type Conditions,
   conditionsOf,
@@ -90,7 +90,9 @@ export async function putKey(call: Call): Promise<void> {
   const value = call.body
   const contentType = call.header('content-type')
   checkMediaType(contentType)
-  const expiry = expiryOf(call, 'none')
+  const own = expiryOf(call, 'none')
+  const lease = call.query.integer('lease', 1, Number.MAX_SAFE_INTEGER, 0)
+  const expiry = lease === 0 ? own : leaseOf(call, lease, own)
   const reply = await change(call, { kind: 'put', key, value, contentType, expiry, previous: false })
   const [result] = reply.results
   call.reply.header('etag', etagOf(result?.item?.modRevision ?? reply.revision))

@@ -2,7 +2,9 @@
 import type { KvCompare, KvExpiry, KvNumber, KvOperation } from '../../../protocol/kv.ts'
 import type { KvReply, KvResult } from '../../../protocol/kv-reply.ts'
 import { JsonList } from '../answers/json-pieces.ts'
+import type { Call } from '../call.ts'
 import { ProblemError } from '../problem.ts'
+import { leaseOf } from './ask.ts'
 import { Fields } from './fields.ts'
 import { bytesJson, detailsJson } from './values.ts'
 
@@ -11,7 +13,7 @@ const VALUE = ['value', 'value_base64'] as const
 const KINDS = ['get', 'set', 'delete'] as const
 const KNOWN: Readonly<Record<(typeof KINDS)[number], readonly string[]>> = {
   get: ['op', ...KEY, 'metadata_only'],
-  set: ['op', ...KEY, ...VALUE, 'type', 'ttl', 'keep_ttl', 'previous'],
+  set: ['op', ...KEY, ...VALUE, 'type', 'ttl', 'keep_ttl', 'lease', 'previous'],
   delete: ['op', ...KEY, 'previous'],
 }
 const ANY_OPERATION = [...new Set(Object.values(KNOWN).flat())]
@@ -25,18 +27,19 @@ const TARGETS = ['exists', ...Object.keys(NUMBERS), 'value', 'value_base64'] as 
 const COMPARE = [...KEY, ...TARGETS, 'operator']
 
 /** One element of `ops`, `then` or `else`; `path` says where it stands. */
-export function parseOperation(path: string, value: unknown): KvOperation {
+export function parseOperation(call: Pick<Call, 'principal'>, path: string, value: unknown): KvOperation {
   const kind = new Fields(path, value, ANY_OPERATION).choice('op', KINDS)
   const fields = new Fields(path, value, KNOWN[kind])
   const key = fields.bytes('key')
   if (kind === 'get') return { kind, key, metadataOnly: fields.flag('metadata_only') }
   if (kind === 'delete') return { kind, key, previous: fields.flag('previous') }
+  const own = expiryOf(path, fields)
   return {
     kind: 'put',
     key,
     value: fields.bytes('value'),
     contentType: fields.text('type'),
-    expiry: expiryOf(path, fields),
+    expiry: fields.has('lease') ? leaseOf(call, fields.revision('lease'), own) : own,
     previous: fields.flag('previous'),
   }
 }

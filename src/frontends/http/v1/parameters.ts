@@ -74,6 +74,10 @@ export const ttl = query('ttl', 'Time to live: 90, 90s, 1500ms, 5m, 2h, 1d.', {
   pattern: '^\\d{1,15}(ms|s|m|h|d)?$',
 })
 export const keepTtl = query('keep_ttl', 'The key keeps the time to live it has.', flag)
+export const lease = query('lease', 'The key ends with this lease, unless it is written again without.', {
+  type: 'integer',
+  minimum: 1,
+})
 export const persist = query('persist', 'The key never expires from now on.', flag)
 export const range: readonly Parameter[] = [
   query('key', 'This key alone.', text),

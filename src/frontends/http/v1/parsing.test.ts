@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import fc from 'fast-check'
+import { ROOT } from '../../../cluster/execute.ts'
 import { type Json, readJson, writeJson } from '../../../lib/exact-json.ts'
 import { ProblemError } from '../problem.ts'
 import { conditionsOf, isMatch, isNoneMatchHit } from './conditions.ts'
@@ -228,7 +229,13 @@ describe('merge patches', () => {
 describe('operations and compares', () => {
   test('become what the KV command takes', () => {
     assert.deepEqual(
-      parseOperation('ops[0]', { op: 'set', key: 'a', value_base64: '/w==', ttl: 1.5, type: 'x/y' }),
+      parseOperation({ principal: ROOT }, 'ops[0]', {
+        op: 'set',
+        key: 'a',
+        value_base64: '/w==',
+        ttl: 1.5,
+        type: 'x/y',
+      }),
       {
         kind: 'put',
         key: Buffer.from('a'),
@@ -267,7 +274,7 @@ describe('operations and compares', () => {
   for (const [value, wanted] of refused) {
     test(`${JSON.stringify(value)} is refused`, () =>
       assert.match(
-        refusal(() => parseOperation('ops[0]', value)),
+        refusal(() => parseOperation({ principal: ROOT }, 'ops[0]', value)),
         wanted,
       ))
   }
@@ -280,7 +287,7 @@ describe('operations and compares', () => {
     }
     assert.deepEqual(compare('5.0')(), compare('5')())
     const set = (ttl: string) => () =>
-      parseOperation('x', readJson(`{"op":"set","key":"a","value":"","ttl":${ttl}}`))
+      parseOperation({ principal: ROOT }, 'x', readJson(`{"op":"set","key":"a","value":"","ttl":${ttl}}`))
     assert.deepEqual(set('1.50')(), set('1.5')())
     assert.match(refusal(set('1e400')), /"1e400"/)
   })

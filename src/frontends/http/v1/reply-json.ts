@@ -31,6 +31,11 @@ export function replyJson(reply: Buffer): ReplyJson {
   return json
 }
 
+/** What `result` would be, read at once. */
+export function replyParts(reply: Buffer): unknown {
+  return new Reader(reply).next().result
+}
+
 class Reader {
   readonly #bytes: Buffer
   #at = 0

@@ -5,6 +5,7 @@ import type { ApiRoute, Content, Parameter, Schema } from './api.ts'
 import { clusterRoutes } from './cluster.ts'
 import { command } from './command.ts'
 import { deleteKey, getKey, putKey } from './key.ts'
+import { leaseRoutes } from './leases.ts'
 import { listKeys } from './list.ts'
 import { reference } from './openapi.ts'
 import * as parameters from './parameters.ts'
@@ -29,6 +30,7 @@ const writing: readonly Parameter[] = [db, idempotencyKey]
 /** What a list of operations in one step may be refused with. */
 const atomicProblems: ApiRoute['problems'] = [
   'TOO_LARGE',
+  'LEASE_GONE',
   'UNSUPPORTED_TYPE',
   'IDEMPOTENCY_REUSED',
   'DISK_FULL',
@@ -63,11 +65,26 @@ const keyRoutes: readonly ApiRoute[] = [
     id: 'putKey',
     tag: 'keys',
     summary: 'Creates or replaces a key',
-    description: 'The body is the value. Without ?ttl and ?keep_ttl the key never expires.',
-    parameters: [key, parameters.ttl, parameters.keepTtl, parameters.cas, ...writing, ...condition],
+    description: 'The body is the value. Without ?ttl, ?keep_ttl and ?lease the key never expires.',
+    parameters: [
+      key,
+      parameters.ttl,
+      parameters.keepTtl,
+      parameters.lease,
+      parameters.cas,
+      ...writing,
+      ...condition,
+    ],
     body: { description: 'The value, of any media type.', media: { '*/*': ANY_BYTES } },
     replies: { 201: empty('Created.'), 204: empty('Replaced.') },
-    problems: ['PRECONDITION_FAILED', 'TOO_LARGE', 'IDEMPOTENCY_REUSED', 'DISK_FULL', 'NODE_DISK_FULL'],
+    problems: [
+      'PRECONDITION_FAILED',
+      'LEASE_GONE',
+      'TOO_LARGE',
+      'IDEMPOTENCY_REUSED',
+      'DISK_FULL',
+      'NODE_DISK_FULL',
+    ],
     bodyBytes: limits.valueBytes,
     handle: putKey,
   },
@@ -263,4 +280,4 @@ const otherRoutes: readonly ApiRoute[] = [
 ]
 
 /** Every route of the native API. */
-export const routes: readonly ApiRoute[] = [...keyRoutes, ...otherRoutes, ...clusterRoutes]
+export const routes: readonly ApiRoute[] = [...keyRoutes, ...otherRoutes, ...leaseRoutes, ...clusterRoutes]

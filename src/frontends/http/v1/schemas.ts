@@ -118,6 +118,7 @@ export const schemas = {
           type: { type: ['string', 'null'] },
           ttl,
           keep_ttl: { type: 'boolean' },
+          lease: revision,
           previous: { type: 'boolean' },
         },
         oneForm('value'),
@@ -178,6 +179,17 @@ export const schemas = {
       items: { type: 'array', items: { $ref: '#/components/schemas/Item' } },
       revision: { ...revision, description: 'Of the snapshot: all pages of a listing have the same.' },
       next_cursor: { type: ['string', 'null'], description: 'Null on the last page.' },
+    },
+  },
+  LeaseRequest: object({ ttl }, ['ttl']),
+  Lease: {
+    type: 'object',
+    required: ['id', 'ttl_ms'],
+    properties: {
+      id: revision,
+      ttl_ms: { type: 'integer', description: 'How long it lasts from each renewal.' },
+      remaining_ms: { type: 'integer' },
+      keys: { type: 'array', items: object({ db: { type: 'integer' }, ...key }, ['db'], oneForm('key')) },
     },
   },
   WatchEvent: {

@@ -31,7 +31,9 @@ export async function batch(call: Call): Promise<void> {
 
 function operationsOf(call: Call): KvOperation[] {
   const fields = new Fields('the body', jsonBody(call), ['ops'])
-  const then = fields.list('ops', limits.kvOperations).map((value, i) => parseOperation(`ops[${i}]`, value))
+  const then = fields
+    .list('ops', limits.kvOperations)
+    .map((value, i) => parseOperation(call, `ops[${i}]`, value))
   if (then.length === 0) throw new ProblemError('BAD_REQUEST', 'ops wants at least one operation')
   return then
 }
@@ -52,8 +54,9 @@ function transactionOf(call: Call): Omit<KvRequest, 'idempotency'> {
   const parse = <T>(name: string, one: (path: string, value: unknown) => T): T[] =>
     fields.list(name, limits.kvOperations).map((value, i) => one(`${name}[${i}]`, value))
   const compares = parse('compare', parseCompare)
-  const then = parse('then', parseOperation)
-  const otherwise = parse('else', parseOperation)
+  const operation = (path: string, value: unknown): KvOperation => parseOperation(call, path, value)
+  const then = parse('then', operation)
+  const otherwise = parse('else', operation)
   if (compares.length + then.length + otherwise.length === 0) {
     throw new ProblemError('BAD_REQUEST', 'wanted at least one of compare, then and else')
   }

@@ -1,0 +1,104 @@
+/** What is done with leases. Numbers are decimal; `asker` is the owner of an account, or empty for root. */
+import { limits } from '../../protocol/limits.ts'
+import { arrayReply, bulkReply, integerReply } from '../../protocol/reply.ts'
+import { internalCommand } from '../commands/command.ts'
+import type { CommandContext } from '../context.ts'
+import { LEASES_LEVEL } from '../level.ts'
+import { LEASE_GONE, type Lease, livingLease, saveLease, storedLease } from './lease.ts'
+import { endLease, keysOf } from './leased-keys.ts'
+
+const level = LEASES_LEVEL
+/** What one command may end, in leases and keys; the last lease may have all that one can. */
+const ENDED_MAX = limits.leaseKeys
+
+function numberOf(arg: Buffer | undefined): number {
+  return Number(arg?.toString('latin1'))
+}
+
+/** A command on one living lease. */
+function onLease(act: (context: CommandContext, lease: Lease) => Buffer) {
+  const execute = (context: CommandContext, [id, asker]: readonly Buffer[]): Buffer => {
+    const lease = livingLease(context, numberOf(id), String(asker))
+    return lease === null ? LEASE_GONE : act(context, lease)
+  }
+  return { syntax: 'id:string asker:string', level, execute }
+}
+
+/** Its id is the revision of this command (R11), which no other lease has or had, also before a restore. */
+const grantLease = internalCommand(54, 'internal|grantlease', {
+  syntax: 'ttl:string asker:string',
+  does: 'grow',
+  level,
+  summary: 'Makes a lease.',
+  execute: (context, [ttl, asker]) => {
+    context.touch()
+    const [id, ttlMs] = [context.revision, numberOf(ttl)]
+    saveLease(
+      context,
+      { id, ttlMs, endsAt: context.stampMs + ttlMs, keys: 0, keyBytes: 0, owner: String(asker) },
+      null,
+    )
+    return integerReply(id)
+  },
+})
+
+/** No revision: no key changes. */
+const renewLease = internalCommand(55, 'internal|renewlease', {
+  ...onLease((context, lease) => {
+    saveLease(context, { ...lease, endsAt: context.stampMs + lease.ttlMs }, lease)
+    return integerReply(lease.ttlMs)
+  }),
+  does: 'write',
+  summary: 'Lets the time of a lease begin anew.',
+})
+
+const revokeLease = internalCommand(56, 'internal|revokelease', {
+  ...onLease((context, lease) => {
+    endLease(context, lease)
+    return integerReply(context.revision)
+  }),
+  work: 'large',
+  does: 'write',
+  summary: 'Ends a lease now, with its keys.',
+})
+
+/** Answers its time, what is left of that, and a pair of database and key for each key. */
+const readLease = internalCommand(57, 'internal|readlease', {
+  ...onLease((context, lease) => {
+    const keys = keysOf(context, lease).filter(({ database }) => database >= 0)
+    return arrayReply([
+      integerReply(lease.ttlMs),
+      integerReply(Math.min(lease.ttlMs, Math.ceil(lease.endsAt - context.nowMs))),
+      arrayReply(keys.map(({ database, key }) => arrayReply([integerReply(database), bulkReply(key)]))),
+    ])
+  }),
+  work: 'large',
+  does: 'read',
+  summary: 'Tells of a lease.',
+})
+
+/** R12: ends those that are due by the stamp; one that was renewed meanwhile stays. Answers how much it has ended. */
+const endLeases = internalCommand(58, 'internal|endleases', {
+  work: 'large',
+  syntax: 'id:string...',
+  does: 'write',
+  level,
+  summary: 'Ends leases that are due.',
+  execute: (context, ids) => {
+    let ended = 0
+    context.rows.needEach(ids, (id) => {
+      const lease = ended < ENDED_MAX ? storedLease(context, numberOf(id)) : null
+      if (lease === null || lease.endsAt > context.stampMs) return
+      ended += 1 + lease.keys
+      endLease(context, lease)
+    })
+    return integerReply(ended)
+  },
+})
+
+/** Whether endLeases, whose reply this is, may have left some that are due. */
+export function endedMost(reply: Buffer): boolean {
+  return Number(reply.toString('latin1', 1)) >= ENDED_MAX
+}
+
+export const leaseCommands = { grantLease, renewLease, revokeLease, readLease, endLeases }

@@ -1,0 +1,90 @@
+/** The keys under a lease (lease.ts has the rows): putting them there, finding those that still are, deleting them. */
+import { bigEndian32, bigEndian64, readBigEndian32 } from '../../lib/big-endian.ts'
+import { type ByteString, readU64, writeU64 } from '../../lib/bytes.ts'
+import { limits } from '../../protocol/limits.ts'
+import { errorCodeReply } from '../../protocol/reply.ts'
+import type { CommandContext } from '../context.ts'
+import { RECORD_PREFIX_SIZE, userKeyOf } from '../keyspace/keys.ts'
+import { CommandAborted } from '../state/abort.ts'
+import { LEASE_GONE, type Lease, livingLease, removeLease, saveLease } from './lease.ts'
+
+const KEYS = `${bigEndian32(0)}\x0c`
+const REVISION_SIZE = 8
+const TOO_MANY = errorCodeReply(
+  'TOO_LARGE',
+  `a lease has at most ${limits.leaseKeys} keys, of ${limits.leaseKeyBytes} bytes together`,
+)
+
+export interface LeasedKey {
+  readonly row: ByteString
+  /** -1: it has left the lease. */
+  readonly database: number
+  readonly key: Buffer
+}
+
+function prefixOf(id: number): ByteString {
+  return KEYS + bigEndian64(id)
+}
+
+/** All that were put under it, in the order of their rows. */
+export function keysOf(context: CommandContext, lease: Lease): LeasedKey[] {
+  if (lease.keys === 0) return []
+  const prefix = prefixOf(lease.id)
+  const rows = context.rows.range(prefix, prefixOf(lease.id + 1), lease.keys, REVISION_SIZE)
+  const found: LeasedKey[] = []
+  // C2: what is not in memory is one miss.
+  context.rows.needEach(rows, ({ key: row, value }) => {
+    const physicalKey = row.slice(prefix.length)
+    const database = context.databases.logicalOf(readBigEndian32(physicalKey, 0))
+    const key = userKeyOf(physicalKey)
+    const record = database < 0 ? null : context.within(database, () => context.stored(key).record)
+    found.push({ row, key, database: record?.modRevision === readU64(value, 0) ? database : -1 })
+  })
+  return found
+}
+
+/** Puts keys of the current database, which this command has written, under a lease; else the command is undone. */
+export function putUnder(context: CommandContext, id: number, asker: string, keys: readonly Buffer[]): void {
+  const before = livingLease(context, id, asker)
+  if (before === null) throw new CommandAborted(LEASE_GONE)
+  const rows = keys.map((key) => prefixOf(id) + context.stored(key).physicalKey)
+  context.rows.need(rows)
+  const revision = Buffer.alloc(REVISION_SIZE)
+  writeU64(revision, 0, context.revision)
+  let lease = before
+  for (const row of rows) {
+    if (context.rows.get(row) === null) lease = counted(lease, row, 1)
+    context.rows.put(row, revision)
+  }
+  if (isOverfull(lease)) lease = withoutLeft(context, lease)
+  if (isOverfull(lease)) throw new CommandAborted(TOO_MANY)
+  saveLease(context, lease, before)
+}
+
+/** Rows of keys that have left stay until their room is wanted. */
+function withoutLeft(context: CommandContext, lease: Lease): Lease {
+  const left = keysOf(context, lease).filter(({ database }) => database < 0)
+  for (const { row } of left) context.rows.put(row, null)
+  return left.reduce((rest, { row }) => counted(rest, row, -1), lease)
+}
+
+function counted(lease: Lease, row: ByteString, sign: number): Lease {
+  const bytes = row.length - prefixOf(lease.id).length - RECORD_PREFIX_SIZE
+  return { ...lease, keys: lease.keys + sign, keyBytes: lease.keyBytes + sign * bytes }
+}
+
+function isOverfull({ keys, keyBytes }: Lease): boolean {
+  return keys > limits.leaseKeys || keyBytes > limits.leaseKeyBytes
+}
+
+/** The lease and all keys that are under it go in one step. */
+export function endLease(context: CommandContext, lease: Lease): void {
+  for (const { row, database, key } of keysOf(context, lease)) {
+    context.rows.put(row, null)
+    if (database < 0) continue
+    context.within(database, () => {
+      if (context.remove(key)) context.notify('g', 'del', key)
+    })
+  }
+  removeLease(context, lease)
+}

@@ -1,0 +1,118 @@
+/** /v1/leases: one lifetime for many keys. A lease is its account's, and root's; who may SET keys may have some. */
+import { leaseCommands } from '../../../engine/leases/commands.ts'
+import type { CommandSpec } from '../../../protocol/commands.ts'
+import { errorCodeOf } from '../../../protocol/kv-reply.ts'
+import { limits } from '../../../protocol/limits.ts'
+import { isErrorReply } from '../../../protocol/reply.ts'
+import { type Call, errorText } from '../call.ts'
+import { badRequest, ProblemError } from '../problem.ts'
+import { sendEmpty, sendJson } from './answer.ts'
+import type { ApiRoute, Content } from './api.ts'
+import { askerOf } from './ask.ts'
+import { Fields } from './fields.ts'
+import { reference } from './openapi.ts'
+import { parseInteger } from './query.ts'
+import { replyParts } from './reply-json.ts'
+import { jsonBody } from './txn.ts'
+
+const BODY_BYTES = 1024
+const { grantLease, renewLease, revokeLease, readLease } = leaseCommands
+
+function json(description: string, schema: 'Lease' | 'LeaseRequest'): Content {
+  return { description, media: { 'application/json': reference(schema) } }
+}
+
+const ofOne = {
+  tag: 'leases',
+  parameters: [
+    { name: 'id', in: 'path', description: 'Of the lease.', schema: { type: 'integer', minimum: 1 } },
+  ],
+  body: null,
+  problems: ['LEASE_GONE', 'NODE_DISK_FULL'],
+  bodyBytes: 0,
+} as const
+
+export const leaseRoutes: readonly ApiRoute[] = [
+  {
+    method: 'POST',
+    path: '/v1/leases',
+    id: 'grantLease',
+    tag: 'leases',
+    summary: 'Makes a lease',
+    description: 'Keys that are written with it are deleted together when it ends.',
+    parameters: [],
+    body: { ...json('How long it lasts from each renewal.', 'LeaseRequest'), example: { ttl: '10s' } },
+    replies: { 200: json('The lease.', 'Lease') },
+    problems: ['UNSUPPORTED_TYPE', 'DISK_FULL', 'NODE_DISK_FULL'],
+    bodyBytes: BODY_BYTES,
+    handle: grant,
+  },
+  {
+    ...ofOne,
+    method: 'GET',
+    path: '/v1/leases/{id}',
+    id: 'getLease',
+    summary: 'A lease and its keys',
+    description: '',
+    replies: { 200: json('The lease, with what is left of its time.', 'Lease') },
+    handle: tell,
+  },
+  {
+    ...ofOne,
+    method: 'POST',
+    path: '/v1/leases/{id}/renew',
+    id: 'renewLease',
+    summary: 'Lets the time of a lease begin anew',
+    description: 'Its keys do not change, and watches hear nothing.',
+    replies: { 200: json('The lease.', 'Lease') },
+    handle: async (call) =>
+      sendJson(call, { id: idOf(call), ttl_ms: await run(call, renewLease, idOf(call)) }),
+  },
+  {
+    ...ofOne,
+    method: 'DELETE',
+    path: '/v1/leases/{id}',
+    id: 'revokeLease',
+    summary: 'Ends a lease now',
+    description: 'Its keys are deleted at one revision.',
+    replies: { 204: { description: 'It has ended.', media: {} } },
+    handle: async (call) => {
+      call.reply.header('x-kvorum-revision', await run(call, revokeLease, idOf(call)))
+      sendEmpty(call, 204)
+    },
+  },
+]
+
+async function grant(call: Call): Promise<void> {
+  const ttlMs = new Fields('the body', jsonBody(call), ['ttl']).duration('ttl')
+  if (ttlMs === null || ttlMs < limits.leaseMsMin || ttlMs > limits.ttlMs) {
+    throw badRequest('ttl', ttlMs === null ? '' : `${ttlMs}ms`, `${limits.leaseMsMin}ms to 100 years`)
+  }
+  sendJson(call, { id: await run(call, grantLease, ttlMs), ttl_ms: ttlMs })
+}
+
+/** A key is text, or else an object with its base64. */
+type Told = [ttlMs: number, leftMs: number, keys: [database: number, key: string | object][]]
+
+async function tell(call: Call): Promise<void> {
+  const id = idOf(call)
+  const [ttl_ms, remaining_ms, pairs] = (await run(call, readLease, id)) as Told
+  const keys = pairs.map(([db, key]) => ({
+    db,
+    ...(typeof key === 'object' && 'base64' in key ? { key_base64: key.base64 } : { key }),
+  }))
+  sendJson(call, { id, ttl_ms, remaining_ms, keys })
+}
+
+function idOf(call: Call): number {
+  const { id } = call.request.params as { id: string }
+  return parseInteger('the id of the lease', id, 1, Number.MAX_SAFE_INTEGER)
+}
+
+async function run(call: Call, spec: CommandSpec, number: number): Promise<unknown> {
+  const args = [Buffer.from(String(number)), Buffer.from(askerOf(call.principal))]
+  const { reply } = await call.execute({ spec, database: 0, args })
+  if (!isErrorReply(reply)) return replyParts(reply)
+  const text = errorText(reply)
+  throw new ProblemError(errorCodeOf(text) ?? 'INTERNAL', text.slice(text.indexOf(' ') + 1))
+}
