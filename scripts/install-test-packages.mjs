@@ -3,7 +3,7 @@
  * reference for replies), iproute2 (network namespaces), chromium (EventSource), prometheus, haproxy and systemd (what
  * deploy/ configures), and what the documents use: curl, jq, nc, openssl. From conda-forge, into this checkout:
  * redis-server of the version that Kvorum reports, DuckDB, which reads the files of FLUSH TABLE, and an S3 server for
- * backups. From npm, into .tmp/: what src/testing/programs/package.json names. Does nothing, and says so, where it
+ * backups. From npm, into .tmp/: what src/testing/programs/ and runtimes/ name. Does nothing, and says so, where it
  * cannot: those tests then say that they are skipped, and why.
  *
  * `install-test-packages.mjs kubernetes` installs the servers of Kubernetes instead, 650 MB that only npm run
@@ -50,27 +50,27 @@ const PYTHON_QUEUES = {
 }
 const RUBY_QUEUE = { package: 'ruby-sidekiq', file: '/usr/bin/sidekiq' }
 
-/** By what is asked for: Debian's packages, those of conda-forge, and whether those of npm are wanted. */
+/** By what is asked for: Debian's packages, those of conda-forge, and the folders that name those of npm. */
 const SETS = {
-  kubernetes: { debian: [], conda: [KUBERNETES], hasNode: false },
-  programs: { debian: [RUBY_QUEUE], conda: [PYTHON_QUEUES], hasNode: true },
+  kubernetes: { debian: [], conda: [KUBERNETES], npm: [] },
+  programs: { debian: [RUBY_QUEUE], conda: [PYTHON_QUEUES], npm: ['programs'] },
 }
-const { debian, conda, hasNode } = SETS[process.argv[2]] ?? {
+const { debian, conda, npm } = SETS[process.argv[2]] ?? {
   debian: WANTED,
   conda: FROM_CONDA,
-  hasNode: true,
+  npm: ['programs', 'runtimes'],
 }
 const missing = debian.filter((row) => !existsSync(row.file) && !existsSync(row.alternative ?? row.file))
 if (missing.length > 0) install(missing.map((row) => row.package))
 for (const row of conda) if (!existsSync(join(row.folder, 'bin', row.program))) installFromConda(row)
-if (hasNode) installNodePackages()
+for (const folder of npm) installNodePackages(folder)
 
-/** Installs what the lock file of src/testing/programs/ says, unless that was done; no package runs a script. */
-function installNodePackages() {
-  const [from, to] = [join(ROOT, 'src', 'testing', 'programs'), join(ROOT, '.tmp', 'programs')]
+/** Installs what the lock file of a folder of src/testing/ says, unless that was done; no package runs a script. */
+function installNodePackages(folder) {
+  const [from, to] = [join(ROOT, 'src', 'testing', folder), join(ROOT, '.tmp', folder)]
   const [wanted, done] = [join(from, 'package-lock.json'), join(to, 'installed.json')]
   if (existsSync(done) && readFileSync(done, 'utf8') === readFileSync(wanted, 'utf8')) return
-  say('installing BullMQ and other packages for tests...')
+  say(`installing ${folder} for tests...`)
   mkdirSync(to, { recursive: true })
   for (const name of ['package.json', 'package-lock.json']) cpSync(join(from, name), join(to, name))
   const args = ['ci', '--ignore-scripts', '--no-audit', '--no-fund']

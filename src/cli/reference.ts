@@ -9,6 +9,7 @@ import { errors } from '../protocol/errors.ts'
 import { limits } from '../protocol/limits.ts'
 import { envName, fileKey, type Setting, settingRows } from '../server/config-settings.ts'
 import { formatBytes } from '../server/config-values.ts'
+import { clientSections } from './client-reference.ts'
 import { parameterTable, refusedTable, supportedCommands } from './compatibility.ts'
 import { exitCodes, exitMeanings } from './exit.ts'
 import { code, table } from './markdown.ts'
@@ -25,6 +26,7 @@ const SECTIONS: Readonly<Record<string, () => string>> = {
   'kalam-cli': kalamSection,
   'exit statuses': exitTable,
   errors: errorTable,
+  client: clientSections,
   limits: limitTable,
   metrics: metricsSections,
   'supported commands': supportedCommands,
@@ -39,6 +41,7 @@ export const GENERATED_DOCUMENTS = [
   'docs/reference/configuration.md',
   'docs/reference/cli.md',
   'docs/internals/errors.md',
+  'docs/reference/client.md',
   'docs/internals/limits.md',
   'docs/metrics.md',
   'docs/compatibility.md',

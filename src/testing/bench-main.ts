@@ -8,6 +8,7 @@
  *   npm run bench -- --collections      lists, sets, hashes, sorted sets, beside redis-server (collections-bench.ts)
  *   npm run bench -- --waiting          1 000 workers at an empty queue (waiting-bench.ts)
  *   npm run bench -- --http             the HTTP API, beside etcd (http-bench.ts)
+ *   npm run bench -- --client           the package's client, also when its node is lost (client-bench.ts)
  *   npm run bench -- --sql              SQL, beside PostgreSQL (sql-bench.ts)
  *   npm run bench -- --live             live queries (live-bench.ts)
  *   npm run bench -- --backup           writes while backups are taken (backup-bench.ts)
@@ -22,6 +23,7 @@ import { writeFileSync } from 'node:fs'
 import { parseArgs } from 'node:util'
 import { backupBench } from './bench/backup-bench.ts'
 import { cachesBench } from './bench/caches-bench.ts'
+import { clientBench } from './bench/client-bench.ts'
 import { collectionsBench } from './bench/collections-bench.ts'
 import { commandsBench } from './bench/commands-bench.ts'
 import { growthBench } from './bench/growth-bench.ts'
@@ -49,6 +51,7 @@ const { values } = parseArgs({
     types: { type: 'string', default: '' },
     waiting: { type: 'boolean', default: false },
     http: { type: 'boolean', default: false },
+    client: { type: 'boolean', default: false },
     sql: { type: 'boolean', default: false },
     live: { type: 'boolean', default: false },
     backup: { type: 'boolean', default: false },
@@ -80,6 +83,7 @@ function bench(): Promise<readonly object[]> {
   }
   if (waiting) return waitingBench(1_000, 15_000 * share, print)
   if (http) return httpBench(40_000 * share, print)
+  if (values.client) return clientBench(4_000 * share, print)
   if (sql) return sqlBench(50_000 * share, MILLION * share, print)
   if (live) return liveBench(2_000 * share, print)
   if (backup) return backupBench(500_000 * share, 200_000 * share, print)

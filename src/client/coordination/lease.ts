@@ -2,17 +2,11 @@
  * A lease that its holder renews for as long as he runs. The cluster counts its time from when a renewal applies, the
  * holder from when he sent it: so he gives it up before the cluster does.
  */
-import { durationOf } from '../keys/operations.ts'
-import { hasCode, KvorumError } from '../link/error.ts'
+import { wholeMs } from '../keys/operations.ts'
+import { closedError, hasCode, KvorumError } from '../link/error.ts'
 import type { Link } from '../link/link.ts'
 import { Scope, sleep } from '../link/scope.ts'
 import type { CallOptions } from '../link/settings.ts'
-
-declare global {
-  interface SymbolConstructor {
-    readonly asyncDispose: unique symbol
-  }
-}
 
 /** Of a new lease. */
 export interface LeaseOptions extends CallOptions {
@@ -26,6 +20,8 @@ const TRUSTED = 0.99
 /** Renewals within its time: some may fail. */
 const RENEWALS = 3
 const AGAIN_MS = 100
+/** Who leaves waits so long for his lease to be released. */
+export const LEAVE_MS = 2_000
 
 /** Keys that are set with it are deleted together, when it is released or its holder stops renewing it. */
 export class Lease {
@@ -47,12 +43,13 @@ export class Lease {
   /** @internal */
   static async grant(link: Link, options: LeaseOptions): Promise<Lease> {
     const { ttlMs = TTL_MS } = options
-    const body = JSON.stringify({ ttl: durationOf(ttlMs) })
+    const body = JSON.stringify({ ttl: `${wholeMs(ttlMs)}ms` })
     let sentMs = performance.now()
     const { id } = await link.ask<{ id: number }>({ path: '/v1/leases', body, kind: 'harmless' }, options)
     const lease = new Lease(link, id, ttlMs)
     // Through a failover the answer may have taken much of its time.
     if (performance.now() - sentMs > ttlMs / RENEWALS) sentMs = await lease.#renew(options)
+    if (link.closed.aborted) throw closedError()
     lease.#keep(sentMs)
     return lease
   }
@@ -91,16 +88,18 @@ export class Lease {
   /** Never rejects. */
   async #keep(grantedMs: number): Promise<void> {
     const { signal } = this.#scope
+    const letGo = this.#link.beforeClosing(() => this.release({ timeoutMs: LEAVE_MS }))
     let waitMs = this.#renewed(grantedMs)
     for (await sleep(waitMs, signal); !this.signal.aborted; await sleep(waitMs, signal)) {
       try {
         waitMs = this.#renewed(await this.#renew({ signal, timeoutMs: this.#ttlMs }))
       } catch (error) {
-        if (hasCode(error, 'LEASE_GONE') || hasCode(error, 'CLOSED')) this.#scope.abort(error)
+        if (hasCode(error, 'LEASE_GONE')) this.#scope.abort(error)
         waitMs = Math.max(AGAIN_MS, (this.#endsMs - performance.now()) / RENEWALS)
       }
     }
     this.#cancelEnd()
+    letGo()
   }
 
   /** Returns how long until the next renewal. */

@@ -1,9 +1,9 @@
 /** A turn in a line (line.ts): waiting for it, and holding it under a lease of its own. */
 import { type Condition, transact } from '../keys/operations.ts'
-import { KvorumError } from '../link/error.ts'
+import { closedError, KvorumError } from '../link/error.ts'
 import type { Link } from '../link/link.ts'
 import { Scope } from '../link/scope.ts'
-import type { Lease } from './lease.ts'
+import { LEAVE_MS, type Lease } from './lease.ts'
 import type { Line } from './line.ts'
 
 /** Of a lock, or of a campaign. */
@@ -75,6 +75,7 @@ export async function takeTurn<T>(
   } catch (error) {
     if (wish.signal?.aborted)
       throw new KvorumError('ABORTED', 'The waiting was aborted', { cause: signal.reason })
+    if (link.closed.aborted) throw closedError()
     throw signal.aborted ? signal.reason : error
   } finally {
     scope.close()
@@ -82,9 +83,6 @@ export async function takeTurn<T>(
     if (lock === undefined) await lease.release({ timeoutMs: LEAVE_MS }).catch(() => {})
   }
 }
-
-/** Who gives up waits so long for his place to be free. */
-const LEAVE_MS = 1_000
 
 async function becomesFirst<T>(line: Line<T>, key: string, signal: AbortSignal): Promise<boolean> {
   for await (const places of line.follow(signal)) {

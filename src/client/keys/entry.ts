@@ -64,13 +64,18 @@ export function bytesIn(value: unknown): Uint8Array | undefined {
 
 /** JSON.stringify() would make `{}` of a Map and `null` of NaN, without a word. */
 export function wholeJson(value: unknown): string {
-  const text: string | undefined = JSON.stringify(value, (_name, part: unknown) => {
-    const isLost = part instanceof Map || part instanceof Set || part instanceof Promise || bytesIn(part)
-    if (isLost || (typeof part === 'number' && !Number.isFinite(part))) {
-      throw new TypeError(`Cannot store ${isLost ? `a ${part?.constructor.name}` : part} in JSON`)
-    }
-    return part
-  })
+  const text: string | undefined = JSON.stringify(
+    value,
+    function (this: Record<string, unknown>, name, made) {
+      // A Buffer has become an object by now.
+      const part: unknown = bytesIn(this[name]) ?? made
+      const isLost = [Map, Set, Promise, Uint8Array].some((kind) => part instanceof kind)
+      if (isLost || (typeof part === 'number' && !Number.isFinite(part))) {
+        throw new TypeError(`Cannot store ${isLost ? `a ${part?.constructor.name}` : part} in JSON`)
+      }
+      return part
+    },
+  )
   if (text === undefined) throw new TypeError(`Cannot store ${typeof value}`)
   return text
 }

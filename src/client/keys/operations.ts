@@ -88,13 +88,13 @@ function operationJson(operation: Operation): object {
   if ('get' in operation) return { op: 'get', ...keyJson(operation.get) }
   if ('delete' in operation) return { op: 'delete', ...keyJson(operation.delete) }
   const { set, value, ttlMs, keepTtl, lease } = operation
-  const ttl = ttlMs === undefined ? undefined : durationOf(ttlMs)
+  const ttl = ttlMs === undefined ? undefined : `${wholeMs(ttlMs)}ms`
   return { op: 'set', ...keyJson(set), ...valueJson(value), ttl, keep_ttl: keepTtl, lease: lease?.id }
 }
 
-/** As nodes read a lifetime. */
-export function durationOf(ms: number): string {
+/** Of a lifetime, which must not end early. */
+export function wholeMs(ms: number): number {
   if (!(ms > 0 && ms < Number.POSITIVE_INFINITY))
     throw new TypeError(`Cannot use ${ms} as ttlMs: wanted more than 0`)
-  return `${Math.ceil(ms)}ms`
+  return Math.ceil(ms)
 }

@@ -1,16 +1,13 @@
-/** `transaction().if(…).then(…).else(…)`: each step makes a new one, and awaiting one runs it, once. */
+/** `transaction().if(…).then(…).else(…).commit()`: each step makes a new one, and nothing is sent before the last. */
 import type { Link } from '../link/link.ts'
 import type { ReadOptions } from '../link/settings.ts'
 import { type Condition, type Operation, type Steps, type TransactionResult, transact } from './operations.ts'
 
-type Settle<Given, Made> = ((given: Given) => Made | PromiseLike<Made>) | null
-
-/** Conditions, and two lists of operations of which one runs, all at one moment. `await` commits it. */
+/** Conditions, and two lists of operations of which one runs, all at one moment. */
 export class Transaction<T> {
   readonly #link: Link
   readonly #steps: Required<Steps>
   readonly #options: ReadOptions
-  #result: Promise<TransactionResult<T>> | undefined
 
   /** @internal */
   constructor(link: Link, options: ReadOptions, steps: Steps = {}) {
@@ -24,27 +21,22 @@ export class Transaction<T> {
     return this.#with('conditions', conditions)
   }
 
-  /** Runs when they do. */
-  then(...operations: readonly Operation[]): Transaction<T>
-  /** What `await` calls. */
-  then<Done = TransactionResult<T>, Failed = never>(
-    done?: Settle<TransactionResult<T>, Done>,
-    failed?: Settle<unknown, Failed>,
-  ): Promise<Done | Failed>
-  then(...given: readonly unknown[]): unknown {
-    const isAwaited = given.some((one) => typeof one === 'function')
-    return isAwaited ? this.commit().then(...(given as [])) : this.#with('then', given)
+  /** These run when they do. */
+  then(...operations: readonly Operation[]): Transaction<T> {
+    // To `await` it looks like a promise, which would never settle.
+    if (typeof operations[0] === 'function')
+      throw new TypeError('Cannot await a transaction: await its commit()')
+    return this.#with('then', operations)
   }
 
-  /** Runs when one does not. */
+  /** These run when one does not. */
   else(...operations: readonly Operation[]): Transaction<T> {
     return this.#with('otherwise', operations)
   }
 
-  /** The same as awaiting it. */
+  /** Runs it. */
   commit(): Promise<TransactionResult<T>> {
-    this.#result ??= transact<T>(this.#link, this.#steps, this.#options)
-    return this.#result
+    return transact<T>(this.#link, this.#steps, this.#options)
   }
 
   #with(part: keyof Steps, more: readonly unknown[]): Transaction<T> {

@@ -23,7 +23,7 @@ export interface WatchOptions extends KeyRange {
   readonly key?: Key | undefined
   /** Begins behind this revision, or behind the event with this `id`, and not with the call. */
   readonly after?: number | string | undefined
-  /** Begins with a `put` for each key that is there. */
+  /** Begins with a `put` for each key that is there; the `id` of all these stands for the last of them. */
   readonly initial?: boolean | undefined
   /** Ends the loop, without an error. */
   readonly signal?: AbortSignal | undefined

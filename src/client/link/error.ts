@@ -40,6 +40,10 @@ export function hasCode(error: unknown, code: string): boolean {
   return error instanceof KvorumError && error.code === code
 }
 
+export function closedError(): KvorumError {
+  return new KvorumError('CLOSED', 'The client is closed')
+}
+
 /** A problem of the native API, or the envelope of SQL. */
 interface Refusal {
   readonly code?: string

@@ -4,7 +4,7 @@
  * only when it surely did nothing.
  */
 import { randomId } from './bytes.ts'
-import { brokenLink, KvorumError, type Outcome, refusalOf } from './error.ts'
+import { brokenLink, closedError, KvorumError, type Outcome, refusalOf } from './error.ts'
 import { Nodes } from './nodes.ts'
 import { Scope } from './scope.ts'
 import { authorizationOf, type CallOptions, type Settings } from './settings.ts'
@@ -37,6 +37,7 @@ export interface Answer<T> {
 export class Link {
   readonly settings: Settings
   readonly nodes: Nodes
+  readonly #lastWishes = new Set<() => Promise<void>>()
   readonly #closing = new AbortController()
   /** The client was closed. */
   readonly closed: AbortSignal = this.#closing.signal
@@ -46,8 +47,16 @@ export class Link {
     this.nodes = new Nodes(settings.addresses, (url, init) => this.fetch(url, init))
   }
 
-  close(): void {
+  /** `last` may still begin a request; the result takes it back. */
+  beforeClosing(last: () => Promise<void>): () => void {
+    this.#lastWishes.add(last)
+    return () => this.#lastWishes.delete(last)
+  }
+
+  async close(): Promise<void> {
+    const begun = [...this.#lastWishes].map((last) => last())
     this.#closing.abort()
+    await Promise.allSettled(begun)
   }
 
   /** Nodes redirect nothing that is asked here, and a password goes nowhere else. */
@@ -62,7 +71,7 @@ export class Link {
   }
 
   async answer<T>(request: Request, options: CallOptions = {}): Promise<Answer<T>> {
-    if (this.closed.aborted) throw new KvorumError('CLOSED', 'The client is closed')
+    if (this.closed.aborted) throw closedError()
     const timeoutMs = options.timeoutMs ?? this.settings.timeoutMs ?? request.timeoutMs ?? TIMEOUT_MS
     const scope = new Scope(options.signal)
     const cancel = scope.abortAfter(timeoutMs, () => undefined)

@@ -2,6 +2,9 @@
 import { toBase64, utf8 } from './bytes.ts'
 import type { KvorumError } from './error.ts'
 
+/** The HTTP ports of some nodes, as `http[s]://[user:password@]host:port` or `host[:port]`: a list, or with commas. */
+export type Addresses = string | readonly string[]
+
 /** Settings of a client. */
 export interface ClientOptions {
   /** The account; without one the cluster's first user. May stand in an address, too. */
@@ -14,6 +17,8 @@ export interface ClientOptions {
   readonly database?: number | undefined
   /** How long a call may take with all its repeats: 10 s unless given, 60 s for SQL. */
   readonly timeoutMs?: number | undefined
+  /** Ends connect() itself, and nothing behind it. */
+  readonly signal?: AbortSignal | undefined
   /** Is told of each failure behind which the client tries again. */
   readonly onRetry?: ((error: KvorumError, address: string) => void) | undefined
   /** In the place of the runtime's own: for certificates, proxies or tracing. */
@@ -43,7 +48,7 @@ export interface Settings extends ClientOptions {
 
 const HTTP_PORT = 8080
 
-export function settingsOf(given: string | readonly string[], options: ClientOptions): Settings {
+export function settingsOf(given: Addresses, options: ClientOptions): Settings {
   const urls = (typeof given === 'string' ? given.split(/,(?![^/,]*@)/) : given).map(urlOf)
   if (urls.length === 0) throw new TypeError('Cannot connect: wanted the address of at least one node')
   const named = urls.find((url) => url.username !== '' || url.password !== '')

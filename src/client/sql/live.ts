@@ -15,8 +15,9 @@ export interface LiveOptions {
 }
 
 /**
- * `rows` comes first, and again when the query had to begin anew: it replaces all that was told. Of an update or a
- * deletion `old` has the primary key at least; behind a failover an `insert` may name a row that was told before.
+ * `rows` comes first, and again when the query had to begin anew: it replaces all that was told. Rows, and `old` of
+ * a `delete`, have their primary key. Of what changed while the client was away only the newest version is told, without
+ * old values: so keep a row by its key, whether it comes as an `insert` or as an `update`.
  */
 export type LiveEvent<Row> =
   | { readonly type: 'rows'; readonly rows: Row[] }

@@ -30,18 +30,19 @@ export class Statement {
   }
 }
 
-/** Makes a statement of a template. */
+/**
+ * Makes a statement of a template. `sql.identifier('shop', 'items')` is a name, whatever it holds; `sql.list(values)`
+ * puts commas between values or statements, for `IN (…)` and `VALUES`.
+ */
 export function sql(template: TemplateStringsArray, ...values: readonly unknown[]): Statement {
   // Called with a text that was put together, it would only look safe.
   if (!Array.isArray(template?.raw)) throw new TypeError('Cannot call sql(): it is the tag of a template')
   return new Statement(template, values)
 }
 
-/** The name of a column or a table, whatever it holds: `sql.identifier('shop', 'items')`. */
 sql.identifier = (...names: readonly string[]): Statement =>
   new Statement([names.map((name) => `"${name.replaceAll('"', '""')}"`).join('.')], [])
 
-/** Values or statements with commas between them, for `IN (…)` and `VALUES`. */
 sql.list = (values: readonly unknown[]): Statement =>
   new Statement(['', ...values.map((_, at) => (at === values.length - 1 ? '' : ', '))], values)
 

@@ -42,6 +42,10 @@ export class BrowserPage {
     return page
   }
 
+  get isClosed(): boolean {
+    return !this.#server.listening
+  }
+
   get origin(): string {
     return `http://127.0.0.1:${(this.#server.address() as AddressInfo).port}`
   }

@@ -1,0 +1,35 @@
+/** What a client does for programs that have to agree: leases, and the locks and elections that stand on them. */
+import type { Link } from '../link/link.ts'
+import type { Subscriptions } from '../link/subscriptions.ts'
+import { Election } from './election.ts'
+import { Lease, type LeaseOptions } from './lease.ts'
+import { Line } from './line.ts'
+import { type Lock, type LockOptions, takeTurn, type Wish } from './lock.ts'
+
+/** Leases, locks and elections. */
+export interface Coordination {
+  /** A new lease, which is renewed until it is released or this process ends. */
+  lease(options?: LeaseOptions): Promise<Lease>
+  /** Waits for a lock; those who wait get it in the order in which they came. */
+  lock(name: string, options?: LockOptions): Promise<Lock>
+  /** A lock that nobody holds or waits for; else undefined. */
+  tryLock(name: string, options?: LockOptions): Promise<Lock | undefined>
+  /** The election of this name; nothing is asked yet. */
+  election<T = string>(name: string): Election<T>
+}
+
+export function coordination(link: Link, subscriptions: Subscriptions): Coordination {
+  const take = async <T>(name: string, wish: Wish<T>): Promise<Lock | undefined> => {
+    const line = new Line<T>(link, subscriptions, name)
+    return takeTurn(link, line, await Lease.grant(link, wish), wish)
+  }
+  const waitFor = <T>(name: string, value: T, options?: LockOptions): Promise<Lock> =>
+    take(name, { ...options, value, waits: true }) as Promise<Lock>
+  return {
+    lease: (options = {}) => Lease.grant(link, options),
+    lock: (name, options) => waitFor(name, '', options),
+    tryLock: (name, options) => take(name, { ...options, value: '', waits: false }),
+    election: <T>(name: string) =>
+      new Election(new Line<T>(link, subscriptions, name), (value, options) => waitFor(name, value, options)),
+  }
+}

@@ -1,0 +1,102 @@
+/** What a client does with keys; all that `kvorum/keys` has. */
+import { KvorumError } from '../link/error.ts'
+import type { Link } from '../link/link.ts'
+import type { CallOptions, ReadOptions } from '../link/settings.ts'
+import type { Subscriptions } from '../link/subscriptions.ts'
+import { command, type Word } from './command.ts'
+import type { Entry } from './entry.ts'
+import type { Key } from './key.ts'
+import { type ListOptions, pagesOf } from './list.ts'
+import { type Lifetime, transact, wholeMs } from './operations.ts'
+import { Transaction } from './transaction.ts'
+import { type Watch, type WatchOptions, watch } from './watch.ts'
+
+declare global {
+  interface SymbolConstructor {
+    readonly asyncDispose: unique symbol
+  }
+}
+
+/** Keys, watches, transactions and commands. */
+export interface KeyClient {
+  /** The value of a key, or undefined. What was set as text comes as text, bytes as bytes, all else through JSON. */
+  get<T = unknown>(key: Key, options?: ReadOptions): Promise<T | undefined>
+  /** The same with its revision and lifetime. */
+  entry<T = unknown>(key: Key, options?: ReadOptions): Promise<Entry<T> | undefined>
+  /** Resolves with the revision of the write, when a majority has it on disk. */
+  set<T = unknown>(key: Key, value: T, options?: Lifetime & CallOptions): Promise<number>
+  /** Resolves with whether the key was there. */
+  delete(key: Key, options?: CallOptions): Promise<boolean>
+  /** Sets what `change` makes of the value, and asks it again when another write came between. Keeps the lifetime. */
+  update<T>(key: Key, change: Change<T>, options?: Lifetime & CallOptions): Promise<T>
+  /** Gives a key a lifetime, or with null takes it away. Resolves with whether that changed anything. */
+  expire(key: Key, ttlMs: number | null, options?: CallOptions): Promise<boolean>
+  /** Keys in byte order, each once, as they were at one moment. */
+  list<T = unknown>(options?: ListOptions): AsyncGenerator<Entry<T>>
+  /** Every change of some keys, in order and each once, until the loop is left. It outlasts any outage. */
+  watch<T = unknown>(options?: WatchOptions): Watch<T>
+  /** Begins a transaction: `await client.transaction().if(…).then(…).else(…).commit()`. */
+  transaction<T = unknown>(options?: ReadOptions): Transaction<T>
+  /** Any command of Redis that needs no connection of its own: `['HSET', 'user:1', 'name', 'Ada']`. */
+  command<T = unknown>(words: readonly Word[], options?: ReadOptions): Promise<T>
+  /** Releases leases and locks, and ends watches and live queries. Calls that are under way get their answers. */
+  close(): Promise<void>
+  /** `await using` closes it. */
+  [Symbol.asyncDispose](): Promise<void>
+}
+
+/** Makes a new value of the present one, which is undefined when there is no such key. */
+export type Change<T> = (value: T | undefined) => T | Promise<T>
+
+/** How often update() reads anew what others have changed. */
+const UPDATE_TRIES = 100
+
+export function keyClient(link: Link, subscriptions: Subscriptions): KeyClient {
+  return {
+    get: async <T>(key: Key, options?: ReadOptions) => plainValue(await entryAt<T>(link, key, options)),
+    entry: (key, options) => entryAt(link, key, options),
+    set: async (key, value, options) =>
+      (await transact(link, { then: [{ ...options, set: key, value }] }, options)).revision,
+    delete: async (key, options) =>
+      (await transact(link, { then: [{ delete: key }] }, options)).results[0]?.found === true,
+    update: (key, change, options = {}) => update(link, key, change, options),
+    expire: async (key, ttlMs, options) =>
+      (await command(link, ttlMs === null ? ['PERSIST', key] : ['PEXPIRE', key, wholeMs(ttlMs)], options)) ===
+      1,
+    async *list<T>(options: ListOptions = {}) {
+      for await (const { entries } of pagesOf<T>(link, options)) yield* entries
+    },
+    watch: (options = {}) => watch(link, subscriptions, options),
+    transaction: (options = {}) => new Transaction(link, options),
+    command: (words, options) => command(link, words, options),
+    close: () => link.close(),
+    [Symbol.asyncDispose]: () => link.close(),
+  }
+}
+
+async function entryAt<T>(link: Link, key: Key, options?: ReadOptions): Promise<Entry<T> | undefined> {
+  return (await transact<T>(link, { then: [{ get: key }] }, options)).results[0]?.entry
+}
+
+function plainValue<T>(entry: Entry<T> | undefined): T | undefined {
+  if (entry?.members === undefined) return entry?.value
+  throw new KvorumError('WRONG_TYPE', `The key holds a ${entry.type}: read it with command()`)
+}
+
+async function update<T>(
+  link: Link,
+  key: Key,
+  change: Change<T>,
+  options: Lifetime & CallOptions,
+): Promise<T> {
+  const keepTtl = options.ttlMs === undefined && options.lease === undefined
+  for (let tries = 0; tries < UPDATE_TRIES; tries++) {
+    const entry = await entryAt<T>(link, key, options)
+    const value = await change(plainValue(entry))
+    const conditions = [{ key, revision: entry?.revision ?? 0 }]
+    const then = [{ keepTtl, ...options, set: key, value }]
+    if ((await transact(link, { conditions, then }, options)).succeeded) return value
+    await link.nodes.pause(tries, link.closed)
+  }
+  throw new KvorumError('CONTENDED', 'Others changed the key each time', { retryable: true })
+}

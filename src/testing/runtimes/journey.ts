@@ -1,0 +1,85 @@
+/**
+ * What a program does with the client, in any runtime, while nodes die under it: it counts, writes keys and rows, follows
+ * both, and takes a lock that all runtimes want. It throws as soon as something is lost, doubled or out of order. It uses
+ * nothing of Node.js, and is told to end by the key `stop`.
+ */
+import { type Client, connect, sql } from '../../client/web.ts'
+
+export interface Plan {
+  readonly name: string
+  readonly addresses: readonly string[]
+  readonly password: string
+}
+
+/** No test waits for these: they only must not run out on a busy machine. */
+const PATIENCE_MS = 100_000
+
+function expect(what: string, got: unknown, wanted: unknown): void {
+  const [a, b] = [JSON.stringify(got), JSON.stringify(wanted)]
+  if (a !== b) throw new Error(`${what}: got ${a}, wanted ${b}`)
+}
+
+/** Resolves with how many rounds it has made. */
+export async function journey({ name, addresses, password }: Plan): Promise<number> {
+  const client = await connect(addresses, { password, timeoutMs: PATIENCE_MS })
+  try {
+    const lease = await client.lease({ ttlMs: PATIENCE_MS })
+    await client.set(`alive/${name}`, true, { lease })
+    const followed = Promise.all([followKeys(client, name), followRows(client, name)])
+    const [rounds, told] = await Promise.all([work(client, name), followed])
+    expect('changes that were told', told, [rounds, rounds])
+    expect('the lease', [lease.signal.aborted, await client.get(`alive/${name}`)], [false, true])
+    return rounds
+  } finally {
+    await client.close()
+  }
+}
+
+async function work(client: Client, name: string): Promise<number> {
+  for (let round = 1; ; round++) {
+    const isLast = (await client.get('stop')) !== undefined
+    expect('the counter', await client.command(['INCR', `count/${name}`]), round)
+    await client.set(`${name}/item`, Uint8Array.of(0xff, round % 256, isLast ? 1 : 0))
+    await client.sql`INSERT INTO rounds (who, round, is_last) VALUES (${name}, ${round}, ${isLast})`
+    await fenced(client)
+    if (isLast) return round
+  }
+}
+
+/** Two holders at a time would lose a turn, and one out of order would find a higher token. */
+async function fenced(client: Client): Promise<void> {
+  const lock = await client.lock('shared', { ttlMs: PATIENCE_MS })
+  const { turns = 0, token = 0 } = (await client.get<{ turns: number; token: number }>('fence')) ?? {}
+  expect('the token is higher', lock.token > token, true)
+  const value = { turns: turns + 1, token: lock.token }
+  expect(
+    'the lock is held',
+    (await client.transaction().if(lock.held).then({ set: 'fence', value }).commit()).succeeded,
+    true,
+  )
+  await lock.release()
+}
+
+async function followKeys(client: Client, name: string): Promise<number> {
+  let count = 0
+  for await (const event of client.watch<Uint8Array>({ prefix: `${name}/`, after: 0 })) {
+    if (event.type !== 'put') throw new Error(`A ${event.type} was told`)
+    const { value, version } = event.entry
+    expect('the next change', [version, value[1]], [++count, count % 256])
+    if (value[2] === 1) break
+  }
+  return count
+}
+
+async function followRows(client: Client, name: string): Promise<number> {
+  let count = 0
+  const query = sql`SELECT round, is_last FROM default.rounds WHERE who = ${name}`
+  for await (const event of client.live<{ round: number; is_last: boolean }>(query)) {
+    if (event.type === 'rows') count = 0
+    for (const row of event.type === 'rows' ? event.rows : 'row' in event ? [event.row] : []) {
+      expect('the next row', row.round, ++count)
+      if (row.is_last) return count
+    }
+  }
+  return count
+}
