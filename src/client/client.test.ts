@@ -301,7 +301,8 @@ describe('leases and locks', () => {
     const program = `const { connect } = await import(${JSON.stringify(new URL('./web.js', import.meta.url))})
       const client = await connect('${address}', { password: '${password}' })
       const lease = await client.lease({ ttlMs: 3000 })
-      await client.transaction().then({ set: 'held/a', value: lease.id, lease }, { set: 'held/b', value: 0, lease }).commit()`
+      const keys = ['held/a', 'held/b'].map((set) => ({ set, value: lease.id, lease }))
+      await client.transaction().then(...keys).commit()`
     const watch = client.watch<number>({ prefix: 'held/' })
     await watch.ready
     const holder = spawn(process.execPath, ['--input-type=module', '-e', program], { stdio: 'inherit' })

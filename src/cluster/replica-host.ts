@@ -129,12 +129,9 @@ export class ReplicaHost {
       submit: (command: OwnCommand, done: ExecuteDone) => this.submitOwn(command, done),
     }
     this.expirer = new Expirer({ ...duty, due: dueKeys(options.engine) })
-    const ownersMs = whileOwned(options.engine, duty.stampMs)
-    this.#otherExpirers = [
-      new Expirer({ ...duty, due: dueFields }),
-      new Expirer({ ...duty, stampMs: ownersMs, due: dueOwners }),
-      new Expirer({ ...duty, due: dueLeases }),
-    ]
+    const owners = { due: dueOwners, stampMs: whileOwned(options.engine, duty.stampMs) }
+    const others = [{ due: dueFields }, owners, { due: dueLeases }]
+    this.#otherExpirers = others.map((own) => new Expirer({ ...duty, ...own }))
     this.#remover = new Remover({ ...duty, leads: () => this.replica.leading })
     this.#tableDuty = new TableDuty({ ...duty, engine: options.engine })
     this.files = new TableFiles({

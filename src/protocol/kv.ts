@@ -42,7 +42,9 @@ export type KvExpiry =
   | { readonly kind: 'ttl'; readonly ms: number }
   | { readonly kind: 'at'; readonly ms: number }
 
-/** A key that is put so has no time of its own, and goes with the lease. `asker`: the owner of an account; '' is root. */
+/**
+ * A key that is put so has no time of its own, and goes with the lease. `asker`: the owner of an account; '' is root.
+ */
 export interface KvLease {
   readonly kind: 'lease'
   readonly id: number

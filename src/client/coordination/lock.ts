@@ -14,7 +14,9 @@ export interface LockOptions {
   readonly signal?: AbortSignal | undefined
 }
 
-/** Held by one at a time. A holder may be stopped for longer than it lasts: let what it guards check `token` or `held`. */
+/**
+ * Held by one at a time. A holder may be stopped for longer than it lasts: let what it guards check `token` or `held`.
+ */
 export class Lock {
   /** The fencing token: higher than that of everybody who held this lock before. */
   readonly token: number

@@ -9,7 +9,9 @@ import { isText, type KeyJson, keyIn } from './key.ts'
 /** A key with all that is known of it. */
 export interface Entry<T> {
   readonly key: string
-  /** Undefined when it was not asked for, and of a collection. Throws `BAD_VALUE` when what was stored as JSON is none. */
+  /**
+   * Undefined when it was not asked for, and of a collection. Throws `BAD_VALUE` when what was stored as JSON is none.
+   */
   readonly value: T
   /** The media type of the value, if it has one; of a collection `hash`, `set`, `list`, `zset` or `stream`. */
   readonly type: string | null

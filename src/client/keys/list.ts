@@ -1,4 +1,7 @@
-/** Keys in order, page by page. The pages of one node show one moment; when it is gone, another goes on behind the last key. */
+/**
+ * Keys in order, page by page. The pages of one node show one moment; when it is gone, another goes on behind the last
+ * key.
+ */
 import { queryOf } from '../link/bytes.ts'
 import { KvorumError } from '../link/error.ts'
 import type { Answer, Link } from '../link/link.ts'

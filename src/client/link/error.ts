@@ -1,4 +1,6 @@
-/** The one error of the client, and how the answers of nodes become it. It never says "not applied" unless that is sure. */
+/**
+ * The one error of the client, and how the answers of nodes become it. It never says "not applied" unless that is sure.
+ */
 
 /**
  * What became of a call that failed. `none`: it was not applied, and never will be. `unknown`: it may have been, or

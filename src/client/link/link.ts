@@ -1,7 +1,7 @@
 /**
- * Requests to a cluster: each is repeated, at whichever node answers, until it has an answer or its time is over. A write
- * carries one idempotency key through all its repeats, so it takes effect once (R13); what cannot have one is sent again
- * only when it surely did nothing.
+ * Requests to a cluster: each is repeated, at whichever node answers, until it has an answer or its time is over. A
+ * write carries one idempotency key through all its repeats, so it takes effect once (R13); what cannot have one is
+ * sent again only when it surely did nothing.
  */
 import { randomId } from './bytes.ts'
 import { brokenLink, closedError, KvorumError, type Outcome, refusalOf } from './error.ts'

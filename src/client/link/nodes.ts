@@ -33,7 +33,9 @@ export class Nodes {
     this.#current = this.all[(this.all.indexOf(address) + 1) % this.all.length] as string
   }
 
-  /** Before the next try: none until each node had its turn, then longer and longer, and for no two clients the same. */
+  /**
+   * Before the next try: none until each node had its turn, then longer and longer, and for no two clients the same.
+   */
   async pause(failures: number, signal: AbortSignal): Promise<void> {
     const rounds = Math.floor(failures / this.all.length)
     if (rounds === 0) return

@@ -23,7 +23,9 @@ export interface ClientOptions {
   readonly onRetry?: ((error: KvorumError, address: string) => void) | undefined
   /** In the place of the runtime's own: for certificates, proxies or tracing. */
   readonly fetch?: ((url: string, init: RequestInit) => Promise<Response>) | undefined
-  /** Whether watches and live queries share a WebSocket, where the runtime has them; they do unless `fetch` is given. */
+  /**
+   * Whether watches and live queries share a WebSocket, where the runtime has them; they do unless `fetch` is given.
+   */
   readonly webSocket?: boolean | undefined
 }
 

@@ -78,8 +78,8 @@ export class SharedSocket {
   }
 
   /**
-   * True: the reader was too slow. False: no WebSocket came about, for a proxy or a password; a request may fare better,
-   * or tell why not.
+   * True: the reader was too slow. False: no WebSocket came about, for a proxy or a password; a request may fare
+   * better, or tell why not.
    */
   async *subscribe(subscription: Subscription, signal: AbortSignal): AsyncGenerator<unknown, boolean> {
     const id = String(++this.#lastId)

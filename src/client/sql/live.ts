@@ -1,4 +1,7 @@
-/** A live query: its rows, then every change of them. A copy that is kept by its events is what the SELECT answers (Q13). */
+/**
+ * A live query: its rows, then every change of them. A copy that is kept by its events is what the SELECT answers
+ * (Q13).
+ */
 import { queryOf } from '../link/bytes.ts'
 import { hasCode } from '../link/error.ts'
 import type { Subscription } from '../link/subscription.ts'
@@ -15,8 +18,8 @@ export interface LiveOptions {
 }
 
 /**
- * `rows` comes first, and again when the query had to begin anew: it replaces all that was told. Rows, and `old` of
- * a `delete`, have their primary key. Of what changed while the client was away only the newest version is told, without
+ * `rows` comes first, and again when the query had to begin anew: it replaces all that was told. Rows, and `old` of a
+ * `delete`, have their primary key. Of what changed while the client was away only the newest version is told, without
  * old values: so keep a row by its key, whether it comes as an `insert` or as an `update`.
  */
 export type LiveEvent<Row> =

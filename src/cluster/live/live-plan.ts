@@ -23,23 +23,7 @@ import type { QueryHost } from '../queries/host.ts'
 import { PlanCache, type PlannedCall } from '../queries/plan-cache.ts'
 import { checkRights, toldTo } from '../queries/rights.ts'
 import type { LiveError, LiveRequest, LiveShape } from './live.ts'
-
-/** Why a subscription cannot begin, or go on. */
-export class LiveFailure extends Error {
-  readonly code: LiveError
-
-  constructor(code: LiveError, text: string) {
-    super(text)
-    this.code = code
-  }
-}
-
-export function tooOld(): LiveFailure {
-  return new LiveFailure(
-    'RESUME_TOO_OLD',
-    'what has changed since then is not known any more: subscribe without from',
-  )
-}
+import { LiveFailure } from './live-failure.ts'
 
 /** What queries share that differ in literals only. */
 export interface LiveForm {

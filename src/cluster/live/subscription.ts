@@ -25,20 +25,13 @@ import type { QueryHost } from '../queries/host.ts'
 import type { QueryMemory } from '../queries/reads/query-memory.ts'
 import type { Reads } from '../queries/reads/reads.ts'
 import type { Task, Turns } from '../queries/reads/turns.ts'
-import type { StatementError } from '../queries/request.ts'
 import { errorOf } from '../queries/schema/runner.ts'
 import { OriginMoment } from '../queries/writes/origin-moment.ts'
 import { type Beginning, beginningOf } from './beginning.ts'
 import { InitialRows } from './initial-rows.ts'
 import type { LiveChange, LiveError, LiveFacts, LiveRequest, LiveSink, LiveSubscription } from './live.ts'
-import {
-  LiveFailure,
-  type LiveForm,
-  type LivePlan,
-  type LivePlans,
-  textBytesOf,
-  tooOld,
-} from './live-plan.ts'
+import { failureOf, isTooLarge, LiveFailure, tooOld } from './live-failure.ts'
+import { type LiveForm, type LivePlan, type LivePlans, textBytesOf } from './live-plan.ts'
 import { type LiveMember, LiveQuery } from './live-query.ts'
 
 /** R15's time: a client that takes nothing for so long is told to come back. */
@@ -389,16 +382,4 @@ export class Subscription implements Task, LiveMember, LiveSubscription {
     this.close()
     this.#sink.ended(code, text)
   }
-}
-
-function failureOf(error: StatementError): Error {
-  if (error.kind === 'sql') return error.failure
-  return new LiveFailure(
-    'SUBSCRIPTION_FAILED',
-    `${error.code}${error.detail === '' ? '' : `: ${error.detail}`}`,
-  )
-}
-
-function isTooLarge(error: StatementError): boolean {
-  return error.kind === 'sql' && error.failure.code === 'QUERY_TOO_LARGE'
 }

@@ -1,6 +1,6 @@
 /**
- * The WebSockets of a node, /v1/ws: live queries as KalamDB's clients speak them, and watches. The frames are `ws`'s business, which
- * is loaded with the first of them.
+ * The WebSockets of a node, /v1/ws: live queries as KalamDB's clients speak them, and watches. The frames are `ws`'s
+ * business, which is loaded with the first of them.
  */
 import type { IncomingMessage } from 'node:http'
 import type { Socket } from 'node:net'

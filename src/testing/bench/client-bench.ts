@@ -1,4 +1,6 @@
-/** `npm run bench -- --client`: calls of the client in this process, and how long they pause when their node is lost. */
+/**
+ * `npm run bench -- --client`: calls of the client in this process, and how long they pause when their node is lost.
+ */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { type Client, connect } from '../../client/web.ts'
 import { RULE_TIMES, type TestCluster, withCluster } from '../processes/cluster.ts'

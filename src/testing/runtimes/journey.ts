@@ -1,7 +1,7 @@
 /**
- * What a program does with the client, in any runtime, while nodes die under it: it counts, writes keys and rows, follows
- * both, and takes a lock that all runtimes want. It throws as soon as something is lost, doubled or out of order. It uses
- * nothing of Node.js, and is told to end by the key `stop`.
+ * What a program does with the client, in any runtime, while nodes die under it: it counts, writes keys and rows,
+ * follows both, and takes a lock that all runtimes want. It throws as soon as something is lost, doubled or out of
+ * order. It uses nothing of Node.js, and is told to end by the key `stop`.
  */
 import { type Client, connect, sql } from '../../client/web.ts'
 

@@ -1,4 +1,6 @@
-/** The client in Node.js, Deno, Bun and Chromium, all at once, while each node in turn is killed or frozen under them. */
+/**
+ * The client in Node.js, Deno, Bun and Chromium, all at once, while each node in turn is killed or frozen under them.
+ */
 import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'
 import { existsSync } from 'node:fs'
@@ -19,7 +21,8 @@ import type { Plan } from './journey.ts'
 const here = (path: string): string => fileURLToPath(new URL(path, import.meta.url))
 const INSTALLED = here('../../../.tmp/runtimes/node_modules')
 const isArm = process.arch === 'arm64'
-const DENO = `${INSTALLED}/@deno/${process.platform}-${process.arch}${process.platform === 'linux' ? '-glibc' : ''}/deno`
+const LIBRARY = process.platform === 'linux' ? '-glibc' : ''
+const DENO = `${INSTALLED}/@deno/${process.platform}-${process.arch}${LIBRARY}/deno`
 const BUN = `${INSTALLED}/@oven/bun-${process.platform}-${isArm ? 'aarch64' : 'x64'}/bin/bun`
 const PROGRAMS: Readonly<Record<string, readonly string[]>> = {
   node: [process.execPath],

@@ -2,7 +2,8 @@
 
 import { crc32 } from '../../../lib/crc32.ts'
 import { SqlFailure } from '../../../sql/errors/failure.ts'
-import { LiveFailure, LivePlans } from '../../live/live-plan.ts'
+import { LiveFailure } from '../../live/live-failure.ts'
+import { LivePlans } from '../../live/live-plan.ts'
 import { answerOf, type Columns } from '../system/small-answer.ts'
 import { OriginMoment } from '../writes/origin-moment.ts'
 import type { SchemaRunner } from './runner.ts'

@@ -8,9 +8,10 @@ import { type Call, errorText } from '../call.ts'
 import { badRequest, ProblemError } from '../problem.ts'
 import { sendEmpty, sendJson } from './answer.ts'
 import type { ApiRoute, Content } from './api.ts'
-import { askerOf } from './ask.ts'
+import { askerOf, readingOf } from './ask.ts'
 import { Fields } from './fields.ts'
 import { reference } from './openapi.ts'
+import { consistency, minRevision } from './parameters.ts'
 import { parseInteger } from './query.ts'
 import { replyParts } from './reply-json.ts'
 import { jsonBody } from './txn.ts'
@@ -52,6 +53,8 @@ export const leaseRoutes: readonly ApiRoute[] = [
     method: 'GET',
     path: '/v1/leases/{id}',
     id: 'getLease',
+    parameters: [...ofOne.parameters, consistency, minRevision],
+    problems: ['LEASE_GONE'],
     summary: 'A lease and its keys',
     description: '',
     replies: { 200: json('The lease, with what is left of its time.', 'Lease') },
@@ -111,7 +114,7 @@ function idOf(call: Call): number {
 
 async function run(call: Call, spec: CommandSpec, number: number): Promise<unknown> {
   const args = [Buffer.from(String(number)), Buffer.from(askerOf(call.principal))]
-  const { reply } = await call.execute({ spec, database: 0, args })
+  const { reply } = await call.execute({ spec, database: 0, args }, readingOf(call))
   if (!isErrorReply(reply)) return replyParts(reply)
   const text = errorText(reply)
   throw new ProblemError(errorCodeOf(text) ?? 'INTERNAL', text.slice(text.indexOf(' ') + 1))

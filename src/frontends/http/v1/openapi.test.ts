@@ -26,7 +26,7 @@ after(() => fixture.close())
 
 /** A path that the route takes. */
 function example(path: string): string {
-  return path.replace('{key}', 'a/b').replace('{name}', 'node9')
+  return path.replace('{key}', 'a/b').replace('{name}', 'node9').replace('{id}', '7')
 }
 
 function responses(method: string, path: string): Record<string, unknown> {
