@@ -4,37 +4,40 @@
  */
 import { isUtf8 } from 'node:buffer'
 import type { KvItem } from '../../../protocol/kv-reply.ts'
-import { jsonText, type LongText } from '../answers/json-pieces.ts'
+import { jsonText } from '../answers/json-pieces.ts'
 
 /** What is known of a key, as routes and documents show it. */
 export type ItemJson = Record<string, unknown>
 
 /** `{[name]: text}` or `{[name]_base64: …}`. */
-export function bytesJson(name: string, bytes: Buffer): Record<string, string | LongText> {
-  return isUtf8(bytes)
-    ? { [name]: jsonText(bytes, 'utf8') }
-    : { [`${name}_base64`]: jsonText(bytes, 'base64') }
+export function bytesJson(name: string, bytes: Buffer): ItemJson {
+  return withBytes({}, name, bytes)
 }
 
 /** `nowMs`: the log's time at which the item was read. */
 export function itemJson(key: Buffer, item: KvItem, nowMs: number): ItemJson {
-  return { ...bytesJson('key', key), ...detailsJson(item, nowMs) }
+  return detailsJson(item, nowMs, withBytes({}, 'key', key))
 }
 
-/** The same without the key, for what stands under it. */
-export function detailsJson(item: KvItem, nowMs: number): ItemJson {
-  return {
-    ...(item.value === null ? {} : bytesJson('value', item.value)),
-    type: item.collection?.type ?? item.contentType,
-    ...(item.collection === null ? {} : { members: item.collection.members }),
-    revision: item.modRevision,
-    create_revision: item.createRevision,
-    version: item.version,
-    created_at: isoTime(item.createdAt),
-    updated_at: isoTime(item.updatedAt),
-    expires_at: item.expiresAt === 0 ? null : isoTime(item.expiresAt),
-    ttl_ms: item.expiresAt === 0 ? null : Math.max(0, item.expiresAt - nowMs),
-  }
+/** The same without the key, for what stands under it. Filled in place: spreading objects costs a listing dearly. */
+export function detailsJson(item: KvItem, nowMs: number, json: ItemJson = {}): ItemJson {
+  if (item.value !== null) withBytes(json, 'value', item.value)
+  json.type = item.collection?.type ?? item.contentType
+  if (item.collection !== null) json.members = item.collection.members
+  json.revision = item.modRevision
+  json.create_revision = item.createRevision
+  json.version = item.version
+  json.created_at = isoTime(item.createdAt)
+  json.updated_at = item.updatedAt === item.createdAt ? json.created_at : isoTime(item.updatedAt)
+  json.expires_at = item.expiresAt === 0 ? null : isoTime(item.expiresAt)
+  json.ttl_ms = item.expiresAt === 0 ? null : Math.max(0, item.expiresAt - nowMs)
+  return json
+}
+
+function withBytes(json: ItemJson, name: string, bytes: Buffer): ItemJson {
+  if (isUtf8(bytes)) json[name] = jsonText(bytes, 'utf8')
+  else json[`${name}_base64`] = jsonText(bytes, 'base64')
+  return json
 }
 
 /** The last moment that a Date can say (ECMA-262, 21.4.1.1). */
