@@ -2,8 +2,10 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { kvCommand } from '../../../engine/kv/kv-command.ts'
 import { limits } from '../../../protocol/limits.ts'
 import type { Value } from '../../../sql/types/value.ts'
+import { kvRequest } from '../../../testing/engine/kv-requests.ts'
 import { RowList, SqlNode } from '../../../testing/queries/sql-node.ts'
 import { ROOT } from '../../execute.ts'
 import type { ParameterValue, SqlAnswer } from '../request.ts'
@@ -233,18 +235,19 @@ test('Q6: a search that was overtaken is brought up to date', async () => {
 test('R13: under an idempotency key a statement takes effect once', async () => {
   const node = await people("(1, 'Alice', 30)")
   const { executor } = node
+  const optionsOf = () =>
+    ({
+      session: executor.openSession(),
+      consistency: 'linearizable',
+      deadlineMs: Number.POSITIVE_INFINITY,
+      principal: ROOT,
+    }) as const
   const ask = (text: string, key: string): Promise<unknown[]> =>
     new Promise((resolve) => {
       const idempotency = { key: Buffer.from(key), fingerprint: Buffer.from(text) }
       const rows = (columns: ConstructorParameters<typeof RowList>[0]): RowList => new RowList(columns)
-      const options = {
-        session: executor.openSession(),
-        consistency: 'linearizable',
-        deadlineMs: Number.POSITIVE_INFINITY,
-        principal: ROOT,
-      } as const
       const request = { text, parameters: [], namespace: 'default', idempotency, rows }
-      executor.sql.run(request, options, (answer) => resolve(told(answer)))
+      executor.sql.run(request, optionsOf(), (answer) => resolve(told(answer)))
     })
   const text = 'UPDATE people SET age = age + 1 WHERE id = 1'
   assert.deepEqual(
@@ -252,6 +255,22 @@ test('R13: under an idempotency key a statement takes effect once', async () => 
     [['update 1'], ['update 1'], ['update 1']],
   )
   assert.deepEqual(await names(node), [[1, 'Alice', 32]])
+  const anew = 'TRUNCATE TABLE pets; INSERT INTO pets VALUES (1)'
+  assert.match(String(await ask(anew, 'd')), /^error: .*pets/)
+  await ask('CREATE TABLE pets (id INT PRIMARY KEY)', 'e')
+  const [first, repeat] = [await ask(anew, 'd'), await ask(anew, 'd')]
+  assert.doesNotMatch(String(first), /error|earlier/)
+  assert.match(String(repeat), /earlier request.*insert 1/)
+  assert.match(String(await ask('CREATE TABLE pets (id INT PRIMARY KEY)', 'e')), /earlier request/)
+  assert.deepEqual(await node.rows('SELECT id FROM pets'), [[1]])
+  // The second comes while the first is under way.
+  const together = await Promise.all([ask('DROP TABLE pets', 'f'), ask('DROP TABLE pets', 'f')])
+  assert.match(String(together), /dropped.*earlier request/)
+  const begun = { key: Buffer.from('g#b0'), fingerprint: Buffer.from('TRUNCATE TABLE people') }
+  await new Promise((resolve) =>
+    executor.execute(kvCommand(0, kvRequest({ idempotency: begun })), optionsOf(), resolve),
+  )
+  assert.match(String(await ask('TRUNCATE TABLE people', 'g')), /UNKNOWN_OUTCOME/)
   assert.deepEqual(await ask(`${text} RETURNING age`, 'c'), [[1, [[33]]]])
   assert.deepEqual(await ask(`${text} RETURNING age`, 'c'), [
     'error: it was applied and changed 1 row(s); the rows of its answer are gone',
