@@ -148,7 +148,10 @@ export class Subscription implements Task, LiveMember, LiveSubscription {
   fail(error: Error): void {
     if (error instanceof LiveFailure) return this.#end(error.code, error.message)
     if (!(error instanceof SqlFailure)) this.#hub.host.onBug(error)
-    this.#end('SUBSCRIPTION_FAILED', error instanceof SqlFailure ? error.message : 'INTERNAL')
+    // What a row cannot be judged by fails at every node; memory may be there at another, or later.
+    const code =
+      error instanceof SqlFailure && error.code !== 'QUERY_TOO_LARGE' ? 'INVALID_SQL' : 'SUBSCRIPTION_FAILED'
+    this.#end(code, error instanceof SqlFailure ? error.message : 'INTERNAL')
   }
 
   // --- What it reads by itself ---

@@ -56,6 +56,8 @@ interface Wanted {
 /** What may have done something before it answers an error, and must not be run twice. */
 const ONCE = /^(?:(?:eval|evalsha)(?:_ro)?|kvorum)$/i
 
+const SCRIPT = /^eval(?:sha)?$/i
+
 export async function command(call: Call): Promise<void> {
   const { given, plain } = wordsOf(call)
   const isOnce = given === plain || ONCE.test(given[0]?.toString('latin1') ?? '')
@@ -65,7 +67,10 @@ export async function command(call: Call): Promise<void> {
   if (isRefused && !isOnce) reply = await run(call, plain)
   if (!isErrorReply(reply)) return sendJson(call, replyJson(reply))
   const text = errorText(reply)
-  throw new ProblemError(errorCodeOf(text) ?? 'COMMAND_FAILED', text)
+  // R16: what a script has changed before its error stays.
+  const mayHaveWritten = SCRIPT.test(given[0]?.toString('latin1') ?? '') && !text.startsWith('NOSCRIPT')
+  const extra = mayHaveWritten ? { effect: 'unknown', retryable: false } : {}
+  throw new ProblemError(errorCodeOf(text) ?? 'COMMAND_FAILED', text, extra)
 }
 
 /** The words of the command as they are given, and with whole numbers as plain digits: the same list when they are. */
