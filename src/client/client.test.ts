@@ -70,7 +70,16 @@ describe('keys', () => {
   })
 
   test('what JSON would lose is refused, and one bad value spoils no other', async () => {
-    for (const value of [undefined, new Map(), { a: new Set() }, [Number.NaN], { b: Buffer.of(1) }, 1n]) {
+    for (const value of [
+      undefined,
+      new Map(),
+      { a: new Set() },
+      [Number.NaN],
+      new Error(),
+      [new Date(Number.NaN)],
+      { b: Buffer.of(1) },
+      1n,
+    ]) {
       await assert.rejects(client.set('lost', value), TypeError)
     }
     await client.set('bad/1', {})
@@ -174,11 +183,18 @@ describe('keys', () => {
     assert.deepEqual([index === undefined, await applied()], [false, index])
     assert.equal(await client.command(['INCR', 'big']), 2n ** 62n + 1n)
   })
+
+  test('R16: a script that fails may have written', async () => {
+    const script = "redis.call('INCR', 'half') return redis.call('HGET', 'half', 'x')"
+    await assert.rejects(client.command(['EVAL', script, 0]), { outcome: 'unknown' })
+    assert.equal(await client.get('half'), '1')
+  })
 })
 
 for (const webSocket of [false, true]) {
   describe(`over ${webSocket ? 'a WebSocket' : 'requests'}`, () => {
     const name = webSocket ? 'ws' : 'http'
+    const retries: string[] = []
     let own: Client
     before(async () => {
       // It would fall back to requests without a word.
@@ -190,10 +206,10 @@ for (const webSocket of [false, true]) {
         webSocket,
         fetch: guarded,
         database: webSocket ? 1 : 2,
-        onRetry: (error) => assert.fail(error),
+        onRetry: (error) => retries.push(error.message),
       })
     })
-    after(() => own.close())
+    after(() => assert.deepEqual(retries, []))
 
     test('a watch tells what is written behind ready, and goes on amid the changes of one revision', async () => {
       await own.set('w/old', 0)
@@ -207,8 +223,11 @@ for (const webSocket of [false, true]) {
       assert.deepEqual(others.map(told), ['put w/b', 'expire w/b'])
       const present = own.watch({ key: 'w/a', initial: true })[Symbol.asyncIterator]()
       assert.equal(told((await present.next()).value), 'put w/a')
+      const all = own.watch({ prefix: 'w/', initial: true })
+      await all.ready
       await own.delete('w/a')
       await own.command(['FLUSHDB'])
+      assert.deepEqual((await taken(all, 3)).map(told), ['put w/a', 'put w/old', 'delete w/a'])
       assert.equal(told((await present.next()).value), 'delete w/a')
       await present.return?.()
       const again = await taken(own.watch({ prefix: 'w/', after: first?.id }), 4)
@@ -258,7 +277,13 @@ for (const webSocket of [false, true]) {
       assert.deepEqual(short(await his.next()), ['insert', id])
       await own.sql`TRUNCATE TABLE ${table}`
       assert.deepEqual(short(await his.next()), ['rows', []])
+      const waiting = his.next()
       await Promise.all([hers.return(null), his.return(null)])
+      assert.equal((await waiting).done, true)
+      await own.sql`INSERT INTO ${table} VALUES (0, '')`
+      await assert.rejects(taken(own.live(sql`SELECT id FROM ${table} WHERE 1 / id > 1`)), {
+        code: 'BAD_REQUEST',
+      })
       await assert.rejects(own.live('SELECT * FROM default.none').next(), { code: 'NOT_FOUND' })
     })
 
@@ -377,6 +402,12 @@ describe('leases and locks', () => {
     await inLine(0)
   })
 
+  test('the holder of a lock whose key was deleted hears of it', async () => {
+    const lock = await until('a lock', () => client.lock('taken away', { ttlMs: 3_000 }))
+    await client.delete(lock.held.key)
+    await until('its signal', () => lock.signal.aborted)
+  })
+
   test('an election has one leader, whom all observe', async () => {
     const election = client.election<{ host: string }>('boss')
     const observed = election.observe()
@@ -430,6 +461,22 @@ describe('SQL', () => {
     await assert.rejects(client.query('CREATE NAMESPACE half; SELECT 1 / 0'), { outcome: 'partial' })
     await assert.rejects(client.sql('SELECT 1' as never), TypeError)
     await assert.rejects(client.sql`SELECT ${undefined}`, TypeError)
+  })
+
+  test('R13: statements of the schema whose answer was lost are not run again', async () => {
+    let isLost = false
+    const losing = await another({
+      fetch: async (url, init) => {
+        const response = await fetch(url, init)
+        if (isLost || !url.includes('/sql')) return response
+        isLost = true
+        throw new Error('lost')
+      },
+    })
+    await losing.query(
+      'CREATE TABLE once (id INT PRIMARY KEY); TRUNCATE TABLE once; INSERT INTO once VALUES (1)',
+    )
+    assert.deepEqual([isLost, await client.sql`SELECT id FROM once`], [true, [{ id: 1 }]])
   })
 
   test('an account for SQL alone connects, a wrong password does not', async () => {

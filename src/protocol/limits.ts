@@ -246,8 +246,9 @@ export const limits = {
   /** Keys under one lease, and their bytes together: all of them are deleted in one step. */
   leaseKeys: 1_000,
   leaseKeyBytes: 1 * MiB,
-  /** The shortest lease, in milliseconds: it has to outlast an election. */
-  leaseMsMin: 1_000,
+  /** The shortest lease, which has to outlast an election, and the longest, in milliseconds. */
+  shortestLeaseMs: 1_000,
+  longestLeaseMs: 24 * 60 * 60 * 1000,
   /** An idempotency key and the fingerprint of its request, in bytes each. */
   idempotencyKeyBytes: 255,
   /** Idempotency keys are remembered this long, in milliseconds of the log's time. */

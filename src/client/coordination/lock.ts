@@ -2,13 +2,13 @@
 import { type Condition, transact } from '../keys/operations.ts'
 import { closedError, KvorumError } from '../link/error.ts'
 import type { Link } from '../link/link.ts'
-import { Scope } from '../link/scope.ts'
-import { LEAVE_MS, type Lease } from './lease.ts'
+import { Scope, sleep } from '../link/scope.ts'
+import { LEAVE_MS, type Lease, RENEWALS } from './lease.ts'
 import type { Line } from './line.ts'
 
 /** Of a lock, or of a campaign. */
 export interface LockOptions {
-  /** How long it outlives its holder: 10 s unless given, 1 s at least. */
+  /** How long it outlives its holder: 10 s unless given, from a second to a day. */
   readonly ttlMs?: number | undefined
   /** Ends the waiting with `ABORTED`, and gives up the place in the line. */
   readonly signal?: AbortSignal | undefined
@@ -73,6 +73,7 @@ export async function takeTurn<T>(
     if (signal.aborted || lease.signal.aborted) throw signal.reason
     if (isFirst) lock = new Lock(lease, key, revision)
     else if (wish.waits) throw new KvorumError('LEASE_GONE', `The place in the line, ${key}, is gone`)
+    if (lock !== undefined) lookAfter(link, lock)
     return lock
   } catch (error) {
     if (wish.signal?.aborted)
@@ -83,6 +84,15 @@ export async function takeTurn<T>(
     scope.close()
     // Where it cannot be released it is not renewed either.
     if (lock === undefined) await lease.release({ timeoutMs: LEAVE_MS }).catch(() => {})
+  }
+}
+
+/** Its key may be deleted, or its database flushed, while the lease goes on. Never rejects. */
+async function lookAfter(link: Link, { lease, held, signal }: Lock): Promise<void> {
+  while (!signal.aborted) {
+    await sleep(lease.ttlMs / RENEWALS, signal)
+    const told = await transact(link, { conditions: [held] }, { signal }).catch(() => null)
+    if (told?.succeeded === false) await lease.release().catch(() => {})
   }
 }
 

@@ -70,8 +70,9 @@ export function wholeJson(value: unknown): string {
     value,
     function (this: Record<string, unknown>, name, made) {
       // A Buffer has become an object by now.
-      const part: unknown = bytesIn(this[name]) ?? made
-      const isLost = [Map, Set, Promise, Uint8Array].some((kind) => part instanceof kind)
+      const given = this[name]
+      const part: unknown = bytesIn(given) ?? (given instanceof Date && made === null ? Number.NaN : made)
+      const isLost = [Map, Set, Promise, Error, RegExp, Uint8Array].some((kind) => part instanceof kind)
       if (isLost || (typeof part === 'number' && !Number.isFinite(part))) {
         throw new TypeError(`Cannot store ${isLost ? `a ${part?.constructor.name}` : part} in JSON`)
       }

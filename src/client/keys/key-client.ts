@@ -27,7 +27,10 @@ export interface KeyClient {
   set<T = unknown>(key: Key, value: T, options?: Lifetime & CallOptions): Promise<number>
   /** Resolves with whether the key was there. */
   delete(key: Key, options?: CallOptions): Promise<boolean>
-  /** Sets what `change` makes of the value, and asks it again when another write came between. Keeps the lifetime. */
+  /**
+   * Sets what `change` makes of the value, and asks it again when another write came between. Keeps a time to live; a
+   * lease must be named again.
+   */
   update<T>(key: Key, change: Change<T>, options?: Lifetime & CallOptions): Promise<T>
   /** Gives a key a lifetime, or with null takes it away. Resolves with whether that changed anything. */
   expire(key: Key, ttlMs: number | null, options?: CallOptions): Promise<boolean>

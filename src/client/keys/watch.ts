@@ -1,21 +1,14 @@
 /** Every change of some keys, in order, each once, through any number of failovers. */
 import { queryOf } from '../link/bytes.ts'
-import { hasCode } from '../link/error.ts'
 import type { Link } from '../link/link.ts'
+import { endingWith, Scope } from '../link/scope.ts'
+import type { CallOptions } from '../link/settings.ts'
 import type { Subscription } from '../link/subscription.ts'
 import type { Subscriptions } from '../link/subscriptions.ts'
 import { type Entry, entryOf, type ItemJson } from './entry.ts'
-import {
-  type Key,
-  type KeyJson,
-  type KeyRange,
-  keyBytes,
-  keyIn,
-  keyJson,
-  rangeQuery,
-  sentKey,
-} from './key.ts'
-import { pagesOf } from './list.ts'
+import { type Key, type KeyJson, type KeyRange, keyIn, rangeQuery, sentKey } from './key.ts'
+import { type Page, pagesOf } from './list.ts'
+import { transact } from './operations.ts'
 
 /** Which keys, and from when on. */
 export interface WatchOptions extends KeyRange {
@@ -50,50 +43,54 @@ interface EventJson extends KeyJson {
 }
 
 export function watch<T>(link: Link, subscriptions: Subscriptions, options: WatchOptions): Watch<T> {
-  const { key, after, initial, signal } = options
+  const { key, after, initial } = options
   if (initial === true && after !== undefined) throw new TypeError('Cannot watch with both initial and after')
-  const start = after !== undefined || initial === true ? Promise.resolve(after) : revisionNow(link, options)
-  const ready = start.then(() => {})
+  const range = key === undefined ? rangeQuery(options) : { ...rangeQuery(options), key: sentKey(key) }
+  const scope = new Scope(options.signal, link.closed)
+  const patient = { ...options, signal: scope.signal, timeoutMs: Number.POSITIVE_INFINITY }
+  const pages = key === undefined && initial === true ? pagesOf<T>(link, patient) : null
+  const start =
+    after === undefined
+      ? (pages?.next().then(({ value }) => value as Page<T>) ?? present<T>(link, patient))
+      : null
+  const ready = Promise.resolve(start).then(() => {})
   // Who does not wait for it hears of a failure in his loop.
   ready.catch(() => {})
-  const range = key === undefined ? rangeQuery(options) : { ...rangeQuery(options), key: sentKey(key) }
 
   async function* events(): AsyncGenerator<WatchEvent<T>> {
     try {
-      let place = (await start) ?? (yield* present<T>(link, options))
+      const first = await start
+      // What later pages show of a later moment is told once more.
+      let place = `${first?.revision ?? after}`
+      yield* putsOf(first?.entries ?? [], place)
+      for await (const { entries } of pages ?? []) yield* putsOf(entries, place)
       const next = (): Subscription =>
         subscriptionOf(queryOf({ ...range, after: place, db: link.settings.database }))
-      for await (const json of subscriptions.follow<EventJson>(next, signal)) {
+      for await (const json of subscriptions.follow<EventJson>(next, scope.signal)) {
         // Amid the changes of one revision a node has not passed that one yet.
-        if (json.revision >= Number.parseInt(`${place}`, 10)) place = json.id
+        if (json.revision >= Number.parseInt(place, 10)) place = json.id
         if (json.event !== 'progress') yield eventOf<T>(json)
       }
     } catch (error) {
-      if (!hasCode(error, 'ABORTED') && !hasCode(error, 'CLOSED')) throw error
+      if (!scope.signal.aborted) throw error
+    } finally {
+      scope.close()
     }
   }
-  const iterator = events()
+  const iterator = endingWith(scope, events())
   return { ready, [Symbol.asyncIterator]: () => iterator }
 }
 
 /** By a linearizable read of a key that the watcher may read: a node's own revision may be behind. */
-async function revisionNow(link: Link, { key, prefix, start, signal }: WatchOptions): Promise<number> {
-  const body = JSON.stringify({ compare: [{ ...keyJson(key ?? prefix ?? start ?? ''), exists: true }] })
-  const path = `/v1/txn?${queryOf({ db: link.settings.database })}`
-  return (await link.ask<{ revision: number }>({ path, body, kind: 'read' }, { signal })).revision
+async function present<T>(link: Link, options: WatchOptions & CallOptions): Promise<Page<T>> {
+  const key = options.key ?? options.prefix ?? options.start ?? ''
+  const steps = options.initial === true ? { then: [{ get: key }] } : { conditions: [{ key, exists: true }] }
+  const { revision, results } = await transact<T>(link, steps, options)
+  return { revision, entries: results.flatMap(({ entry }) => entry ?? []) }
 }
 
-/** Returns the revision of the first page: what later ones show of a later moment is told once more. */
-async function* present<T>(link: Link, options: WatchOptions): AsyncGenerator<WatchEvent<T>, number> {
-  const { key } = options
-  const range = key === undefined ? {} : { start: key, end: Uint8Array.of(...keyBytes(key), 0) }
-  let first: number | undefined
-  for await (const { entries, revision } of pagesOf<T>(link, { ...options, ...range })) {
-    first ??= revision
-    for (const entry of entries)
-      yield { type: 'put', id: `${first}`, revision: entry.revision, key: entry.key, entry }
-  }
-  return first as number
+function putsOf<T>(entries: readonly Entry<T>[], id: string): WatchEvent<T>[] {
+  return entries.map((entry) => ({ type: 'put', id, revision: entry.revision, key: entry.key, entry }))
 }
 
 function subscriptionOf(query: string): Subscription {

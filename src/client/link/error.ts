@@ -5,7 +5,7 @@
 /**
  * What became of a call that failed. `none`: it was not applied, and never will be. `unknown`: it may have been, or
  * may still be, once. `applied`: it was, but its answer is lost. `partial`: of several statements of SQL those before
- * the failed one have run.
+ * the failed one may have taken effect.
  */
 export type Outcome = 'none' | 'unknown' | 'applied' | 'partial'
 
@@ -19,7 +19,10 @@ export interface ErrorFacts {
 /** What every call throws, but for wrong arguments, which are a TypeError. */
 export class KvorumError extends Error {
   override readonly name = 'KvorumError'
-  /** A node's code, or one of the client: `UNREACHABLE`, `TIMEOUT`, `ABORTED`, `CLOSED`, `BAD_ANSWER`, `BAD_VALUE`. */
+  /**
+   * A node's code, or one of the client: `UNREACHABLE`, `TIMEOUT`, `ABORTED`, `CLOSED`, `BAD_ANSWER`, `BAD_VALUE`,
+   * `NO_TOKEN`.
+   */
   readonly code: string
   /** Whether the call took effect. */
   readonly outcome: Outcome
@@ -83,8 +86,8 @@ function sqlOutcome(status: number, code: string, message: string): Outcome {
   return /^Statement (?!1 )\d+ failed/.test(message) ? 'partial' : 'none'
 }
 
-/** Node.js, Bun and Deno tell when no connection came about; browsers do not. */
-const NOT_CONNECTED = /ECONNREFUSED|ENOTFOUND|EAI_AGAIN|ConnectionRefused|error \(Connect\)|CERT|SELF_SIGNED/
+/** Node.js and Bun tell when no connection came about. Browsers do not, and Deno may have tried another one before. */
+const NOT_CONNECTED = /ECONNREFUSED|ENOTFOUND|EAI_AGAIN|ConnectionRefused|CERT|SELF_SIGNED/
 
 /** Of what fetch threw. */
 export function brokenLink(address: string, cause: unknown): KvorumError {

@@ -15,7 +15,7 @@ export async function* lineStream(
   path: string,
   scope: Scope,
 ): AsyncGenerator<unknown> {
-  const headers = { accept: 'application/x-ndjson', ...(await authorizationOf(link.settings)) }
+  const headers = { accept: 'application/x-ndjson', ...(await authorizationOf(link.settings, scope.signal)) }
   const heard = <T>(answer: Promise<T>): Promise<T> =>
     answer.finally(scope.abortAfter(SILENCE_MS, () => new Error('it is silent')))
   try {

@@ -89,6 +89,13 @@ describe('a write', () => {
     assert.deepEqual(await failureOf(client.set('k', 1, { signal })), ['ABORTED', 'unknown', false])
   })
 
+  test('R16: keeps its time and its outcome whatever the functions of its options do', async () => {
+    const silent = clientOf([DONE], { token: () => new Promise(() => {}), timeoutMs: 10 })
+    assert.deepEqual(await failureOf(silent.client.set('k', 1)), ['NO_TOKEN', 'none', true])
+    const { client } = clientOf([RESET, FORBIDDEN], { onRetry: () => assert.fail('thrown') })
+    assert.deepEqual(await failureOf(client.set('k', 1)), ['FORBIDDEN', 'unknown', false])
+  })
+
   test('that the cluster cannot know again is repeated only where it did nothing', async () => {
     const { client, sent } = clientOf([DOWN, RESET, DONE])
     assert.deepEqual(await failureOf(client.command(['PUBLISH', 'news', 'x'])), [

@@ -15,6 +15,8 @@ const GUARD_MS = 500
 /** Refusals that pass, but not within the time of a call, or not while somebody goes on asking. */
 const LASTING = ['DISK_FULL', 'TOO_MANY_ATTEMPTS']
 
+const WEIGHTS: readonly Outcome[] = ['none', 'partial', 'unknown', 'applied']
+
 export interface Request {
   /** Unless given GET, or POST with a body. */
   readonly method?: 'DELETE' | 'POST'
@@ -66,6 +68,14 @@ export class Link {
     return send(url, { ...init, redirect: 'manual' })
   }
 
+  retries(error: KvorumError, address: string): void {
+    try {
+      this.settings.onRetry?.(error, address)
+    } catch {
+      // It must not take the place of what is known of a write.
+    }
+  }
+
   async ask<T>(request: Request, options: CallOptions = {}): Promise<T> {
     return (await this.answer<T>(request, options)).json
   }
@@ -75,7 +85,7 @@ export class Link {
     const timeoutMs = options.timeoutMs ?? this.settings.timeoutMs ?? request.timeoutMs ?? TIMEOUT_MS
     const scope = new Scope(options.signal)
     const cancel = scope.abortAfter(timeoutMs, () => undefined)
-    const failures: KvorumError[] = []
+    const failures = new Failures()
     try {
       const answer = await this.#repeat<T>(request, scope.signal, failures)
       if (answer !== null) return answer
@@ -83,8 +93,8 @@ export class Link {
       cancel()
       scope.close()
     }
-    const outcome = request.kind === 'read' ? 'none' : outcomeOf(failures)
-    const last = failures.findLast(({ code }) => code !== 'ABORTED')
+    const outcome = request.kind === 'read' ? 'none' : failures.outcome
+    const { last } = failures
     if (options.signal?.aborted) {
       throw new KvorumError('ABORTED', 'The call was aborted', { outcome, cause: options.signal.reason })
     }
@@ -95,25 +105,23 @@ export class Link {
   }
 
   /** Null: it has failed for good, or the signal has ended it. */
-  async #repeat<T>(
-    request: Request,
-    signal: AbortSignal,
-    failures: KvorumError[],
-  ): Promise<Answer<T> | null> {
+  async #repeat<T>(request: Request, signal: AbortSignal, failures: Failures): Promise<Answer<T> | null> {
     const headers: Record<string, string> = {}
     if (request.body !== undefined) headers['content-type'] = 'application/json'
     if (request.kind === 'once') headers['idempotency-key'] = randomId()
-    while (!signal.aborted) {
+    for (let tries = 1; !signal.aborted; tries++) {
       const address = request.address ?? this.nodes.current
-      const own = { ...headers, ...(await authorizationOf(this.settings)) }
-      const result = await this.#attempt(address, request, own, signal)
+      const result = await authorizationOf(this.settings, signal).then(
+        (who) => this.#attempt(address, request, { ...headers, ...who }, signal),
+        (error: KvorumError) => error,
+      )
       if (!(result instanceof KvorumError)) return { json: result.json as T, address }
-      failures.push(result)
+      failures.add(result)
       if (!result.retryable || LASTING.includes(result.code)) break
       this.nodes.pass(address)
       if (request.address !== undefined || (request.kind === 'risky' && result.outcome !== 'none')) break
-      this.settings.onRetry?.(result, address)
-      await this.nodes.pause(failures.length, signal)
+      this.retries(result, address)
+      await this.nodes.pause(tries, signal)
     }
     return null
   }
@@ -151,10 +159,15 @@ function answerOf(address: string, text: string): { readonly json: unknown } | K
   }
 }
 
-/** One try that may have been applied leaves the whole call unknown, whatever later ones were told. */
-function outcomeOf(failures: readonly KvorumError[]): Outcome {
-  const worst = (['applied', 'unknown', 'partial'] as const).find((outcome) =>
-    failures.some((failure) => failure.outcome === outcome),
-  )
-  return worst ?? 'none'
+/** Of the tries of one call. */
+class Failures {
+  /** The last that a node or the network was the reason for. */
+  last: KvorumError | undefined
+  /** One try that may have been applied leaves the whole call unknown, whatever later ones were told. */
+  outcome: Outcome = 'none'
+
+  add(failure: KvorumError): void {
+    if (failure.code !== 'ABORTED') this.last = failure
+    if (WEIGHTS.indexOf(failure.outcome) > WEIGHTS.indexOf(this.outcome)) this.outcome = failure.outcome
+  }
 }

@@ -61,3 +61,21 @@ export function sleep(ms: number, signal: AbortSignal): Promise<void> {
     letGo = onAbort(signal, end)
   })
 }
+
+/** What `promise` gives, or the reason of the signal if that comes first. */
+export function unlessAborted<T>(promise: Promise<T>, signal: AbortSignal): Promise<T> {
+  return new Promise((resolve, reject) => {
+    promise.then(resolve, reject).finally(onAbort(signal, () => reject(signal.reason)))
+  })
+}
+
+/** Leaving the loop of a generator ends its scope, and with that whatever it is waiting for. */
+export function endingWith<T>(scope: Scope, items: AsyncGenerator<T>): AsyncGenerator<T> {
+  const leave = items.return.bind(items)
+  items.return = (value) => {
+    scope.abort()
+    scope.close()
+    return leave(value)
+  }
+  return items
+}

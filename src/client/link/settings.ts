@@ -1,6 +1,7 @@
 /** What connect() is told, and what follows from it: addresses without their secrets, and who the client is. */
 import { toBase64, utf8 } from './bytes.ts'
-import type { KvorumError } from './error.ts'
+import { KvorumError } from './error.ts'
+import { unlessAborted } from './scope.ts'
 
 /** The HTTP ports of some nodes, as `http[s]://[user:password@]host:port` or `host[:port]`: a list, or with commas. */
 export type Addresses = string | readonly string[]
@@ -19,7 +20,7 @@ export interface ClientOptions {
   readonly timeoutMs?: number | undefined
   /** Ends connect() itself, and nothing behind it. */
   readonly signal?: AbortSignal | undefined
-  /** Is told of each failure behind which the client tries again. */
+  /** Is told of each failure behind which the client tries again. What it throws is ignored. */
   readonly onRetry?: ((error: KvorumError, address: string) => void) | undefined
   /** In the place of the runtime's own: for certificates, proxies or tracing. */
   readonly fetch?: ((url: string, init: RequestInit) => Promise<Response>) | undefined
@@ -79,9 +80,14 @@ export async function tokenOf({ token }: Settings): Promise<string | undefined> 
 }
 
 /** The header, or none: the cluster has no password, or the browser a cookie. */
-export async function authorizationOf(settings: Settings): Promise<Record<string, string>> {
+export async function authorizationOf(
+  settings: Settings,
+  signal: AbortSignal,
+): Promise<Record<string, string>> {
   const { user, password } = settings
-  const token = await tokenOf(settings)
+  const token = await unlessAborted(tokenOf(settings), signal).catch((cause: unknown) => {
+    throw new KvorumError('NO_TOKEN', 'The function for the token gave none', { retryable: true, cause })
+  })
   if (token !== undefined) return { authorization: `Bearer ${token}` }
   if (user === undefined && password === undefined) return {}
   return { authorization: `Basic ${toBase64(utf8(`${user ?? 'default'}:${password ?? ''}`))}` }

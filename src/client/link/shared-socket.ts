@@ -2,6 +2,7 @@
  * The subscriptions at one node, on one WebSocket, which is open while there are any. A WebSocket cannot be paused: a
  * subscription whose reader is too far behind is given up, and asked for again from where he will be.
  */
+import { utf8 } from './bytes.ts'
 import { brokenLink } from './error.ts'
 import { onAbort } from './scope.ts'
 import { type Settings, tokenOf } from './settings.ts'
@@ -39,6 +40,11 @@ interface Inbox {
   size: number
   isSlow: boolean
   wake(): void
+}
+
+/** A node closes the socket, with all that is on it, for a message of 64 KiB. */
+export function fitsSocket(subscription: Subscription): boolean {
+  return utf8(subscription.message('')).length < 60_000
 }
 
 export class SharedSocket {

@@ -5,8 +5,8 @@
 import { KvorumError } from './error.ts'
 import { lineStream } from './line-stream.ts'
 import type { Link } from './link.ts'
-import { Scope } from './scope.ts'
-import { SharedSocket } from './shared-socket.ts'
+import { onAbort, Scope } from './scope.ts'
+import { fitsSocket, SharedSocket } from './shared-socket.ts'
 import type { Subscription } from './subscription.ts'
 
 /** So often the node of a subscription is probed: one that is cut off tells no changes, and no error either. */
@@ -25,7 +25,7 @@ export class Subscriptions {
    * all messages before were taken. Throws what no node will get over; `COMPACTED` when each has said so.
    */
   async *follow<Message>(next: () => Subscription, signal: AbortSignal | undefined): AsyncGenerator<Message> {
-    const { nodes, settings, closed } = this.#link
+    const { nodes, closed } = this.#link
     const scope = new Scope(signal, closed)
     /** Nodes differ in how far back they remember; one that is down has no say. */
     const asked = new Set<string>()
@@ -47,7 +47,7 @@ export class Subscriptions {
           if (error.code === 'COMPACTED') tooOld = error
           else nodes.pass(address)
           if (tooOld !== null && asked.add(address).size === nodes.all.length) throw tooOld
-          settings.onRetry?.(error, address)
+          this.#link.retries(error, address)
           await nodes.pause(++failures, scope.signal)
         }
       }
@@ -59,13 +59,16 @@ export class Subscriptions {
   /** Ends without an error when its reader was too slow: he asks again. */
   async *#at(address: string, subscription: Subscription, signal: AbortSignal): AsyncGenerator<unknown> {
     const scope = new Scope(signal)
-    const letGo = this.#link.nodes.guard(address, GUARD_MS, () => scope.abort(new Error('it is not ready')))
+    // Also while nobody asks this generator for more.
+    onAbort(
+      scope.signal,
+      this.#link.nodes.guard(address, GUARD_MS, () => scope.abort(new Error('it is not ready'))),
+    )
     try {
-      const socket = this.#socketAt(address)
+      const socket = fitsSocket(subscription) ? this.#socketAt(address) : null
       const wasServed = socket !== null && (yield* socket.subscribe(subscription, scope.signal))
       if (!wasServed) yield* lineStream(this.#link, address, subscription.path, scope)
     } finally {
-      letGo()
       scope.abort()
       scope.close()
     }

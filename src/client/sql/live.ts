@@ -4,6 +4,7 @@
  */
 import { queryOf } from '../link/bytes.ts'
 import { hasCode } from '../link/error.ts'
+import { endingWith, Scope } from '../link/scope.ts'
 import type { Subscription } from '../link/subscription.ts'
 import type { Subscriptions } from '../link/subscriptions.ts'
 import { type Column, type ColumnJson, columnsOf, rowOf } from './cells.ts'
@@ -39,22 +40,33 @@ interface MessageJson {
   readonly old_values?: readonly RowJson[]
 }
 
-export async function* live<Row>(
+export function live<Row>(
   subscriptions: Subscriptions,
   query: Query,
   options: LiveOptions = {},
 ): AsyncGenerator<LiveEvent<Row>> {
-  for (;;) {
+  const scope = new Scope(options.signal)
+  /** True: it has to begin anew. */
+  async function* events(): AsyncGenerator<LiveEvent<Row>, boolean> {
     const reader = new LiveReader<Row>(query, options.lastRows)
     try {
-      for await (const message of subscriptions.follow<MessageJson>(() => reader.resume(), options.signal)) {
+      for await (const message of subscriptions.follow<MessageJson>(() => reader.resume(), scope.signal)) {
         yield* reader.read(message)
       }
-      return
     } catch (error) {
       if (!hasCode(error, 'COMPACTED')) throw error
+      return true
+    }
+    return false
+  }
+  async function* anewAndAnew(): AsyncGenerator<LiveEvent<Row>> {
+    try {
+      while (yield* events());
+    } finally {
+      scope.close()
     }
   }
+  return endingWith(scope, anewAndAnew())
 }
 
 class LiveReader<Row> {

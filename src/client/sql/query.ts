@@ -13,7 +13,7 @@ export interface QueryOptions extends ReadOptions {
 
 /** The rows of the last statement that has any. */
 export interface Rows<Row> extends Array<Row> {
-  /** How many rows were inserted, updated and deleted; without such statements, how many these are. */
+  /** How many rows statements without `RETURNING` have changed; without such statements, how many these are. */
   readonly count: number
   readonly columns: readonly Column[]
 }
@@ -30,6 +30,8 @@ const TIMEOUT_MS = 60_000
 const CHANGED = /^(Inserted|Updated|Deleted) /
 /** Without a semicolon it is one statement. */
 const ONLY_READS = /^\s*(select|show|describe)\b[^;]*;?\s*$/i
+/** A change that is made in several steps takes no idempotency key. */
+const IN_STEPS = /(^|;)\s*set\s+wide_statements\b/i
 
 export async function query<Row>(link: Link, given: Query, options: QueryOptions = {}): Promise<Rows<Row>> {
   const { text, params } = partsOf(given)
@@ -37,7 +39,7 @@ export async function query<Row>(link: Link, given: Query, options: QueryOptions
   const request = {
     path: `/v1/api/sql?${queryOf({ consistency: options.consistency })}`,
     body: `${members},"params":${params}}`,
-    kind: ONLY_READS.test(text) ? 'read' : 'once',
+    kind: ONLY_READS.test(text) ? 'read' : IN_STEPS.test(text) ? 'risky' : 'once',
     timeoutMs: TIMEOUT_MS,
   } as const
   const { results } = await link.ask<{ results: readonly ResultJson[] }>(request, options)

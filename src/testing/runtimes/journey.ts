@@ -29,6 +29,8 @@ export async function journey({ name, addresses, password }: Plan): Promise<numb
     const [rounds, told] = await Promise.all([work(client, name), followed])
     expect('changes that were told', told, [rounds, rounds])
     expect('the lease', [lease.signal.aborted, await client.get(`alive/${name}`)], [false, true])
+    // Left open: a program must end all the same, once its client is closed.
+    await client.live('SELECT round FROM default.rounds', { lastRows: 0 }).next()
     return rounds
   } finally {
     await client.close()

@@ -88,8 +88,12 @@ export const leaseRoutes: readonly ApiRoute[] = [
 
 async function grant(call: Call): Promise<void> {
   const ttlMs = new Fields('the body', jsonBody(call), ['ttl']).duration('ttl')
-  if (ttlMs === null || ttlMs < limits.leaseMsMin || ttlMs > limits.ttlMs) {
-    throw badRequest('ttl', ttlMs === null ? '' : `${ttlMs}ms`, `${limits.leaseMsMin}ms to 100 years`)
+  if (ttlMs === null || ttlMs < limits.shortestLeaseMs || ttlMs > limits.longestLeaseMs) {
+    throw badRequest(
+      'ttl',
+      ttlMs === null ? '' : `${ttlMs}ms`,
+      `${limits.shortestLeaseMs}ms to ${limits.longestLeaseMs}ms`,
+    )
   }
   sendJson(call, { id: await run(call, grantLease, ttlMs), ttl_ms: ttlMs })
 }
