@@ -16,6 +16,7 @@ import { addRestoreCommand } from './rebirth/restore-command.ts'
 import { runShell } from './shell.ts'
 import { addSqlCommand } from './sql/sql-command.ts'
 import { addStartCommand } from './start-command.ts'
+import { addTransferCommands } from './transfer/commands.ts'
 import { targetOf, wholeNumber, withExamples } from './verb.ts'
 
 export function buildProgram(): Command {
@@ -54,6 +55,7 @@ export function buildProgram(): Command {
   addDataCommands(program)
   addShellCommand(program)
   addSqlCommand(program)
+  addTransferCommands(program)
   addNodeCommands(program)
   addBackupCommands(program)
   addInspectCommand(program)

@@ -1,0 +1,197 @@
+/**
+ * Requests to the HTTP port of any node. Every write has an Idempotency-Key, and is sent to one node after the other
+ * until its outcome is known: so it is applied once, whichever node dies, and a copy that comes late does nothing.
+ */
+import { randomUUID } from 'node:crypto'
+import { Agent, type IncomingMessage, request as requestPlain } from 'node:http'
+import { request as requestSecure, Agent as SecureAgent } from 'node:https'
+import { setTimeout as pause } from 'node:timers/promises'
+import { CliError, exitCodes } from '../exit.ts'
+import { type SqlServer, sqlServers } from '../sql/servers.ts'
+import type { TargetOptions } from '../target.ts'
+import type { Surroundings } from './task.ts'
+
+/** A node that stands still is left for another one; a query may take the server's minute. */
+const ANSWER_MS = { once: 30_000, read: 70_000, unsafe: 70_000 } as const
+const PAUSE_MS = 100
+const TELL_MS = 5_000
+const GIVE_UP_MS = 120_000
+/** Not now, and nothing was done. */
+const LATER = new Set([408, 429, 503, 507])
+/** Nobody knows whether it was done. */
+const UNKNOWN = new Set([502, 504])
+const FORBIDDEN = new Set([401, 403])
+
+/** once: a write that the cluster knows again. unsafe: one that it does not, which is never repeated. */
+export type Repetition = keyof typeof ANSWER_MS
+
+/** Nobody knows whether a write was applied. */
+export class UnknownOutcome extends Error {
+  override readonly name = 'UnknownOutcome'
+}
+
+export interface HttpAnswer {
+  readonly status: number
+  readonly text: string
+  /** It was applied at an earlier attempt, whose answer was too large to be kept. */
+  readonly isLost: boolean
+  /** An earlier attempt may have been applied. */
+  readonly isRepeated: boolean
+}
+
+interface Request {
+  readonly path: string
+  /** Null: a GET. */
+  readonly body: Buffer | null
+  readonly repetition: Repetition
+  readonly idempotencyKey: string
+}
+
+interface Miss {
+  readonly reason: string
+  readonly mayHaveTaken: boolean
+  readonly wasReached: boolean
+}
+
+export class ClusterLink {
+  readonly #servers: readonly SqlServer[]
+  readonly #surroundings: Surroundings
+  readonly #agents = {
+    plain: new Agent({ keepAlive: true }),
+    secure: new SecureAgent({ keepAlive: true }),
+  }
+  #at = 0
+  #wasReached = false
+
+  static async open(target: TargetOptions, surroundings: Surroundings): Promise<ClusterLink> {
+    return new ClusterLink(await sqlServers(target, {}), surroundings)
+  }
+
+  private constructor(servers: readonly SqlServer[], surroundings: Surroundings) {
+    this.#servers = servers
+    this.#surroundings = surroundings
+  }
+
+  get(path: string): Promise<HttpAnswer> {
+    return this.#insist({ path, body: null, repetition: 'read', idempotencyKey: '' })
+  }
+
+  /** Throws UnknownOutcome, or CliError when nothing was applied. */
+  post(path: string, body: object, repetition: Repetition): Promise<HttpAnswer> {
+    const idempotencyKey = repetition === 'once' ? randomUUID() : ''
+    return this.#insist({ path, body: Buffer.from(JSON.stringify(body)), repetition, idempotencyKey })
+  }
+
+  close(): void {
+    for (const agent of Object.values(this.#agents)) agent.destroy()
+  }
+
+  async #insist(request: Request): Promise<HttpAnswer> {
+    const { stop, abort, listener } = this.#surroundings
+    const sinceMs = performance.now()
+    let isOpen = false
+    let isTold = false
+    for (let attempts = 1; ; attempts++) {
+      const outcome = await this.#attempt(request).catch((error: Error) => {
+        throw isOpen ? new UnknownOutcome(error.message) : error
+      })
+      if (!('reason' in outcome)) return { ...outcome, isRepeated: isOpen }
+      const { reason } = outcome
+      isOpen ||= outcome.mayHaveTaken && request.repetition !== 'read'
+      this.#wasReached ||= outcome.wasReached
+      const waitedMs = performance.now() - sinceMs
+      const isOver = waitedMs > GIVE_UP_MS || abort.aborted
+      if (isOpen && (isOver || request.repetition === 'unsafe')) throw new UnknownOutcome(reason)
+      if (!isOpen && (abort.aborted || (stop.aborted && waitedMs > TELL_MS))) {
+        throw new CliError(exitCodes.interrupted, `Interrupted while waiting for the cluster: ${reason}`)
+      }
+      if (isOver) throw new CliError(exitCodes.noQuorum, `No request was taken for two minutes: ${reason}`)
+      if (!this.#wasReached && attempts >= this.#servers.length) {
+        const remedy = '-u http://HOST:PORT, where the HTTP port of a node is reached from here'
+        throw new CliError(exitCodes.unreachable, `Cannot connect to ${reason}`, remedy)
+      }
+      if (!isTold && waitedMs > TELL_MS) listener.note(`Waiting for the cluster: ${reason}`)
+      isTold = waitedMs > TELL_MS
+      this.#at = (this.#at + 1) % this.#servers.length
+      await pause(PAUSE_MS)
+    }
+  }
+
+  async #attempt(request: Request): Promise<Omit<HttpAnswer, 'isRepeated'> | Miss> {
+    const server = this.#servers[this.#at] as SqlServer
+    const { host } = server.url
+    const way = { isConnected: false }
+    let status: number
+    let text: string
+    try {
+      const response = await this.#send(server, request, way)
+      status = response.statusCode ?? 0
+      text = Buffer.concat(await response.toArray()).toString()
+    } catch (error) {
+      const { message, code } = error as NodeJS.ErrnoException
+      return { reason: `${host}: ${message || code}`, mayHaveTaken: way.isConnected, wasReached: false }
+    }
+    const { code, reason } = status < 400 ? { code: '', reason: '' } : refusalIn(text)
+    const isLost = code === 'REPLY_NOT_KEPT'
+    if (LATER.has(status) || UNKNOWN.has(status) || (status === 500 && code.startsWith('INTERNAL'))) {
+      return { reason: `${host}: ${reason}`, mayHaveTaken: !LATER.has(status), wasReached: true }
+    }
+    if (FORBIDDEN.has(status)) throw new CliError(exitCodes.forbidden, reason)
+    if (!text.startsWith('{')) throw new CliError(exitCodes.failed, `${host} is not the HTTP port of Kvorum`)
+    this.#wasReached = true
+    return { status, text, isLost }
+  }
+
+  #send(server: SqlServer, request: Request, way: { isConnected: boolean }): Promise<IncomingMessage> {
+    const { path, body, repetition, idempotencyKey } = request
+    const url = new URL(path, server.url)
+    const isSecure = url.protocol === 'https:'
+    const timeout = ANSWER_MS[repetition]
+    const headers = {
+      ...(body !== null && { 'content-type': 'application/json', 'content-length': body.length }),
+      ...(server.authorization !== '' && { authorization: server.authorization }),
+      ...(idempotencyKey !== '' && { 'idempotency-key': idempotencyKey }),
+    }
+    const options = {
+      method: body === null ? 'GET' : 'POST',
+      headers,
+      timeout,
+      signal: this.#surroundings.abort,
+    }
+    return new Promise((resolve, reject) => {
+      const sent = isSecure
+        ? requestSecure(url, { ...options, ...server.tls, agent: this.#agents.secure }, resolve)
+        : requestPlain(url, { ...options, agent: this.#agents.plain }, resolve)
+      const connected = (): void => {
+        way.isConnected = true
+      }
+      sent.once('socket', (socket) => {
+        if (sent.reusedSocket) connected()
+        else socket.once(isSecure ? 'secureConnect' : 'connect', connected)
+      })
+      sent.on('timeout', () => sent.destroy(new Error(`no answer within ${timeout} ms`)))
+      sent.on('error', reject)
+      sent.end(body ?? undefined)
+    })
+  }
+}
+
+const REASON_LENGTH = 1_000
+
+interface Told {
+  readonly code?: string
+  readonly message?: string
+  readonly detail?: string
+  readonly title?: string
+}
+
+/** What an answer of the native API, of SQL, or of a proxy says in words. */
+export function refusalIn(text: string): { readonly code: string; readonly reason: string } {
+  try {
+    const body = JSON.parse(text) as Told & { readonly error?: Told }
+    const { code = '', message, detail, title } = body.error ?? body
+    return { code: String(code), reason: String(message || detail || title).slice(0, REASON_LENGTH) }
+  } catch {
+    return { code: '', reason: text.slice(0, REASON_LENGTH) }
+  }
+}

@@ -1,0 +1,118 @@
+/** Imports and exports as a person or a script sees them: progress, errors as they come, Ctrl-C, the summary. */
+import { CliError, note, print, printError } from '../exit.ts'
+import { bytesText, ProgressBar } from '../progress.ts'
+import { visibleLines, visibleText } from '../sql/text-width.ts'
+import type { TargetOptions } from '../target.ts'
+import type { BadInput } from './bad-input.ts'
+import { runExport } from './export.ts'
+import { runImport } from './import.ts'
+import type { ExportOptions, ImportOptions } from './options.ts'
+import { exportText, importText } from './summary.ts'
+import type { Listener, Surroundings } from './task.ts'
+
+const SIGNALS = ['SIGINT', 'SIGTERM'] as const
+/** Who has waited so long after Ctrl-C is told why. */
+const SLOW_END_MS = 1_000
+
+export async function importCommand(
+  source: string,
+  options: ImportOptions,
+  target: TargetOptions,
+): Promise<void> {
+  const isJson = options.json === true
+  const summary = await watched(isJson, (surroundings) => runImport(source, options, target, surroundings))
+  process.exitCode = summary.exit_status
+  if (isJson) return print(JSON.stringify(summary))
+  const { stopped, errors, error_count } = summary
+  if (error_count > errors.length) note(`${error_count - errors.length} more errors are not shown.`)
+  if (stopped !== null) tellError(stopped.reason, stopped.remedy)
+  tellWarnings(summary.warnings)
+  print(importText(summary))
+}
+
+export async function exportCommand(
+  path: string,
+  options: ExportOptions,
+  target: TargetOptions,
+): Promise<void> {
+  const isJson = options.json === true
+  const summary = await watched(isJson, (surroundings) => runExport(path, options, target, surroundings))
+  const tell = path === '-' && !summary.dry_run ? note : print
+  if (isJson) return tell(JSON.stringify(summary))
+  tellWarnings(summary.warnings)
+  tell(visibleText(exportText(summary)))
+}
+
+async function watched<T>(isJson: boolean, run: (surroundings: Surroundings) => Promise<T>): Promise<T> {
+  const [stop, abort] = [new AbortController(), new AbortController()]
+  const listener = new Screen(isJson)
+  let timer: NodeJS.Timeout | undefined
+  const interrupt = (): void => {
+    // A third one ends the process, whatever it does.
+    if (stop.signal.aborted) forget()
+    else
+      timer = setTimeout(
+        () => listener.note('Finishing what was begun; Ctrl-C again ends at once.'),
+        SLOW_END_MS,
+      )
+    ;(stop.signal.aborted ? abort : stop).abort()
+  }
+  const forget = (): void => {
+    clearTimeout(timer)
+    for (const signal of SIGNALS) process.off(signal, interrupt)
+  }
+  for (const signal of SIGNALS) process.on(signal, interrupt)
+  try {
+    return await run({ stop: stop.signal, abort: abort.signal, listener })
+  } catch (error) {
+    if (!(error instanceof CliError)) throw error
+    throw new CliError(error.exitCode, visibleLines(error.message), visibleLines(error.remedy))
+  } finally {
+    forget()
+    listener.clear()
+  }
+}
+
+class Screen implements Listener {
+  readonly #isJson: boolean
+  #bar: ProgressBar | null = null
+  #label = ''
+  #textOf = bytesText
+
+  constructor(isJson: boolean) {
+    this.#isJson = isJson
+  }
+
+  progress(label: string, done: number, total: number, textOf = bytesText): void {
+    this.#textOf = textOf
+    if (label !== this.#label) {
+      this.clear()
+      this.#label = label
+      this.#bar = new ProgressBar(label, process.stderr, (amount) => this.#textOf(amount))
+    }
+    this.#bar?.show(done, total)
+  }
+
+  note(text: string): void {
+    this.clear()
+    note(visibleText(text))
+  }
+
+  error(where: string, { message, remedy }: BadInput): void {
+    if (this.#isJson) return
+    this.clear()
+    tellError(`${where}: ${message}`, remedy)
+  }
+
+  clear(): void {
+    this.#bar?.clear()
+  }
+}
+
+function tellError(message: string, remedy: string): void {
+  printError(new CliError(1, visibleText(message), visibleText(remedy)))
+}
+
+function tellWarnings(warnings: readonly string[]): void {
+  for (const warning of warnings) note(`warning: ${visibleText(warning)}`)
+}

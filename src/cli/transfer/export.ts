@@ -1,0 +1,81 @@
+/** One export: what is read, in which form it is written, and what came of it. */
+import { usageError } from '../exit.ts'
+import type { TargetOptions } from '../target.ts'
+import { ClusterLink } from './cluster-link.ts'
+import { type Content, checkOutput, writeOutput } from './files/output.ts'
+import { keysAsCsv } from './keys/csv-keys.ts'
+import { keysAsJson } from './keys/json-keys.ts'
+import { listedKeys } from './keys/key-listing.ts'
+import { databaseIn } from './keys/key-record.ts'
+import { checkFlags, type ExportOptions, extensionOf, formatOf, type Work, workOf } from './options.ts'
+import { keysAsRdb } from './rdb/rdb-writer.ts'
+import type { ExportSummary } from './summary.ts'
+import { rowsAsCsv, rowsAsJson } from './tables/row-text.ts'
+import { tablesAsSql } from './tables/sql-dump.ts'
+import { describeTable, tableNamed } from './tables/table.ts'
+import { queryRows, tableRows } from './tables/table-rows.ts'
+import { type Surroundings, Tally, type Task } from './task.ts'
+
+/** When it throws, no file was made or changed. */
+export async function runExport(
+  path: string,
+  options: ExportOptions,
+  target: TargetOptions,
+  surroundings: Surroundings,
+): Promise<ExportSummary> {
+  const { table, query } = options
+  const work = workOf(formatOf(path, options), table !== undefined || query !== undefined)
+  checkFlags(work, options)
+  if (query !== undefined && table !== undefined && work !== 'sql rows') {
+    throw usageError('Give --table or --query, not both')
+  }
+  const file = { path, isForced: options.force === true, isDryRun: options.dryRun === true }
+  await checkOutput(file)
+  const sinceMs = performance.now()
+  const link = await ClusterLink.open(target, surroundings)
+  const task = { ...surroundings, link, tally: new Tally(), isDryRun: file.isDryRun }
+  try {
+    const database = databaseIn(target)
+    const defaults = {
+      delimiter: extensionOf(path) === 'tsv' ? '\t' : ',',
+      ...(database !== 0 && { database }),
+    }
+    const bytes = await writeOutput(file, await contentOf(task, work, { ...defaults, ...options }), task.stop)
+    const { written, warnings } = task.tally
+    const seconds = (performance.now() - sinceMs) / 1000
+    return {
+      file: path,
+      unit: work.endsWith('keys') ? 'key' : 'row',
+      dry_run: file.isDryRun,
+      written,
+      bytes,
+      seconds: Number(seconds.toFixed(3)),
+      per_second: Math.round(written / seconds),
+      warnings,
+    }
+  } finally {
+    link.close()
+  }
+}
+
+async function contentOf(
+  task: Task,
+  work: Work,
+  options: ExportOptions & { delimiter: string },
+): Promise<Content> {
+  const { table = '', query, delimiter } = options
+  if (work === 'sql rows') return tablesAsSql(task, options)
+  if (work.endsWith('keys')) {
+    const keys = listedKeys(task, options)
+    if (work === 'csv keys') return keysAsCsv(keys, delimiter)
+    return work === 'rdb keys' ? keysAsRdb(keys, task.tally) : keysAsJson(keys)
+  }
+  const rows =
+    query === undefined
+      ? tableRows(task, await describeTable(task.link, tableNamed(table)))
+      : await queryRows(task, query)
+  if (work === 'csv rows') return rowsAsCsv(rows, delimiter)
+  if (work === 'jsonl rows') return rowsAsJson(rows)
+  const { rowsAsParquet } = await import('./tables/parquet-writer.ts')
+  return rowsAsParquet(rows)
+}

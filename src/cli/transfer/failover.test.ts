@@ -1,0 +1,108 @@
+/** Imports and exports go on when their node or the leader is killed, and lose and double nothing. */
+import assert from 'node:assert/strict'
+import { createServer, request } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import { after, before, test } from 'node:test'
+import { replyText } from '../../client/reply.ts'
+import { NO_REFUSALS, openCluster, type TestCluster } from '../../testing/processes/cluster.ts'
+import type { NodeProcess } from '../../testing/processes/node-process.ts'
+import { until } from '../../testing/processes/wait.ts'
+import { findRedisServer, skipWithout, startRedisServer } from '../../testing/redis-server.ts'
+import { runExport } from './export.ts'
+import { runImport } from './import.ts'
+import { surroundingsOf, troubleOf, Workbench } from './testing/workbench.ts'
+
+let cluster: TestCluster
+let bench: Workbench
+
+before(async () => {
+  cluster = await openCluster({ flags: NO_REFUSALS })
+  bench = new Workbench(cluster.folder, cluster.node(0).options.redisPort)
+})
+after(() => cluster.close())
+
+const urlOf = ({ options }: NodeProcess): string => `http://127.0.0.1:${options.httpPort}`
+const numbers = (length: number): number[] => Array.from({ length }, (_, number) => number)
+const ask = async (name: string, ...args: string[]): Promise<string | null> =>
+  replyText(await cluster.node(0).command(name, ...args))
+
+/**
+ * Runs `use` with a way to the leader in front of the other nodes. Of the second request that `pattern` finds, the
+ * answer is lost with the leader, which has done it. The leader runs again afterwards.
+ */
+async function withLostLeader<T>(
+  pattern: RegExp,
+  use: (target: { url: string[] }) => Promise<T>,
+): Promise<T> {
+  const leader = await cluster.leader()
+  let found = 0
+  const way = createServer(async (incoming, outgoing) => {
+    const body = Buffer.concat(await incoming.toArray())
+    const isFatal = pattern.test(`${incoming.url} ${body}`) && ++found === 2
+    const { method, headers } = incoming
+    const forwarded = request(
+      `${urlOf(leader)}${incoming.url}`,
+      { method, headers, agent: false },
+      (answer) => {
+        if (isFatal) void leader.kill().then(() => outgoing.destroy())
+        else answer.pipe(outgoing.writeHead(answer.statusCode ?? 0, answer.headers))
+        answer.on('error', () => outgoing.destroy())
+      },
+    )
+    forwarded.on('error', () => outgoing.destroy()).end(body)
+  })
+  await new Promise<void>((resolve) => way.listen(0, '127.0.0.1', resolve))
+  try {
+    const first = `http://127.0.0.1:${(way.address() as AddressInfo).port}`
+    const result = await use({ url: [first, ...cluster.others(leader).map(urlOf)] })
+    assert.ok(!leader.isRunning, 'the leader was killed')
+    leader.start()
+    await cluster.ready()
+    return result
+  } finally {
+    way.close()
+  }
+}
+
+test('rows without a key come once', async () => {
+  await bench.sql('CREATE SCHEMA t; CREATE TABLE t.log (n INT)')
+  const path = bench.write('log.csv', `n\n${numbers(3_500).join('\n')}`)
+  const summary = await withLostLeader(/INSERT/, (target) =>
+    runImport(path, { table: 't.log' }, target, surroundingsOf()),
+  )
+  assert.deepEqual([troubleOf(summary), summary.written], [[], 3_500])
+  assert.deepEqual(await bench.sql('SELECT COUNT(*), COUNT(DISTINCT n) FROM t.log'), [['3500', '3500']])
+})
+
+const redis = findRedisServer()
+
+test('changes of a Redis that is followed are applied once', { skip: skipWithout(redis) }, async () => {
+  const source = await startRedisServer(redis, ['--dir', cluster.folder, '--repl-diskless-sync-delay', '0'])
+  try {
+    const summary = await withLostLeader(/INCR/, async (target) => {
+      const stop = new AbortController()
+      const url = `redis://127.0.0.1:${source.port}`
+      const following = runImport(url, { follow: true }, target, surroundingsOf({}, stop.signal))
+      await until('a replica', async () =>
+        /state=online/.test(await source.client.text('INFO', 'replication')),
+      )
+      await source.client.command('EVAL', "for n = 1, 1500 do redis.call('INCR', 'count') end", '0')
+      for (const _ of numbers(1_500)) await source.client.command('INCR', 'count')
+      stop.abort()
+      return following
+    })
+    assert.deepEqual([troubleOf(summary), summary.changes, await ask('GET', 'count')], [[], 3_000, '3000'])
+  } finally {
+    await source.stop()
+  }
+})
+
+test('an export goes on behind its last key, and says that this is a later moment', async () => {
+  const keys = numbers(10_100).map((number) => `k${100_000 + number}`)
+  await bench.import(bench.write('keys.csv', `key,value\nz,1\n${keys.map((key) => `${key},v\n`).join('')}`))
+  const { warnings } = await withLostLeader(/^\/v1\/kv/, (target) =>
+    runExport(bench.path('keys.jsonl'), { match: 'k*' }, target, surroundingsOf()),
+  )
+  assert.match(warnings.join(), /of a later one/)
+  assert.ok(bench.read('keys.jsonl') === keys.map((key) => `{"key":"${key}","value":"v"}\n`).join(''))
+})

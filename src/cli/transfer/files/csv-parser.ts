@@ -1,0 +1,130 @@
+/** The records of CSV (RFC 4180) in text that comes in pieces, each with the line at which it begins. */
+import { BadInput, shown } from '../bad-input.ts'
+import { RECORD_LENGTH_MAX, TOO_LONG } from './text.ts'
+
+export interface Dialect {
+  readonly delimiter: string
+  /** '\r' where a file has nothing else. */
+  readonly lineEnd: '\n' | '\r'
+  /** The file has a blank behind each delimiter, as people type it. */
+  readonly isSpaced: boolean
+  /** Without quotes these are NULL, as the empty text is. */
+  readonly nulls: readonly string[]
+}
+
+export interface CsvRecord {
+  readonly place: number
+  readonly cells: (string | null)[]
+}
+
+const QUOTE = '"'
+/** A longer record is looked at again only when it has doubled. */
+const SHORT_LENGTH = 256 * 1024
+const DOUBLE_IT = 'a quote within quotes is written twice: ""'
+
+export class CsvParser {
+  readonly #dialect: Dialect
+  #text = ''
+  #at = 0
+  #wanted = 0
+  /** Of the next record. */
+  line: number
+
+  constructor(dialect: Dialect, firstLine: number) {
+    this.#dialect = dialect
+    this.line = firstLine
+  }
+
+  /** The records that are complete with `text`; rows without anything in them are none. Throws BadInput. */
+  push(text: string): (CsvRecord | BadInput)[] {
+    this.#text += text
+    if (this.#text.length < this.#wanted) return []
+    const records = this.#records()
+    const { length } = this.#text
+    if (length > RECORD_LENGTH_MAX && records.length === 0) {
+      throw new BadInput(TOO_LONG, 'look for a quote that is not closed', this.line)
+    }
+    this.#wanted = length < SHORT_LENGTH ? 0 : Math.min(2 * length, RECORD_LENGTH_MAX)
+    return records
+  }
+
+  end(): (CsvRecord | BadInput)[] {
+    this.#text += this.#dialect.lineEnd
+    const records = this.#records()
+    if (this.#text === '') return records
+    const what = `a quote is not closed before the end of the file: ${shown(this.#text)}`
+    return [...records, new BadInput(what, DOUBLE_IT, this.line)]
+  }
+
+  #records(): (CsvRecord | BadInput)[] {
+    const { delimiter, lineEnd } = this.#dialect
+    const text = this.#text
+    const records: (CsvRecord | BadInput)[] = []
+    for (let end = text.indexOf(lineEnd); end >= 0; end = text.indexOf(lineEnd, this.#at)) {
+      const line = withoutReturn(text.slice(this.#at, end))
+      if (line.includes(QUOTE)) {
+        const record = this.#quotedRecord()
+        if (record === null) break
+        records.push(record)
+        continue
+      }
+      const cells = line.split(delimiter)
+      if (cells.some((cell) => cell.trim() !== '')) {
+        records.push({ place: this.line, cells: cells.map((cell) => this.#bare(cell)) })
+      }
+      this.#at = end + 1
+      this.line++
+    }
+    this.#text = text.slice(this.#at)
+    this.#at = 0
+    return records
+  }
+
+  /** Null: it is not complete. */
+  #quotedRecord(): CsvRecord | BadInput | null {
+    const { delimiter, lineEnd, isSpaced } = this.#dialect
+    const text = this.#text
+    const place = this.line
+    const cells: (string | null)[] = []
+    let stray = ''
+    let at = this.#at
+    for (let end = -1; at !== end + 1 || end < 0; ) {
+      const opening = isSpaced && text[at] === ' ' ? at + 1 : at
+      const closing = text[opening] === QUOTE ? closingQuote(text, opening) : null
+      if (closing === -1) return null
+      const from = closing === null ? at : closing + 1
+      if (end < from) end = text.indexOf(lineEnd, from)
+      if (end < 0) return null
+      const next = text.indexOf(delimiter, from)
+      const isLast = next < 0 || next > end
+      const bare = isLast ? withoutReturn(text.slice(from, end)) : text.slice(from, next)
+      if (closing === null) cells.push(this.#bare(bare))
+      else cells.push(text.slice(opening + 1, closing).replaceAll('""', QUOTE))
+      if (closing !== null && bare.trim() !== '') stray ||= bare
+      at = (isLast ? end : next) + 1
+    }
+    for (let from = this.#at; from < at; from = text.indexOf(lineEnd, from) + 1) this.line++
+    this.#at = at
+    if (stray === '') return { place, cells }
+    return new BadInput(`${shown(stray)} stands behind a closing quote`, DOUBLE_IT, place)
+  }
+
+  #bare(cell: string): string | null {
+    const { isSpaced, nulls } = this.#dialect
+    const text = isSpaced ? cell.trim() : cell
+    return text === '' || nulls.includes(text) ? null : text
+  }
+}
+
+/** -1: it has not come yet. */
+function closingQuote(text: string, opening: number): number {
+  let at = text.indexOf(QUOTE, opening + 1)
+  while (at >= 0 && text[at + 1] === QUOTE) at = text.indexOf(QUOTE, at + 2)
+  return at
+}
+
+function withoutReturn(line: string): string {
+  let end = line.length
+  while (line[end - 1] === '\r') end--
+  return line.slice(0, end)
+}

@@ -1,0 +1,130 @@
+/** CSV as people save it: which dialect a file has and what its columns are called. And the CSV that is written. */
+import { BadInput, converted, placed, shown } from '../bad-input.ts'
+import type { ImportOptions } from '../options.ts'
+import { CsvParser, type CsvRecord, type Dialect } from './csv-parser.ts'
+import { preceded } from './input.ts'
+import type { Row, RowFile } from './rows.ts'
+
+/** NULL where an empty cell cannot say it, as in PostgreSQL and MySQL. */
+export const NULL_MARK = '\\N'
+
+const DELIMITERS = ['\t', ';', ',', '|']
+/** The first line of a file is looked for within so many characters. */
+const HEAD_LENGTH_MAX = 1024 * 1024
+/** What Excel is told by a first line. */
+const SEPARATOR_LINE = /^"?sep=(.)"?$/i
+
+export interface CsvWishes {
+  readonly nulls: readonly string[]
+  /** Names for so many columns of a file without a header. */
+  readonly namesOf: (width: number) => readonly string[]
+}
+
+export async function openCsv(
+  texts: AsyncGenerator<string>,
+  options: ImportOptions,
+  { nulls, namesOf }: CsvWishes,
+): Promise<RowFile> {
+  const { text, line, dialect } = await headOf(texts, options)
+  const records = recordsOf(new CsvParser({ ...dialect, nulls }, line), preceded(text, texts))
+  let batch: readonly (CsvRecord | BadInput)[] = []
+  while (batch.length === 0) {
+    const { done, value } = await records.next()
+    if (done === true) return { names: [], namesAt: 0, rows: converted<CsvRecord, Row>(records, () => null) }
+    batch = value
+  }
+  const first = batch[0] as CsvRecord | BadInput
+  if (first instanceof BadInput) throw first
+  const hasHeader = options.header !== false
+  const names = hasHeader ? first.cells.map((name) => name?.trim() ?? '') : namesOf(first.cells.length)
+  const rows = converted(preceded(batch.slice(hasHeader ? 1 : 0), records), (record) => rowOf(record, names))
+  return { names, namesAt: first.place, hasSemicolons: dialect.delimiter === ';', rows }
+}
+
+interface Head {
+  /** From the first line that counts. */
+  readonly text: string
+  readonly line: number
+  readonly dialect: Omit<Dialect, 'nulls'>
+}
+
+async function headOf(texts: AsyncGenerator<string>, options: ImportOptions): Promise<Head> {
+  let { delimiter } = options
+  let text = ''
+  let isEnded = false
+  for (let line = 1; ; ) {
+    const found = /\r*\n|\r(?=[^\r\n])/.exec(text)
+    if (found === null && !isEnded && text.length < HEAD_LENGTH_MAX) {
+      const { done, value } = await texts.next().catch((error) => Promise.reject(placed(error, line)))
+      isEnded = done === true
+      text += value ?? ''
+      continue
+    }
+    const first = text.slice(0, found?.index)
+    const told = SEPARATOR_LINE.exec(first)?.[1]
+    const isPassed = line < (options.headerLine ?? 1) || told !== undefined || /^[\s,;]*$/.test(first)
+    if (found !== null && isPassed) {
+      delimiter ??= told
+      text = text.slice(found.index + found[0].length)
+      line++
+      continue
+    }
+    const hasHeader = options.header !== false
+    const bare = first.replace(/"[^"]*"/g, '""')
+    delimiter ??= delimiterOf(bare, hasHeader, line)
+    const others = bare.split(delimiter).slice(1)
+    const isSpaced = hasHeader && others.length > 0 && others.every((name) => name.startsWith(' '))
+    return { text, line, dialect: { delimiter, lineEnd: found?.[0] === '\r' ? '\r' : '\n', isSpaced } }
+  }
+}
+
+/** Names seldom hold a delimiter; values do. */
+function delimiterOf(line: string, isHeader: boolean, place: number): string {
+  const countOf = (delimiter: string): number => line.split(delimiter).length
+  const found = DELIMITERS.filter((one) => line.includes(one)).sort((a, b) => countOf(b) - countOf(a))
+  if (found.length > 1 && !isHeader) {
+    throw new BadInput(`${found.map(shown).join(' or ')} may stand between the cells`, '--delimiter', place)
+  }
+  return found[0] ?? ','
+}
+
+async function* recordsOf(
+  parser: CsvParser,
+  texts: AsyncIterable<string>,
+): AsyncGenerator<readonly (CsvRecord | BadInput)[]> {
+  try {
+    for await (const text of texts) yield parser.push(text)
+  } catch (error) {
+    throw placed(error, parser.line)
+  }
+  yield parser.end()
+}
+
+/** Empty cells behind the last column, and below no name, are what spreadsheets leave. */
+function rowOf({ place, cells }: CsvRecord, names: readonly string[]): Row {
+  if (cells.length < names.length && names.slice(cells.length).some((name) => name !== '')) {
+    const what = `it has ${cells.length} of ${names.length} cells: ${shown(cells.join(','))}`
+    throw new BadInput(what, 'give empty cells their delimiters, and put line breaks in quotes')
+  }
+  for (let at = 0; at < cells.length; at++) {
+    const cell = cells[at] ?? ''
+    if (cell === '' || (names[at] ?? '') !== '') continue
+    const remedy =
+      'put cells that hold the delimiter in quotes; --header-line N, if a title stands above the names'
+    throw new BadInput(`cell ${at + 1}, ${shown(cell)}, stands below no column's name`, remedy)
+  }
+  return { place, names, cells }
+}
+
+const UNUSUAL = /["\r\n]|^\s|\s$|^$|^\\N$/
+
+/** With its end. NULL is an empty cell, and the empty text is in quotes. */
+export function csvLine(cells: readonly (string | null)[], delimiter: string): string {
+  // An empty row would be passed over.
+  if (cells.every((cell) => cell === null)) return `${NULL_MARK}${delimiter.repeat(cells.length - 1)}\n`
+  const texts = cells.map((cell) => {
+    if (cell === null) return ''
+    return UNUSUAL.test(cell) || cell.includes(delimiter) ? `"${cell.replaceAll('"', '""')}"` : cell
+  })
+  return `${texts.join(delimiter)}\n`
+}

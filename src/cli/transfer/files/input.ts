@@ -1,0 +1,107 @@
+/** The bytes of a file or of standard input, unpacked if they are gzip, and how far they were read. */
+import { type FileHandle, open } from 'node:fs/promises'
+import { Readable } from 'node:stream'
+import { createGunzip } from 'node:zlib'
+import { readFailure } from '../../../lib/text-file.ts'
+import { usageError } from '../../exit.ts'
+import { BadInput } from '../bad-input.ts'
+
+/** What is read at once, and so about what is written while the next is read. */
+const CHUNK_BYTES = 512 * 1024
+/** Enough to tell what a file is. */
+const HEAD_BYTES = 6
+const GZIP = '1f8b'
+const OTHER_PACKINGS: readonly (readonly [RegExp, string, string])[] = [
+  [/^504b0304/, 'a ZIP archive or a workbook', 'unpack it, or save the sheet as CSV'],
+  [/^d0cf11e0/, 'a workbook', 'save the sheet as CSV'],
+  [/^28b52ffd/, 'packed by zstd', 'zstd -dc FILE | kvorum import - --format FORMAT'],
+  [/^fd377a585a00/, 'packed by xz', 'xz -dc FILE | kvorum import - --format FORMAT'],
+]
+
+export class Input {
+  readonly name: string
+  /** In bytes as they are stored; 0: it is a stream, which can be read once only. */
+  readonly size: number
+  position = 0
+  /** Null: standard input. */
+  readonly file: FileHandle | null
+  #isRead = false
+
+  static async open(path: string): Promise<Input> {
+    if (path === '-') return new Input('stdin', 0, null)
+    try {
+      const file = await open(path)
+      const stats = await file.stat()
+      if (!stats.isDirectory()) return new Input(path, stats.isFile() ? stats.size : 0, file)
+      await file.close()
+      throw new Error('it is a folder, and a file is wanted')
+    } catch (error) {
+      throw usageError(`Cannot read ${path}: ${readFailure(error)}`)
+    }
+  }
+
+  private constructor(name: string, size: number, file: FileHandle | null) {
+    this.name = name
+    this.size = size
+    this.file = file
+  }
+
+  /** From the beginning. The first one tells what the content is. */
+  async *chunks(): AsyncGenerator<Buffer> {
+    const stored = this.#stored()
+    let head = Buffer.alloc(0)
+    while (head.length < HEAD_BYTES) {
+      const { done, value } = await stored.next()
+      if (done === true) break
+      head = Buffer.concat([head, value])
+    }
+    const magic = head.toString('hex', 0, HEAD_BYTES)
+    const [, what, remedy] = OTHER_PACKINGS.find(([pattern]) => pattern.test(magic)) ?? []
+    if (what !== undefined) throw new BadInput(`the file is ${what}`, remedy)
+    const all = preceded(head, stored)
+    yield* magic.startsWith(GZIP) ? unpacked(all) : all
+  }
+
+  async close(): Promise<void> {
+    if (this.file !== null) await this.file.close()
+    else if (this.#isRead) process.stdin.destroy()
+  }
+
+  async *#stored(): AsyncGenerator<Buffer> {
+    this.position = 0
+    this.#isRead = true
+    for await (const chunk of this.file === null ? process.stdin : this.#pieces(this.file)) {
+      this.position += chunk.length
+      yield chunk
+    }
+  }
+
+  async *#pieces(file: FileHandle): AsyncGenerator<Buffer> {
+    for (;;) {
+      const at = this.size === 0 ? null : this.position
+      const { buffer, bytesRead } = await file.read(Buffer.allocUnsafe(CHUNK_BYTES), 0, CHUNK_BYTES, at)
+      if (bytesRead === 0) return
+      yield buffer.subarray(0, bytesRead)
+    }
+  }
+}
+
+/** `rest` with what was taken from it put in front again. */
+export async function* preceded<T>(first: T, rest: AsyncIterable<T>): AsyncGenerator<T> {
+  yield first
+  yield* rest
+}
+
+async function* unpacked(packed: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
+  const gunzip = createGunzip({ chunkSize: CHUNK_BYTES })
+  Readable.from(packed, { highWaterMark: 1 })
+    .on('error', (error) => gunzip.destroy(error))
+    .pipe(gunzip)
+  try {
+    yield* gunzip
+  } catch (error) {
+    const { code = '', message } = error as NodeJS.ErrnoException
+    if (!code.startsWith('Z_')) throw error
+    throw new BadInput(`the gzip file is damaged or cut off (${message})`, 'copy it again')
+  }
+}

@@ -1,0 +1,88 @@
+/** JSON lines: an object on each line, whose members are kept as they are written. */
+import { BadInput, type Records, shown } from '../bad-input.ts'
+import type { Cell, Row, RowFile } from './rows.ts'
+import { type Line, linesOf } from './text.ts'
+
+const HALF_LETTER = /\p{Surrogate}/u
+
+export function openJsonLines(texts: AsyncIterable<string>): RowFile {
+  return { names: null, namesAt: 0, rows: rowsOf(linesOf(texts)) }
+}
+
+async function* rowsOf(lines: Records<Line>): Records<Row> {
+  let names: readonly string[] | null = null
+  for await (const batch of lines) {
+    const rows: (Row | BadInput)[] = []
+    for (const { place, text } of batch as readonly Line[]) {
+      // Files that were joined bring their byte order marks along, which this takes away as well.
+      const line = text.trim()
+      if (line === '') continue
+      if (names === null && (line.startsWith('[') || line === '{')) {
+        const remedy = `jq -c '${line === '{' ? '.' : '.[]'}' FILE | kvorum import - --format jsonl`
+        throw new BadInput('this is JSON, and not one object on each line', remedy, place)
+      }
+      const row = rowOf(line, place, names ?? [])
+      if (!(row instanceof BadInput)) names = row.names
+      rows.push(row)
+    }
+    yield rows
+  }
+}
+
+function rowOf(line: string, place: number, before: readonly string[]): Row | BadInput {
+  try {
+    JSON.parse(line)
+  } catch (error) {
+    const remedy = 'one whole object on each line, with no comma behind it'
+    return new BadInput(`${shown(line)} is not JSON: ${(error as Error).message}`, remedy, place)
+  }
+  if (!line.startsWith('{')) return new BadInput(`${shown(line)} is no object`, '{"name": value, …}', place)
+  const names: string[] = []
+  const cells: Cell[] = []
+  for (let at = line.indexOf('"'); at >= 0; ) {
+    const nameEnd = endOfString(line, at)
+    const from = line.indexOf(':', nameEnd) + 1
+    const end = endOfValue(line, from)
+    const json = line.slice(from, end).trim()
+    names.push(stringIn(line.slice(at, nameEnd)))
+    cells.push(json === 'null' ? null : { json })
+    at = line.indexOf('"', end)
+  }
+  const isSame = names.length === before.length && names.every((name, at) => name === before[at])
+  return { place, names: isSame ? before : names, cells }
+}
+
+/** Behind its closing quote. */
+function endOfString(json: string, opening: number): number {
+  for (let at = json.indexOf('"', opening + 1); ; at = json.indexOf('"', at + 1)) {
+    let first = at
+    while (json[first - 1] === '\\') first--
+    if ((at - first) % 2 === 0) return at + 1
+  }
+}
+
+/** At the comma or bracket behind it. */
+function endOfValue(json: string, from: number): number {
+  for (let at = from, depth = 0; ; at++) {
+    const sign = json[at]
+    if (sign === '"') at = endOfString(json, at) - 1
+    else if (sign === '{' || sign === '[') depth++
+    else if (depth === 0 && (sign === ',' || sign === '}')) return at
+    else if (sign === '}' || sign === ']') depth--
+  }
+}
+
+function stringIn(json: string): string {
+  return json.includes('\\') ? (JSON.parse(json) as string) : json.slice(1, -1)
+}
+
+/** What a JSON string says; of any other value, how it is written. Throws BadInput. */
+export function jsonText(json: string): string {
+  return json.startsWith('"') ? wholeText(stringIn(json)) : json
+}
+
+/** JSON can escape half of a letter, which no bytes stand for. */
+export function wholeText(text: string): string {
+  if (!HALF_LETTER.test(text)) return text
+  throw new BadInput(`${shown(text)} has half of a letter (\\ud800 to \\udfff)`, 'write bytes in base64')
+}

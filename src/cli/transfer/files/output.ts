@@ -1,0 +1,94 @@
+/** Where an export goes: standard output, or a file that gets its name only when all of it is on the disk. */
+import { randomBytes } from 'node:crypto'
+import { createWriteStream } from 'node:fs'
+import { link, open, realpath, rename, rm, stat } from 'node:fs/promises'
+import { dirname } from 'node:path'
+import { Readable, Writable } from 'node:stream'
+import { pipeline } from 'node:stream/promises'
+import { createGzip } from 'node:zlib'
+import { errorCode } from '../../../lib/coded-error.ts'
+import { CliError, exitCodes, usageError } from '../../exit.ts'
+import { unlessStopped } from '../task.ts'
+
+export type Content = AsyncIterable<string | Buffer>
+
+export interface OutputFile {
+  readonly path: string
+  readonly isForced: boolean
+  readonly isDryRun: boolean
+}
+
+/** As all data of a node is. */
+const OWNER_ONLY = 0o600
+
+/** Before anything is read. */
+export async function checkOutput({ path, isForced }: OutputFile): Promise<void> {
+  if (path === '-') return
+  const there = await stat(path).catch(() => null)
+  if (there !== null && !there.isFile()) {
+    throw usageError(
+      `Cannot write ${path}: it is there, and no file`,
+      'kvorum export - --format FORMAT, for a pipe',
+    )
+  }
+  if (there !== null && !isForced) throw takenError(path)
+  const folder = await stat(dirname(path)).catch(() => null)
+  if (folder?.isDirectory() !== true) throw usageError(`Cannot write ${path}: there is no such folder`)
+}
+
+/** Gives the bytes that were written. */
+export async function writeOutput(file: OutputFile, content: Content, stop: AbortSignal): Promise<number> {
+  const isPacked = /\.gz$/i.test(file.path)
+  if (file.isDryRun)
+    return pour(content, isPacked, new Writable({ write: (_chunk, _as, done) => done() }), stop)
+  if (file.path === '-') return pour(content, false, process.stdout, stop)
+  const path = await realpath(file.path).catch(() => file.path)
+  const unfinished = `${path}.${randomBytes(4).toString('hex')}.part`
+  try {
+    await (await open(unfinished, 'wx', OWNER_ONLY)).close()
+    const bytes = await pour(
+      content,
+      isPacked,
+      createWriteStream(unfinished, { flags: 'r+', flush: true }),
+      stop,
+    )
+    await (file.isForced ? rename(unfinished, path) : publish(unfinished, path))
+    return bytes
+  } catch (error) {
+    if (!(error instanceof Error && 'syscall' in error)) throw error
+    throw new CliError(exitCodes.failed, `Cannot write ${file.path}: ${error.message.split(',')[0]}`)
+  } finally {
+    await rm(unfinished, { force: true })
+  }
+}
+
+async function pour(content: Content, isPacked: boolean, end: Writable, stop: AbortSignal): Promise<number> {
+  let bytes = 0
+  async function* counted(pieces: Content): Content {
+    for await (const piece of pieces) {
+      bytes += Buffer.byteLength(piece)
+      yield piece
+    }
+  }
+  const source = Readable.from(content, { highWaterMark: 1 })
+  const options = { signal: stop, end: end !== process.stdout }
+  const poured = isPacked
+    ? pipeline(source, createGzip(), counted, end, options)
+    : pipeline(source, counted, end, options)
+  await unlessStopped(poured, stop)
+  return bytes
+}
+
+/** A link fails where somebody has made the file meanwhile; not every file system has links. */
+async function publish(unfinished: string, path: string): Promise<void> {
+  try {
+    await link(unfinished, path)
+  } catch (error) {
+    if (errorCode(error) === 'EEXIST' || (await stat(path).catch(() => null)) !== null) throw takenError(path)
+    await rename(unfinished, path)
+  }
+}
+
+function takenError(path: string): CliError {
+  return usageError(`${path} is there already`, '--force replaces it')
+}

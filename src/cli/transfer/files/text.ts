@@ -1,0 +1,120 @@
+/** Bytes as text while they come, however they were saved. Letters are never read as others. */
+import { isUtf8 } from 'node:buffer'
+import { TextDecoder } from 'node:util'
+import { markOf } from '../../../lib/text-file.ts'
+import { usageError } from '../../exit.ts'
+import { BadInput, placed, type Records, shown } from '../bad-input.ts'
+import { preceded } from './input.ts'
+
+/** Of a line, or a record of CSV, in characters: the largest value fits, in any form. */
+export const RECORD_LENGTH_MAX = 48 * 1024 * 1024
+export const TOO_LONG = `it is longer than ${RECORD_LENGTH_MAX / 2 ** 20} MiB`
+
+const LINE_FEED = 0x0a
+const BINARY: readonly (readonly [RegExp, string])[] = [
+  [/^REDIS\d/, 'rdb'],
+  [/^PAR1\p{Cc}/u, 'parquet'],
+]
+
+/** Throws BadInput without a place, behind the last line that can be read. */
+export async function* textOf(
+  chunks: AsyncGenerator<Buffer>,
+  encoding: string | undefined,
+): AsyncGenerator<string> {
+  const { value: head = Buffer.alloc(0) } = await chunks.next()
+  const [, format] = BINARY.find(([pattern]) => pattern.test(head.toString('latin1', 0, 6))) ?? []
+  if (format !== undefined) throw new BadInput('the file is no text', `--format ${format}`)
+  const decoder = decoderOf(markOf(head)?.encoding ?? encoding ?? unmarkedEncoding(head))
+  const all = preceded<Buffer>(head, chunks)
+  let isFirst = true
+  for await (const text of decoder.encoding === 'utf-8' ? fromUtf8(all) : fromOther(all, decoder)) {
+    if (isFirst && text.startsWith('\0'))
+      throw new BadInput('the file is no text, or UTF-32', 'save it as UTF-8')
+    yield isFirst ? text.replace(/^\uFEFF+/, '') : text
+    isFirst &&= text === ''
+  }
+}
+
+/** No text begins with a zero, but half of a letter of UTF-16 does. */
+function unmarkedEncoding(head: Buffer): string {
+  if (head[0] === 0) return 'utf-16be'
+  return head[1] === 0 ? 'utf-16le' : 'utf-8'
+}
+
+function decoderOf(encoding: string): TextDecoder {
+  try {
+    return new TextDecoder(encoding, { fatal: true })
+  } catch {
+    throw usageError(`There is no encoding ${shown(encoding)}`, '--encoding windows-1252')
+  }
+}
+
+async function* fromOther(chunks: AsyncIterable<Buffer>, decoder: TextDecoder): AsyncGenerator<string> {
+  const decode = (chunk?: Buffer): string => {
+    try {
+      return decoder.decode(chunk, { stream: chunk !== undefined })
+    } catch {
+      throw new BadInput(`from about here on the file is not ${decoder.encoding}`, 'save it as UTF-8')
+    }
+  }
+  for await (const chunk of chunks) yield decode(chunk)
+  yield decode()
+}
+
+async function* fromUtf8(chunks: AsyncIterable<Buffer>): AsyncGenerator<string> {
+  let rest: Buffer = Buffer.alloc(0)
+  for await (const chunk of chunks) {
+    const bytes = rest.length === 0 ? chunk : Buffer.concat([rest, chunk])
+    const end = endOfLetters(bytes)
+    rest = bytes.subarray(end)
+    yield* checked(bytes.subarray(0, end))
+  }
+  yield* checked(rest)
+}
+
+/** In front of the last letter, if it has several bytes: more of them may follow. */
+function endOfLetters(bytes: Buffer): number {
+  for (let at = bytes.length - 1; at >= Math.max(0, bytes.length - 3); at--) {
+    const byte = bytes[at] as number
+    if (byte < 0x80) break
+    if (byte >= 0xc0) return at
+  }
+  return bytes.length
+}
+
+function* checked(bytes: Buffer): Generator<string> {
+  if (isUtf8(bytes)) return yield bytes.toString()
+  for (let start = 0; ; ) {
+    const end = bytes.indexOf(LINE_FEED, start) + 1 || bytes.length
+    if (!isUtf8(bytes.subarray(start, end))) {
+      yield bytes.toString('utf8', 0, start)
+      const what = `${shown(bytes.subarray(start, end))} is not UTF-8`
+      throw new BadInput(what, '--encoding windows-1252, if it was saved as "ANSI" or Latin-1')
+    }
+    start = end
+  }
+}
+
+export interface Line {
+  readonly place: number
+  /** Without its line feed. */
+  readonly text: string
+}
+
+export async function* linesOf(texts: AsyncIterable<string>): Records<Line> {
+  let rest = ''
+  let place = 1
+  try {
+    for await (const text of texts) {
+      const lines = text.split('\n')
+      lines[0] = rest + lines[0]
+      if (lines[0].length > RECORD_LENGTH_MAX)
+        throw new BadInput(TOO_LONG, 'give each record a line of its own')
+      rest = lines.pop() ?? ''
+      yield lines.map((line) => ({ place: place++, text: line }))
+    }
+  } catch (error) {
+    throw placed(error, place)
+  }
+  if (rest !== '') yield [{ place, text: rest }]
+}

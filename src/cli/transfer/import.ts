@@ -1,0 +1,143 @@
+/** One import: which reader and which sink it takes, and what came of it, wherever it has ended. */
+import { CliError, exitCodeOf, exitCodes, usageError } from '../exit.ts'
+import type { TargetOptions } from '../target.ts'
+import { BadInput } from './bad-input.ts'
+import { ClusterLink, UnknownOutcome } from './cluster-link.ts'
+import { Input } from './files/input.ts'
+import { importKeyFile } from './keys/import-keys.ts'
+import { databaseIn } from './keys/key-record.ts'
+import { Loader } from './loader.ts'
+import { checkFlags, extensionOf, formatOf, type ImportOptions, type Work, workOf } from './options.ts'
+import { importRedis } from './redis/import-redis.ts'
+import { sourceName } from './redis/redis-source.ts'
+import { type ImportSummary, type PlaceName, placeText } from './summary.ts'
+import { importRows } from './tables/import-rows.ts'
+import { importStatements } from './tables/import-statements.ts'
+import { type Surroundings, Tally, type Task } from './task.ts'
+
+/** Errors that are told and kept; the others are counted. */
+const ERRORS_KEPT = 1_000
+
+/** Throws only when nothing was begun. */
+export async function runImport(
+  source: string,
+  given: ImportOptions,
+  target: TargetOptions,
+  surroundings: Surroundings,
+): Promise<ImportSummary> {
+  const isRedis = /^rediss?:\/\//i.test(source)
+  const work = workOf(isRedis ? 'redis' : fileFormat(source, given), given.table !== undefined)
+  checkFlags(work, given)
+  const options = { ...defaultsOf(source, work, target), ...given }
+  const input = isRedis ? null : await Input.open(source)
+  const name = input?.name ?? sourceName(source)
+  const link = await ClusterLink.open(target, surroundings).catch(async (error) => {
+    await input?.close()
+    throw error
+  })
+  const task = { ...surroundings, link, tally: new Tally(), isDryRun: given.dryRun === true }
+  try {
+    return await summarized(task, { name, work, input }, options, (loader) => {
+      if (input === null) return importRedis(task, loader, source, options)
+      if (work === 'sql rows') return importStatements(task, loader, input, options)
+      return (work.endsWith('keys') ? importKeyFile : importRows)(task, loader, input, work, options)
+    })
+  } finally {
+    link.close()
+    await input?.close()
+  }
+}
+
+function fileFormat(path: string, options: ImportOptions): ReturnType<typeof formatOf> {
+  if (/^\w+:\/\//.test(path)) {
+    throw usageError(
+      'Of addresses only redis:// and rediss:// are read',
+      'curl URL | kvorum import - --format csv',
+    )
+  }
+  const format = formatOf(path, options)
+  if (format === 'sql' && options.table !== undefined)
+    throw usageError('Statements name their tables themselves')
+  return format
+}
+
+function defaultsOf(source: string, work: Work, target: TargetOptions): ImportOptions {
+  const database = work.endsWith('keys') ? databaseIn(target) : 0
+  return {
+    ...(extensionOf(source) === 'tsv' && { delimiter: '\t' }),
+    ...(database !== 0 && { database }),
+  }
+}
+
+interface Subject {
+  readonly name: string
+  readonly work: Work
+  readonly input: Input | null
+}
+
+async function summarized(
+  { tally, listener, isDryRun }: Task,
+  { name, work, input }: Subject,
+  options: ImportOptions,
+  run: (loader: Loader) => Promise<void>,
+): Promise<ImportSummary> {
+  const sinceMs = performance.now()
+  const placeName = placeNameOf(work)
+  const errors: ImportSummary['errors'][number][] = []
+  const loader = new Loader({
+    errorsMax: options.maxErrors ?? (isDryRun ? Number.POSITIVE_INFINITY : 0),
+    resumeAt: options.resumeAt ?? 0,
+    onError: (error) => {
+      if (errors.length === ERRORS_KEPT) return
+      const { message, remedy, place } = error
+      const isPlaced = placeName !== null && place > 0
+      errors.push({ ...(isPlaced && { [placeName]: place }), message, remedy })
+      listener.error(isPlaced ? placeText(name, placeName, place) : name, error)
+    },
+    onProgress: () => {
+      if (input !== null) listener.progress(isDryRun ? 'Checking' : 'Importing', input.position, input.size)
+    },
+  })
+  const failure = await run(loader).then(
+    () => null,
+    (error) => failureOf(error, loader),
+  )
+  const { written, skipped, expired, changes, warnings } = tally
+  const seconds = (performance.now() - sinceMs) / 1000
+  return {
+    source: name,
+    unit: work === 'sql rows' ? 'statement' : work.endsWith('keys') ? 'key' : 'row',
+    dry_run: isDryRun,
+    ...{ written, skipped, expired, changes },
+    seconds: Number(seconds.toFixed(3)),
+    per_second: Math.round((written + skipped) / seconds),
+    error_count: loader.errors,
+    errors,
+    warnings,
+    stopped: failure && {
+      reason: failure.message,
+      remedy: failure.remedy,
+      place: placeName,
+      resume_at: placeName === null ? null : loader.next,
+      unknown_to: loader.unknownTo,
+    },
+    exit_status: failure?.exitCode ?? (loader.errors > 0 ? exitCodes.failed : exitCodes.ok),
+  }
+}
+
+function placeNameOf(work: Work): PlaceName | null {
+  if (work === 'redis keys') return null
+  if (work === 'rdb keys') return 'offset'
+  return work === 'parquet rows' ? 'row' : 'line'
+}
+
+function failureOf(error: unknown, loader: Loader): CliError {
+  if (error instanceof CliError) return error
+  if (error instanceof BadInput) {
+    loader.tell(error)
+    return new CliError(exitCodes.failed, 'Nothing behind that can be read')
+  }
+  const { message } = error as Error
+  if (!(error instanceof UnknownOutcome)) return new CliError(exitCodeOf(error), message)
+  return new CliError(exitCodes.unknownOutcome, `The outcome of the last request is not known: ${message}`)
+}

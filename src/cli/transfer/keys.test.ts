@@ -1,0 +1,378 @@
+/** Keys go out and come in as they were: by files, from redis-server and to it. One node serves all tests. */
+import assert from 'node:assert/strict'
+import { readdirSync, readFileSync } from 'node:fs'
+import { after, before, beforeEach, describe, test } from 'node:test'
+import { type Argument, Connection } from '../../client/connection.ts'
+import { replyText } from '../../client/reply.ts'
+import { crc64 } from '../../lib/crc64.ts'
+import { openCluster, type TestCluster } from '../../testing/processes/cluster.ts'
+import { until } from '../../testing/processes/wait.ts'
+import { findRedisServer, skipWithout, startRedisServer } from '../../testing/redis-server.ts'
+import { runCli, startCli } from '../testing/run-cli.ts'
+import { keysIn, surroundingsOf, troubleOf, Workbench } from './testing/workbench.ts'
+
+const LATER = Date.now() + 3_600_000
+const BYTES = Buffer.of(0xff, 0, 0x22, 0x0a)
+/** More than two parts. */
+const MANY = Array.from({ length: 2_100 }, (_, number) => number)
+const REDIS = { '7.4': findRedisServer('7.4'), system: findRedisServer() }
+
+let cluster: TestCluster
+let node: Connection
+let bench: Workbench
+
+before(async () => {
+  cluster = await openCluster({ size: 1 })
+  node = await cluster.node(0).connect()
+  bench = new Workbench(cluster.folder, cluster.node(0).options.redisPort)
+})
+beforeEach(() => node.command('FLUSHALL'))
+after(async () => {
+  node.close()
+  await cluster.close()
+})
+
+const get = async (key: string): Promise<string | null> => replyText(await node.command('GET', key))
+const size = async (): Promise<number> => Number(replyText(await node.command('DBSIZE')))
+const http = (path: string): string => `http://127.0.0.1:${cluster.node(0).options.httpPort}/v1/kv/${path}`
+
+/** Every type, small and large. A Redis before 7.4 refuses what is about fields that end. */
+async function fill(server: Connection): Promise<void> {
+  const commands: Argument[][] = [
+    ['MSET', 'text', 'Zoë, "😀"\r\n', '', '', BYTES, BYTES, 'number', -70_000, 'long', 'ab'.repeat(5_000)],
+    ['SET', 'ending', 'v', 'PXAT', LATER],
+    ['HSET', 'hash', 'a', 1, '__proto__', 'x'],
+    ['HSET', 'odd hash', BYTES, BYTES, 'ends', ''],
+    ['HPEXPIREAT', 'odd hash', LATER, 'FIELDS', 1, 'ends'],
+    ['SADD', 'set', 'a', BYTES],
+    ['SADD', 'integers', 1, -2, 2 ** 40],
+    ['RPUSH', 'list', 'b', 'a', 'b', '', BYTES, 7],
+    ['ZADD', 'zset', '-inf', 'low', 0.1, BYTES, 1e300, 'far', 'inf', 'high'],
+    ['XADD', 'stream', '1-1', 'f', BYTES, 'f', 'twice'],
+    ['XADD', 'stream', '18446744073709551614-5', 'g', 'gone'],
+    ['XDEL', 'stream', '18446744073709551614-5'],
+    ['XADD', 'empty stream', 'MAXLEN', 0, '5-5', 'f', 'v'],
+    ['SELECT', 3],
+    ['HSET', 'hash', ...MANY.flatMap((number) => [`f${number}`, number])],
+    ['HPEXPIREAT', 'hash', LATER + 5, 'FIELDS', 2, 'f7', 'f2000'],
+    ['SADD', 'set', ...MANY.map((number) => `m${number}`)],
+    ['RPUSH', 'list', ...MANY.map((number) => `element ${number % 50}`)],
+    ['PEXPIREAT', 'list', LATER],
+    ['ZADD', 'zset', ...MANY.flatMap((number) => [number / 7, `m${number}`])],
+    ...MANY.slice(0, 1_100).map((number) => ['XADD', 'stream', `${number + 1}-0`, 'n', number]),
+    ['XDEL', 'stream', '5-0', '1100-0'],
+    ['SELECT', 0],
+  ]
+  await Promise.all(commands.map((words) => server.send(words)))
+}
+
+async function withRedis(
+  path: string | null,
+  flags: readonly string[],
+  use: (redis: Connection, url: string) => Promise<void>,
+): Promise<void> {
+  const server = await startRedisServer(path, [
+    '--dir',
+    bench.folder,
+    '--repl-diskless-sync-delay',
+    '0',
+    ...flags,
+  ])
+  const url = `redis://127.0.0.1:${server.port}`
+  const redis = await Connection.open(url, { commandTimeoutMs: 0 })
+  try {
+    await until('Redis to have loaded its file', () => redis.command('DBSIZE'))
+    await use(redis, url)
+  } finally {
+    redis.close()
+    await server.stop()
+  }
+}
+
+describe('export, then import', () => {
+  test('is the identity for every type, as JSON lines and as RDB', async () => {
+    await fill(node)
+    await fetch(http('page?ttl=1h'), { method: 'PUT', headers: { 'content-type': 'text/html' }, body: '<p>' })
+    const wanted = await keysIn(node)
+    assert.equal(Object.keys(wanted).length, 20)
+    assert.deepEqual((await bench.export('all.jsonl.gz')).warnings, [])
+    assert.match((await bench.export('all.rdb')).warnings.join(), /no media types.*: key "page"/)
+    for (const name of ['all.rdb', 'all.jsonl.gz']) {
+      await node.command('FLUSHALL')
+      const summary = await bench.import(bench.path(name))
+      assert.deepEqual([troubleOf(summary), summary.written], [[], 20])
+      assert.deepEqual(await keysIn(node), wanted, name)
+    }
+    assert.equal((await fetch(http('page'))).headers.get('content-type'), 'text/html')
+    const again = await bench.import(bench.path('all.jsonl.gz'), { onConflict: 'skip' })
+    assert.deepEqual([again.written, again.skipped], [0, 20])
+    assert.deepEqual(await keysIn(node), wanted)
+  })
+
+  test('is that for texts as CSV, which refuses all else and leaves no file then', async () => {
+    await node.command('MSET', 'a,"b"', ' x\r\ny ', '', '', 'null', '\\N')
+    await node.command('SET', 'ending', 'v', 'PXAT', LATER)
+    const wanted = await keysIn(node)
+    await node.command('SADD', 'set', 1)
+    await assert.rejects(bench.export('texts.csv'), /Key "set" is a set, which CSV cannot hold/)
+    assert.deepEqual(
+      readdirSync(bench.folder).filter((name) => name.startsWith('texts')),
+      [],
+    )
+    await bench.export('texts.csv', { type: 'string' })
+    await assert.rejects(bench.export('texts.csv'), /is there already/)
+    await node.command('FLUSHALL')
+    await bench.import(bench.path('texts.csv'))
+    assert.deepEqual(await keysIn(node), wanted)
+    assert.equal((await bench.export('texts.csv', { force: true, match: 'e*g' })).written, 1)
+  })
+
+  test('of a collection whose last line is missing leaves nothing of it', async () => {
+    await node.command('RPUSH', 'list', ...MANY)
+    await bench.export('list.jsonl')
+    await node.command('FLUSHALL')
+    const cut = ['{"key":"a","value":"1"}', ...bench.read('list.jsonl').split('\n').slice(0, 2)].join('\n')
+    const summary = await bench.import(bench.write('cut.jsonl', cut))
+    assert.deepEqual(troubleOf(summary), ['2: key "list" has more, and its part 3 does not follow'])
+    assert.equal(summary.stopped?.resume_at, 2)
+    assert.deepEqual(Object.keys(await keysIn(node)), ['0:a'])
+  })
+})
+
+describe('an import of keys', () => {
+  const BAD = 'key,value,ttl\na,1,\nb,2,soon\nc,3,60\n,4,\na,5,\n'
+
+  test('stops at the first error, with all in front of it written, and goes on there', async () => {
+    const first = await bench.import(bench.write('bad.csv', BAD))
+    assert.deepEqual(troubleOf(first), ['3: ttl is "soon"'])
+    assert.deepEqual([first.stopped?.resume_at, first.exit_status, await size()], [3, 1, 1])
+    const rest = await bench.import(bench.path('bad.csv'), { resumeAt: 4, maxErrors: 1 })
+    assert.deepEqual([troubleOf(rest), rest.stopped, rest.exit_status], [['5: the key is missing'], null, 1])
+    assert.deepEqual([await get('a'), await get('b'), await get('c')], ['5', null, '3'])
+    assert.ok(Number(replyText(await node.command('TTL', 'c'))) > 0)
+  })
+
+  test('in a dry run tells every error, keys that exist among them, and writes nothing', async () => {
+    await node.command('SET', 'c', 'old')
+    const summary = await bench.import(bench.write('bad.csv', BAD), { dryRun: true, onConflict: 'error' })
+    assert.deepEqual(troubleOf(summary), [
+      '3: ttl is "soon"',
+      '4: key "c" is there already',
+      '5: the key is missing',
+    ])
+    assert.equal(await size(), 1)
+  })
+
+  test('keeps, refuses or replaces what exists, with a media type or without', async () => {
+    for (const type of ['', 'text/plain']) {
+      await node.command('FLUSHALL')
+      await node.command('SET', 'b', 'old')
+      const rows = ['a,1', 'b,2', 'c,3', 'c,4'].map((row) => `${row},${type}\n`)
+      const path = bench.write('keys.csv', `key,value,media_type\n${rows.join('')}`)
+      const values = (): Promise<unknown> => Promise.all(['a', 'b', 'c'].map(get))
+      assert.deepEqual(troubleOf(await bench.import(path, { onConflict: 'error' })), [
+        '3: key "b" is there already',
+      ])
+      assert.deepEqual(await values(), ['1', 'old', null])
+      assert.equal((await bench.import(path, { onConflict: 'skip' })).skipped, 3)
+      assert.deepEqual(await values(), ['1', 'old', '3'])
+      await bench.import(path)
+      assert.deepEqual(await values(), ['1', '2', '4'])
+    }
+  })
+
+  test('takes columns by their names, or all of them as a hash', async () => {
+    const path = bench.write('people.csv', 'ID;Full Name;City\n7;Ada;London\n')
+    await bench.import(path, { keyColumn: 'id', valueColumn: 'full name', keyPrefix: 'name:' })
+    await bench.import(path, { keyColumn: 'id', keyPrefix: 'user:' })
+    assert.equal(await get('name:7'), 'Ada')
+    assert.equal(replyText(await node.command('HGET', 'user:7', 'City')), 'London')
+    assert.match(
+      troubleOf(await bench.import(path)).join(),
+      /^1: there is no "key" among "ID, Full Name, City"/,
+    )
+  })
+
+  test('names what is wrong with a line of JSON', async () => {
+    const lines = [
+      '{"key":"n","value":{"big":12345678901234567890.10}}',
+      '{"key":"a","vaule":"1"}',
+      '{"key":"a","value":"1","expires_at":1900000000}',
+      '{"key":"a","type":"zset","value":{"m":"high"}}',
+      '{"key":"a","type":"stream","value":[["2-0",["f","v"]],["1-0",["f","v"]]]}',
+      `{"key":"${'k'.repeat(70_000)}","value":""}`,
+      '{"key":"old","value":"1","expires_at":"2001-01-01T00:00:00Z"}',
+    ]
+    const summary = await bench.import(bench.write('odd.jsonl', lines.join('\r\n')), { maxErrors: 9 })
+    assert.deepEqual(troubleOf(summary), [
+      '2: "vaule" says nothing of a key (did you mean value?)',
+      '3: expires_at is "1900000000"',
+      '4: "[\\"m\\",\\"high\\"]" is not what a zset holds',
+      '5: the id "1-0" is not above the one before it',
+      `6: key "${'k'.repeat(60)}"…: its name has 70000 bytes, and may have 65536`,
+    ])
+    assert.deepEqual(
+      [await get('n'), summary.expired, await size()],
+      ['{"big":12345678901234567890.10}', 1, 1],
+    )
+  })
+
+  test('from a pipe says at Ctrl-C what is written, and errors reach no terminal as escapes', async () => {
+    const words = ['-u', ...(bench.target.url ?? []), 'import', '-', '--format', 'csv']
+    const child = startCli([...words, '--json'], { cwd: bench.folder })
+    const output = child.stdout?.toArray()
+    child.stdin?.write('key,value\na,1\nb,2\nc,half')
+    await until('two keys', async () => (await size()) === 2)
+    child.kill('SIGINT')
+    const { written, stopped, exit_status } = JSON.parse(`${Buffer.concat((await output) ?? [])}`)
+    assert.deepEqual([written, stopped.resume_at, exit_status, await size()], [2, 4, 130, 2])
+    const { status, stdout, stderr } = await runCli(words, {
+      cwd: bench.folder,
+      input: 'key,value,ttl\nx,1,\ny,2,\x1b[2J',
+    })
+    assert.equal(status, 1)
+    assert.match(stderr, /^error: stdin:3: ttl is "\\x1b\[2J"\n {2}try: /)
+    assert.match(stdout, /What stands before line 3 is imported, and nothing else/)
+  })
+})
+
+describe('RDB files', () => {
+  const text = (bytes: string | Buffer): Buffer =>
+    Buffer.concat([Buffer.of(bytes.length), Buffer.from(bytes)])
+  const ziplist = Buffer.from('110000000d000000020000016103f6ff', 'hex').fill(16, 0, 1)
+
+  test('of Redis before 5 are read, and the keys of modules are named', async () => {
+    const body = Buffer.concat([
+      Buffer.from('REDIS0006\xfe\x00\xfd\x00\x00\x00\x7f\x01', 'latin1'),
+      ...[text('list'), Buffer.of(2), text('a'), Buffer.of(0xc0, 7)],
+      ...[Buffer.of(3), text('zset'), Buffer.of(2), text('m'), text('1.5'), text('top'), Buffer.of(254)],
+      ...[
+        Buffer.of(13),
+        text('hash'),
+        text(ziplist),
+        Buffer.of(14),
+        text('parts'),
+        Buffer.of(1),
+        text(ziplist),
+      ],
+      ...[Buffer.of(7), text('json'), Buffer.from('8145e25238df912c03020505017800', 'hex')],
+      ...[Buffer.of(0), text('last'), text('v'), Buffer.of(0xff)],
+    ])
+    const summary = await bench.import(bench.write('old.rdb', Buffer.concat([body, crc64(body)])), {
+      maxErrors: 1,
+    })
+    assert.match(troubleOf(summary).join(), /^\d+: key "json": it belongs to the module type ReJSON-RL,/)
+    assert.deepEqual(await keysIn(node), {
+      '0:list': { expiresAt: 0x7f000000 * 1000, value: ['a', '7'] },
+      '0:zset': {
+        expiresAt: -1,
+        value: [
+          ['m', 1.5],
+          ['top', Number.POSITIVE_INFINITY],
+        ],
+      },
+      '0:hash': { expiresAt: -1, value: [['a', '5', -1]] },
+      '0:parts': { expiresAt: -1, value: ['a', '5'] },
+      '0:last': { expiresAt: -1, value: 'v' },
+    })
+  })
+
+  test('that are damaged or cut off write nothing', async () => {
+    await node.command('MSET', ...MANY.flatMap((number) => [`a${number}`, 'value', `b${number}`, 'value']))
+    await bench.export('good.rdb')
+    await node.command('FLUSHALL')
+    const bytes = readFileSync(bench.path('good.rdb'))
+    assert.match(
+      troubleOf(await bench.import(bench.write('cut.rdb', bytes.subarray(0, -20)))).join(),
+      /cut off/,
+    )
+    bytes.write('V', bytes.lastIndexOf('value'))
+    assert.match(troubleOf(await bench.import(bench.write('bad.rdb', bytes))).join(), /checksum is not/)
+    assert.equal(await size(), 0)
+  })
+
+  for (const [version, path] of Object.entries(REDIS)) {
+    test(`of Redis ${version} are read, and it loads those written here`, {
+      skip: skipWithout(path),
+    }, async () => {
+      let wanted: unknown
+      await withRedis(path, ['--dbfilename', `theirs-${version}.rdb`], async (redis) => {
+        await fill(redis)
+        await redis.command('XGROUP', 'CREATE', 'stream', 'workers', 0)
+        await redis.command('XREADGROUP', 'GROUP', 'workers', 'ann', 'STREAMS', 'stream', '>')
+        await redis.command(
+          'FUNCTION',
+          'LOAD',
+          "#!lua name=lib\nredis.register_function('f', function() end)",
+        )
+        await redis.command('SAVE')
+        wanted = await keysIn(redis)
+      })
+      const summary = await bench.import(bench.path(`theirs-${version}.rdb`))
+      assert.deepEqual(troubleOf(summary), [])
+      assert.deepEqual(summary.warnings, [
+        'Functions do not come along: library lib',
+        'Streams come without their consumer groups: key "stream"',
+      ])
+      assert.deepEqual(await keysIn(node), wanted)
+      await bench.export(`ours-${version}.rdb`)
+      await withRedis(path, ['--dbfilename', `ours-${version}.rdb`], async (redis) => {
+        assert.deepEqual(await keysIn(redis), wanted)
+      })
+    })
+  }
+})
+
+describe('a running Redis', { skip: skipWithout(REDIS['7.4']) }, () => {
+  test('is moved by its snapshot, saved or not, and key by key where it gives none', async () => {
+    await withRedis(REDIS['7.4'], ['--dbfilename', 'sync.rdb'], async (redis, url) => {
+      await fill(redis)
+      const wanted = await keysIn(redis)
+      for (const diskless of ['yes', 'no']) {
+        await redis.command('CONFIG', 'SET', 'repl-diskless-sync', diskless)
+        const summary = await bench.import(url)
+        assert.deepEqual([troubleOf(summary), summary.warnings], [[], []])
+        assert.deepEqual(await keysIn(node), wanted)
+        await node.command('FLUSHALL')
+      }
+      await redis.command('ACL', 'SETUSER', 'ann', 'on', '>s3cret', '~*', '+@all', '-psync')
+      const refused = await bench.import(url.replace('//', '//ann:wr0ng@'))
+      assert.equal(refused.exit_status, 5)
+      const summary = await bench.import(url.replace('//', '//ann:s3cret@'))
+      assert.doesNotMatch(JSON.stringify([refused, summary]), /s3cret|wr0ng/)
+      assert.match(summary.warnings.join(), /no single moment/)
+      // A lifetime is asked for as what is left of it.
+      const roughly = (keys: unknown): string =>
+        JSON.stringify(keys, (name, value) =>
+          name === 'expiresAt' ? Math.abs(value - LATER) < 60_000 : value,
+        )
+      assert.deepEqual(JSON.parse(roughly(await keysIn(node))), JSON.parse(roughly(wanted)))
+    })
+  })
+
+  test('is followed up to Ctrl-C, and alone says when a key is over', async () => {
+    await withRedis(REDIS['7.4'], [], async (redis, url) => {
+      await redis.command('SET', 'session', 'v', 'PXAT', LATER)
+      const stop = new AbortController()
+      const following = bench.import(url, { follow: true }, surroundingsOf({}, stop.signal))
+      await until('the snapshot', async () => (await get('session')) === 'v')
+      assert.ok(Number(replyText(await node.command('PEXPIRETIME', 'session'))) > 2 ** 52)
+      assert.match(troubleOf(await bench.import(url, { follow: true })).join(), /The cluster has keys/)
+      await fill(redis)
+      const changes = [
+        ['SET', 'brief', 'v', 'PX', 1],
+        ['RPUSH', 'wide', ...MANY, ...MANY, ...MANY],
+        ['XGROUP', 'CREATE', 'jobs', 'workers', '$', 'MKSTREAM'],
+        ...[['MULTI'], ['INCR', 'n'], ['SELECT', 3], ['LPOP', 'list'], ['SELECT', 0], ['EXEC']],
+        ['EVAL', "redis.call('SETEX', 'n2', 500, redis.call('SPOP', 'integers'))", 0],
+        ['RENAME', 'ending', 'renamed'],
+      ]
+      for (const words of changes) await redis.send(words)
+      await until('a key to be over', async () => (await redis.command('GET', 'brief')).kind === 'null')
+      stop.abort()
+      const summary = await following
+      assert.deepEqual([troubleOf(summary), summary.exit_status], [[], 0])
+      assert.deepEqual(await keysIn(node), await keysIn(redis))
+    })
+  })
+})

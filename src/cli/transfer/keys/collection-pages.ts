@@ -1,0 +1,90 @@
+/** Reads a collection of any size in pages, from a cluster or from Redis. It may change meanwhile. */
+import type { Reply } from '../../../client/reply.ts'
+import { CliError, exitCodes } from '../../exit.ts'
+import {
+  BEGINNING,
+  type Entry,
+  forms,
+  itemsOf,
+  type LargeForm,
+  type Place,
+} from '../../restore-missing/large-forms.ts'
+import { shown } from '../bad-input.ts'
+import type { Tally } from '../task.ts'
+import type { Words } from './key-commands.ts'
+import {
+  bytesOf,
+  type CollectionType,
+  type KeyHead,
+  PART_ENTRIES,
+  type PartRecord,
+  Parts,
+  type StreamFacts,
+} from './key-record.ts'
+import { fieldEntry } from './wholes.ts'
+
+export type Ask = (words: Words) => Promise<Reply>
+
+export const WITHOUT_GROUPS = 'Streams come without their consumer groups'
+/** Nothing says how long entries are before some were read. */
+const FIRST_PAGE_ENTRIES = 8
+const PAGE_BYTES = 2 * 1024 * 1024
+
+export async function* pagedCollection(
+  ask: Ask,
+  head: KeyHead,
+  type: CollectionType,
+  tally: Tally,
+): AsyncGenerator<PartRecord[]> {
+  const form = forms[type] as LargeForm
+  const key = bytesOf(head.key)
+  const parts = new Parts(head, type)
+  let most = FIRST_PAGE_ENTRIES
+  let count = 0
+  for (let place: Place | null = BEGINNING; place !== null; ) {
+    const page = await ask(form.read(key, place, most))
+    if (page.kind === 'error') {
+      if (most === 1) throw new CliError(exitCodes.failed, `Cannot read key ${shown(key)}: ${page.text}`)
+      most = 1
+      continue
+    }
+    const entries = form.entriesIn(page)
+    place = form.next(page, place, entries)
+    count += entries.length
+    const bytes = entries.flat().reduce((sum, { length }) => sum + length, 1)
+    most = Math.max(1, Math.min(PART_ENTRIES, 8 * most, Math.floor((most * PAGE_BYTES) / bytes)))
+    yield parts.add(type === 'hash' ? await withTimes(ask, key, entries) : entries)
+  }
+  const info = type === 'stream' ? await ask(['XINFO', 'STREAM', key]) : null
+  if (info?.kind === 'error' && count === 0) return
+  const facts = info === null ? null : infoIn(info)
+  if (Number(facts?.get('groups')) > 0) tally.warn(WITHOUT_GROUPS, `key ${shown(key)}`)
+  yield parts.end(factsIn(facts, count))
+}
+
+/** Before Redis 7.4 the question is refused, and no field ends. */
+async function withTimes(ask: Ask, key: Buffer, fields: readonly Entry[]): Promise<readonly Entry[]> {
+  if (fields.length === 0) return fields
+  const names = fields.map(([name]) => name as Buffer)
+  const times = itemsOf(await ask(['HPEXPIRETIME', key, 'FIELDS', `${names.length}`, ...names]))
+  return fields.map((field, at) => {
+    const time = times[at]
+    const expiresAt = time?.kind === 'integer' ? Math.max(0, Number(time.value)) : 0
+    return fieldEntry(field[0] as Buffer, field[1] as Buffer, expiresAt)
+  })
+}
+
+function infoIn(reply: Reply): ReadonlyMap<string, string> {
+  const texts = itemsOf(reply).map((item) => {
+    if (item.kind === 'integer') return `${item.value}`
+    return item.kind === 'bulk' ? item.bytes.toString() : ''
+  })
+  return new Map(texts.flatMap((name, at) => (at % 2 === 0 ? [[name, texts[at + 1] ?? '']] : [])))
+}
+
+function factsIn(info: ReadonlyMap<string, string> | null, entries: number): StreamFacts | null {
+  const lastId = info?.get('last-generated-id')
+  if (info === null || lastId === undefined) return null
+  const added = Math.max(entries, Number(info.get('entries-added') ?? 0))
+  return { lastId, highestDeletedId: info.get('max-deleted-entry-id') ?? '0-0', added }
+}

@@ -1,0 +1,47 @@
+/** Keys in CSV: strings that are text, each with its lifetime, database and media type. */
+import { isUtf8 } from 'node:buffer'
+import { CliError, exitCodes } from '../../exit.ts'
+import { converted, placed, type Records, shown } from '../bad-input.ts'
+import { csvLine } from '../files/csv.ts'
+import type { Content } from '../files/output.ts'
+import type { RowFile } from '../files/rows.ts'
+import type { KeyWishes } from './import-keys.ts'
+import { KeyColumns, momentText } from './key-columns.ts'
+import type { KeyRecord, Word } from './key-record.ts'
+
+/** The columns of a file without a header. */
+export const POSITIONAL_NAMES = ['key', 'value', 'ttl']
+const WRITTEN_NAMES = ['key', 'value', 'expires_at', 'db', 'media_type']
+
+export async function* keysInCsv({ names, namesAt, rows }: RowFile, wishes: KeyWishes): Records<KeyRecord> {
+  if (names === null || names.length === 0) return
+  let columns: KeyColumns
+  try {
+    columns = new KeyColumns(names, wishes)
+  } catch (error) {
+    throw placed(error, namesAt)
+  }
+  yield* converted(rows, (row) => columns.record(row))
+}
+
+export async function* keysAsCsv(keys: AsyncIterable<readonly KeyRecord[]>, delimiter: string): Content {
+  yield csvLine(WRITTEN_NAMES, delimiter)
+  for await (const batch of keys) yield batch.map((record) => csvLine(cellsOf(record), delimiter)).join('')
+}
+
+function cellsOf(record: KeyRecord): (string | null)[] {
+  const { key, expiresAt, database } = record
+  const refusal = (what: string, remedy: string): CliError =>
+    new CliError(
+      exitCodes.failed,
+      `Key ${shown(key)} ${what}, which CSV cannot hold`,
+      `--format jsonl, or ${remedy}`,
+    )
+  if (record.type !== 'string') throw refusal(`is a ${record.type}`, '--type string')
+  const textOf = (word: Word): string => {
+    if (typeof word === 'string' || isUtf8(word)) return word.toString()
+    throw refusal('has bytes that are no text', '--match for other keys')
+  }
+  const end = expiresAt === 0 ? null : momentText(expiresAt)
+  return [textOf(key), textOf(record.value), end, `${database}`, record.mediaType]
+}

@@ -1,0 +1,90 @@
+/**
+ * A collection that no command takes whole. It grows under a name of its own, which ends by itself if nobody finishes
+ * it, and gets its key when it is complete: nobody sees a part of it there.
+ */
+import { randomBytes } from 'node:crypto'
+import type { Sent } from '../loader.ts'
+import type { ConflictRule } from '../options.ts'
+import type { KeyCommands, Words } from './key-commands.ts'
+import { bytesOf, type PartRecord } from './key-record.ts'
+
+/** How long a part may take. */
+const LEASE_MS = 60 * 60 * 1000
+/** The name begins as the key does: rights to keys go by their beginnings. */
+const KEY_BYTES_KEPT = 1_000
+
+export class GrowingCollection {
+  /** Of its first part. */
+  readonly place: number
+  readonly #commands: KeyCommands
+  readonly #database: number
+  readonly #name: Buffer
+  /** 0: it was given up. */
+  #nextPart = 1
+
+  constructor(commands: KeyCommands, { place, database, key }: PartRecord) {
+    this.place = place
+    this.#commands = commands
+    this.#database = database
+    const mark = Buffer.from(`:kvorum-unfinished:${randomBytes(8).toString('hex')}`)
+    this.#name = Buffer.concat([bytesOf(key).subarray(0, KEY_BYTES_KEPT), mark])
+  }
+
+  expects({ part }: PartRecord): boolean {
+    return part === this.#nextPart
+  }
+
+  async add(record: PartRecord, rule: ConflictRule): Promise<Sent & { readonly taken: number }> {
+    const name = this.#name
+    const { key, expiresAt, part, isLast } = record
+    const commands = [
+      // Fails when the lease has ended: what would be there then is a part only.
+      ...(part === 1 ? [] : [['RENAME', name, name]]),
+      ...additionsOf(name, record),
+      ['PEXPIRE', name, `${LEASE_MS}`],
+    ]
+    if (isLast) {
+      commands.push(expiresAt === 0 ? ['PERSIST', name] : ['PEXPIREAT', name, `${expiresAt}`])
+      commands.push([rule === 'replace' ? 'RENAME' : 'RENAMENX', name, key])
+    }
+    const { done, taken, refusal } = await this.#commands.inTurn(this.#database, commands, [name], rule)
+    this.#nextPart++
+    const hasExpired = isLast && done === commands.length - 1 && refusal?.message === 'ERR no such key'
+    return refusal === null || hasExpired
+      ? { done: 1, taken, refusal: null }
+      : { done: 0, taken, refusal, of: 'next' }
+  }
+
+  /** Where this fails, the lease does it. */
+  async discard(): Promise<void> {
+    this.#nextPart = 0
+    await this.#commands.write(this.#database, ['UNLINK', this.#name], 0).catch(() => {})
+  }
+}
+
+function additionsOf(name: Buffer, { type, entries, facts }: PartRecord): Words[] {
+  switch (type) {
+    case 'set':
+      return [['SADD', name, ...entries.flat()]]
+    case 'list':
+      return [['RPUSH', name, ...entries.flat()]]
+    case 'zset':
+      return [['ZADD', name, ...entries.flatMap((entry) => entry.toReversed())]]
+    case 'hash':
+      return [
+        ['HSET', name, ...entries.flatMap((entry) => entry.slice(0, 2))],
+        ...entries.flatMap(([field = '', , end]) =>
+          end === undefined ? [] : [['HPEXPIREAT', name, end, 'FIELDS', '1', field]],
+        ),
+      ]
+    case 'stream': {
+      const additions = entries.map((entry) => ['XADD', name, ...entry])
+      if (facts === null) return additions
+      const { lastId, added, highestDeletedId } = facts
+      return [
+        ...additions,
+        ['XSETID', name, lastId, 'ENTRIESADDED', `${added}`, 'MAXDELETEDID', highestDeletedId],
+      ]
+    }
+  }
+}

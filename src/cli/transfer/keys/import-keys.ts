@@ -1,0 +1,83 @@
+/** Keys from any source on their way in: which of them are wanted, under which names, and whether they may be. */
+import { globMatches } from '../../../engine/commands/glob.ts'
+import { converted, type Records, shown } from '../bad-input.ts'
+import { openCsv } from '../files/csv.ts'
+import type { Input } from '../files/input.ts'
+import { openJsonLines } from '../files/json-lines.ts'
+import { textOf } from '../files/text.ts'
+import type { Loader } from '../loader.ts'
+import type { ImportOptions, Work } from '../options.ts'
+import { keysInRdbFile } from '../rdb/rdb-file.ts'
+import type { Task } from '../task.ts'
+import { keysInCsv, POSITIONAL_NAMES } from './csv-keys.ts'
+import { keysInJson } from './json-keys.ts'
+import { KeyCommands } from './key-commands.ts'
+import { bytesOf, checkLimits, isLast, type KeyRecord } from './key-record.ts'
+import { KeySink } from './key-sink.ts'
+
+const HYPER_LOG_LOG = Buffer.from('HYLL')
+
+export async function importKeyFile(
+  task: Task,
+  loader: Loader,
+  input: Input,
+  work: Work,
+  options: ImportOptions,
+): Promise<void> {
+  const nowMs = await new KeyCommands(task.link).clock()
+  const wishes = { ...options, nowMs }
+  let records: Records<KeyRecord>
+  if (work === 'rdb keys') records = keysInRdbFile(task, input)
+  else {
+    const texts = textOf(input.chunks(), options.encoding)
+    const csv = { nulls: [], namesOf: (width: number) => POSITIONAL_NAMES.slice(0, Math.max(2, width)) }
+    records =
+      work === 'csv keys'
+        ? keysInCsv(await openCsv(texts, options, csv), wishes)
+        : keysInJson(openJsonLines(texts), wishes)
+  }
+  await loadKeys(task, loader, records, wishes)
+}
+
+export interface KeyWishes extends ImportOptions {
+  /** The cluster's time. */
+  readonly nowMs: () => number
+}
+
+export async function loadKeys(
+  task: Task,
+  loader: Loader,
+  records: Records<KeyRecord>,
+  { match, database, keyPrefix, onConflict = 'replace', resumeAt = 0, nowMs }: KeyWishes,
+): Promise<void> {
+  const { tally } = task
+  const pattern = match === undefined ? null : Buffer.from(match)
+  const wanted = converted(records, (record) => {
+    const { key, expiresAt } = record
+    if (record.place < resumeAt || (database !== undefined && record.database !== database)) return null
+    if (pattern !== null && !globMatches(pattern, bytesOf(key))) return null
+    if (expiresAt !== 0 && expiresAt <= nowMs()) {
+      if (isLast(record)) tally.expired++
+      return null
+    }
+    if (record.type === 'string' && isHyperLogLog(record.value)) {
+      tally.warn('HyperLogLogs come as strings, which no command counts here', `key ${shown(key)}`)
+    }
+    const named =
+      keyPrefix === undefined ? record : { ...record, key: Buffer.concat([keyPrefix, key].map(bytesOf)) }
+    checkLimits(named)
+    return named
+  })
+  const sink = new KeySink(task, onConflict)
+  try {
+    await loader.load(wanted, sink, task.stop)
+  } finally {
+    if (loader.unknownTo === null) await sink.close()
+  }
+}
+
+function isHyperLogLog(value: string | Buffer): boolean {
+  return (
+    typeof value !== 'string' && value[0] === HYPER_LOG_LOG[0] && HYPER_LOG_LOG.equals(value.subarray(0, 4))
+  )
+}

@@ -1,0 +1,91 @@
+/** The entries of each type of collection as JSON. Bytes that are no text are {"base64": …}. */
+import { parseDouble } from '../../../engine/commands/doubles.ts'
+import { isJsonObject, type Json, readJson, writeJson } from '../../../lib/exact-json.ts'
+import type { Entry } from '../../restore-missing/large-forms.ts'
+import { BadInput, shown } from '../bad-input.ts'
+import { wholeText } from '../files/json-lines.ts'
+import { fromBase64, momentOf, momentText } from './key-columns.ts'
+import { jsonWord } from './key-commands.ts'
+import type { CollectionType, PartRecord } from './key-record.ts'
+import { fieldEntry } from './wholes.ts'
+
+const FORMS: Readonly<Record<CollectionType, string>> = {
+  list: '["a", "b"]',
+  set: '["a", "b"]',
+  hash: '{"field": "value"}, or [["field", "value"], …]',
+  zset: '{"member": 1.5}, or [["member", 1.5], …]',
+  stream: '[["1-0", ["field", "value", …]], …]',
+}
+
+export function entriesInJson(type: CollectionType, json: string): Entry[] {
+  const value = parsed(json)
+  const isPairs = type === 'hash' || type === 'zset'
+  const items = isPairs && isJsonObject(value) ? Object.entries(value) : value
+  const wrong = (what: Json): never => {
+    throw new BadInput(`${shown(writeJson(what))} is not what a ${type} holds`, FORMS[type])
+  }
+  if (!Array.isArray(items)) return wrong(value)
+  return items.map((item: Json) => {
+    if (type === 'list' || type === 'set') return [wordIn(item)]
+    return (Array.isArray(item) ? entryIn(type, item) : null) ?? wrong(item)
+  })
+}
+
+function parsed(json: string): Json {
+  try {
+    return readJson(json)
+  } catch (error) {
+    throw new BadInput(`value cannot be read: ${(error as Error).message}`)
+  }
+}
+
+function entryIn(type: CollectionType, item: readonly Json[]): Entry | null {
+  const [first, second, third] = item
+  if (first === undefined || second === undefined || item.length > (type === 'hash' ? 3 : 2)) return null
+  if (type === 'hash') {
+    return fieldEntry(
+      wordIn(first),
+      wordIn(second),
+      third === undefined ? 0 : momentOf(wordIn(third).toString()),
+    )
+  }
+  if (type === 'zset') return parseDouble(wordIn(second)) === null ? null : [wordIn(first), wordIn(second)]
+  const words = isJsonObject(second) ? Object.entries(second).flat() : second
+  if (!Array.isArray(words) || words.length === 0 || words.length % 2 !== 0) return null
+  return [first, ...words].map(wordIn)
+}
+
+/** What is no string stands for its JSON. */
+function wordIn(json: Json): Buffer {
+  if (typeof json === 'string') return Buffer.from(wholeText(json))
+  if (json === null) throw new BadInput('null stands in a collection', '"" is the empty value')
+  const isEncoded = isJsonObject(json) && typeof json.base64 === 'string' && Object.keys(json).length === 1
+  return isEncoded ? fromBase64(json.base64 as string) : Buffer.from(writeJson(json))
+}
+
+export function entriesJson({ type, entries }: PartRecord): string {
+  const word = (bytes: Buffer | undefined): string => JSON.stringify(jsonWord(bytes ?? ''))
+  const list = (texts: readonly string[]): string => `[${texts.join(',')}]`
+  switch (type) {
+    case 'list':
+    case 'set':
+      return list(entries.map(([member]) => word(member)))
+    case 'zset':
+      return list(
+        entries.map(([member, score]) =>
+          list([word(member), /inf/.test(`${score}`) ? `"${score}"` : `${score}`]),
+        ),
+      )
+    case 'stream':
+      return list(entries.map(([id, ...words]) => list([word(id), list(words.map(word))])))
+    case 'hash': {
+      const fields = entries.map(([name, value, end]) => [
+        word(name),
+        word(value),
+        ...(end === undefined ? [] : [`"${momentText(Number(end))}"`]),
+      ])
+      const isPlain = fields.every((field) => field.length === 2 && field[0]?.startsWith('"'))
+      return isPlain ? `{${fields.map((field) => field.join(':')).join(',')}}` : list(fields.map(list))
+    }
+  }
+}

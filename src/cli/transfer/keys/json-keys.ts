@@ -1,0 +1,157 @@
+/**
+ * Keys in JSON lines, with all that they have. A line is a key; a large collection has several, which are numbered,
+ * so that one that is missing is noticed.
+ */
+import { parseId } from '../../../engine/values/stream/ids.ts'
+import type { Entry } from '../../restore-missing/large-forms.ts'
+import { BadInput, placed, type Records, shown } from '../bad-input.ts'
+import type { Content } from '../files/output.ts'
+import { isJsonCell, type Row, type RowFile } from '../files/rows.ts'
+import { KEY_TYPES } from '../options.ts'
+import type { KeyWishes } from './import-keys.ts'
+import { entriesInJson, entriesJson } from './json-entries.ts'
+import { KeyColumns, momentText } from './key-columns.ts'
+import { jsonMember } from './key-commands.ts'
+import { bytesOf, isWhole, type KeyRecord, Parts, type StreamFacts } from './key-record.ts'
+
+const OF_COLLECTIONS = ['type', 'part', 'more', 'last_id', 'max_deleted_id', 'entries_added']
+
+export async function* keysInJson({ rows }: RowFile, wishes: KeyWishes): Records<KeyRecord> {
+  const reader = new LineReader(wishes)
+  for await (const batch of rows) yield batch.flatMap((row) => reader.take(row))
+  yield reader.breakOff()
+}
+
+/** A collection whose last line has not come yet. */
+interface Open {
+  readonly parts: Parts
+  lines: number
+  entries: number
+  lastId: Buffer
+}
+
+class LineReader {
+  readonly #wishes: KeyWishes
+  #columns: KeyColumns | null = null
+  #open: Open | null = null
+
+  constructor(wishes: KeyWishes) {
+    this.#wishes = wishes
+  }
+
+  take(row: Row | BadInput): (KeyRecord | BadInput)[] {
+    const records: (KeyRecord | BadInput)[] = []
+    try {
+      if (row instanceof BadInput) throw row
+      if (this.#columns?.names !== row.names)
+        this.#columns = new KeyColumns(row.names, this.#wishes, OF_COLLECTIONS)
+      const columns = this.#columns
+      const part = Number(columns.text(row, 'part') ?? 1)
+      if (part === 1) records.push(...this.breakOff())
+      return records.concat(this.#recordsOf(row, columns, part))
+    } catch (error) {
+      const bad = placed(error, row.place)
+      const first = this.#open?.parts.head.place
+      this.#open = null
+      // A key stands at the line of its first part: that is where to go on.
+      return [
+        ...records,
+        first === undefined ? bad : new BadInput(`line ${bad.place}: ${bad.message}`, bad.remedy, first),
+      ]
+    }
+  }
+
+  /** What is open stays so for ever. */
+  breakOff(): BadInput[] {
+    if (this.#open === null) return []
+    const { parts, lines } = this.#open
+    this.#open = null
+    const what = `key ${shown(parts.head.key)} has more, and its part ${lines + 1} does not follow`
+    return [new BadInput(what, 'the file is cut off, or its lines were sorted', parts.head.place)]
+  }
+
+  #recordsOf(row: Row, columns: KeyColumns, part: number): KeyRecord[] {
+    const said = columns.text(row, 'type') ?? 'string'
+    const type = KEY_TYPES.find((one) => one === said)
+    if (type === undefined) throw new BadInput(`type is ${shown(said)}`, `one of ${KEY_TYPES.join(', ')}`)
+    const value = columns.cell(row, 'value')
+    if (value === null && row.names.includes('value'))
+      throw new BadInput('value is null', '"" is the empty value')
+    if (type === 'string') return [columns.record(row)]
+    const head = columns.head(row)
+
+    const open = this.#open ?? { parts: new Parts(head, type), lines: 0, entries: 0, lastId: idOf('0-0') }
+    const { key, database } = open.parts.head
+    const isSame =
+      bytesOf(key).equals(bytesOf(head.key)) && database === head.database && open.parts.type === type
+    if (!isSame || part !== ++open.lines) {
+      throw new BadInput(`part ${part} of key ${shown(head.key)} does not follow the part before it`)
+    }
+    const entries = entriesInJson(type, isJsonCell(value) ? value.json : 'null')
+    if (type === 'stream') checkOrder(entries, open)
+    open.entries += entries.length
+    const full = open.parts.add(entries)
+    this.#open = columns.text(row, 'more') === 'true' ? open : null
+    if (this.#open !== null) return full
+    if (type !== 'stream' && open.entries === 0)
+      throw new BadInput(`a ${type} cannot be empty`, 'take the line out')
+    return [...full, ...open.parts.end(type === 'stream' ? factsIn(row, columns, open, entries) : null)]
+  }
+}
+
+function checkOrder(entries: readonly Entry[], open: Open): void {
+  for (const [text = ''] of entries) {
+    const id = idOf(text.toString())
+    if (id.compare(open.lastId) <= 0)
+      throw new BadInput(`the id ${shown(text)} is not above the one before it`)
+    open.lastId = id
+  }
+}
+
+function factsIn(row: Row, columns: KeyColumns, open: Open, entries: readonly Entry[]): StreamFacts {
+  const lastId = columns.text(row, 'last_id') ?? entries.at(-1)?.[0]?.toString() ?? '0-0'
+  const highestDeletedId = columns.text(row, 'max_deleted_id') ?? '0-0'
+  const added = Number(columns.text(row, 'entries_added') ?? open.entries)
+  const isBehind = [open.lastId, idOf(highestDeletedId)].some((id) => idOf(lastId).compare(id) < 0)
+  if (isBehind || !Number.isSafeInteger(added) || added < open.entries) {
+    throw new BadInput('last_id or entries_added is less than the stream has', 'leave them out')
+  }
+  return { lastId, highestDeletedId, added }
+}
+
+function idOf(text: string): Buffer {
+  const id = parseId(Buffer.from(text))
+  if (id === null) throw new BadInput(`${shown(text)} is no id of a stream`, 'one like 1700000000000-0')
+  return id
+}
+
+export async function* keysAsJson(keys: AsyncIterable<readonly KeyRecord[]>): Content {
+  for await (const batch of keys) yield batch.map(lineOf).join('')
+}
+
+function lineOf(record: KeyRecord): string {
+  const { key, database, expiresAt } = record
+  const head = jsonMember('key', key)
+  const tail = {
+    ...(database !== 0 && { db: database }),
+    ...(expiresAt !== 0 && { expires_at: momentText(expiresAt) }),
+  }
+  if (record.type === 'string') {
+    const typed = record.mediaType !== null && { media_type: record.mediaType }
+    return `${JSON.stringify({ ...head, ...jsonMember('value', record.value), ...typed, ...tail })}\n`
+  }
+  const { type, part, isLast, facts } = record
+  const front = JSON.stringify({
+    ...head,
+    type,
+    ...tail,
+    ...(!isWhole(record) && { part }),
+    ...(!isLast && { more: true }),
+    ...(facts && {
+      last_id: facts.lastId,
+      max_deleted_id: facts.highestDeletedId,
+      entries_added: facts.added,
+    }),
+  })
+  return `${front.slice(0, -1)},"value":${entriesJson(record)}}\n`
+}

@@ -1,0 +1,166 @@
+/** What the columns of CSV and the members of JSON lines say of a key: its name, database, lifetime and media type. */
+import { suggestion } from '../../../lib/suggest.ts'
+import { limits } from '../../../protocol/limits.ts'
+import { readTimestamp } from '../../../sql/types/times.ts'
+import { BadInput, shown } from '../bad-input.ts'
+import { jsonText } from '../files/json-lines.ts'
+import { type Cell, isJsonCell, plainName, type Row } from '../files/rows.ts'
+import { DATABASES } from '../options.ts'
+import type { KeyWishes } from './import-keys.ts'
+import type { KeyHead, KeyRecord, Word } from './key-record.ts'
+
+const OF_HEADS = ['key', 'key_base64', 'ttl', 'expires_at', 'db']
+const OF_STRINGS = [...OF_HEADS, 'value', 'value_base64', 'media_type']
+const UNIT_MS: Readonly<Record<string, number>> = { ms: 1, s: 1e3, m: 6e4, h: 36e5, d: 864e5 }
+/** In 1973: a smaller number was meant as seconds. */
+const FIRST_MS = 1e11
+/** The end of the year 9999. */
+const LAST_DATE_MS = 253_402_300_799_999
+const MEDIA_TYPE = /^[\x20-\x7e]{1,255}$/
+
+/** Finds the cells of rows that have the same names. */
+export class KeyColumns {
+  readonly names: readonly string[]
+  readonly #wishes: KeyWishes
+  readonly #places = new Map<string, number>()
+  /** Where no column has the value, these become the fields of a hash. */
+  readonly #fields: number[] = []
+
+  /** `more`: what a format knows besides strings. Throws BadInput. */
+  constructor(names: readonly string[], wishes: KeyWishes, more: readonly string[] = []) {
+    this.names = names
+    this.#wishes = wishes
+    const { keyColumn, valueColumn } = wishes
+    const isChosen = keyColumn !== undefined || valueColumn !== undefined
+    const roles = new Map((isChosen ? ['ttl'] : [...OF_STRINGS, ...more]).map((role) => [role, role]))
+    if (isChosen)
+      roles.set(plainName(keyColumn ?? 'key'), 'key').set(plainName(valueColumn ?? 'value'), 'value')
+    for (const [at, name] of names.entries()) {
+      const role = roles.get(plainName(name))
+      if (role !== undefined && this.#places.has(role)) throw new BadInput(`${shown(name)} is there twice`)
+      if (role !== undefined) this.#places.set(role, at)
+      else if (name !== '') this.#fields.push(at)
+    }
+    this.#check(isChosen, [...roles.keys()])
+  }
+
+  text({ cells }: Row, role: string): string | null {
+    return cellText(cells[this.#places.get(role) ?? -1] ?? null)
+  }
+
+  cell({ cells }: Row, role: string): Cell {
+    return cells[this.#places.get(role) ?? -1] ?? null
+  }
+
+  head(row: Row): KeyHead {
+    const key = this.#word(row, 'key')
+    if (key === null) throw new BadInput('the key is missing', 'fill it in, or take the line out')
+    const database = this.text(row, 'db')?.trim() ?? ''
+    if (database !== '' && !(/^\d+$/.test(database) && Number(database) < DATABASES)) {
+      throw new BadInput(`db is ${shown(database)}`, `a number from 0 to ${DATABASES - 1}`)
+    }
+    const number = database === '' ? (this.#wishes.database ?? 0) : Number(database)
+    return { place: row.place, database: number, key, expiresAt: this.#expiresAt(row) }
+  }
+
+  /** A string, or the hash of all other columns. */
+  record(row: Row): KeyRecord {
+    const { place, database, key, expiresAt } = this.head(row)
+    if (!this.#has('value')) {
+      const entries = this.#fields.flatMap((at) => {
+        const text = cellText(row.cells[at] ?? null)
+        return text === null ? [] : [[Buffer.from(this.names[at] ?? ''), Buffer.from(text)]]
+      })
+      if (entries.length === 0) throw new BadInput(`key ${shown(key)} has no value in any column`)
+      return { place, database, key, expiresAt, type: 'hash', entries, part: 1, isLast: true, facts: null }
+    }
+    const mediaType = this.text(row, 'media_type') || null
+    if (mediaType !== null && !MEDIA_TYPE.test(mediaType)) {
+      throw new BadInput(`media_type is ${shown(mediaType)}`, 'one like text/plain')
+    }
+    return {
+      place,
+      database,
+      key,
+      expiresAt,
+      type: 'string',
+      value: this.#word(row, 'value') ?? '',
+      mediaType,
+    }
+  }
+
+  #has(role: string): boolean {
+    return this.#places.has(role) || this.#places.has(`${role}_base64`)
+  }
+
+  #check(isChosen: boolean, known: readonly string[]): void {
+    const { keyColumn = 'key', valueColumn } = this.#wishes
+    const missing = (name: string, remedy: string): BadInput =>
+      new BadInput(`there is no ${shown(name)} among ${shown(this.names.join(', '))}`, remedy)
+    if (!this.#has('key')) {
+      throw missing(
+        keyColumn,
+        '--key-column NAME; --table NAME for rows; --no-header for CSV that begins with data',
+      )
+    }
+    const other = this.names[this.#fields[0] ?? -1]
+    if (!isChosen && other !== undefined) {
+      const remedy = '--value-column NAME takes one column, --key-column key all of them as a hash'
+      throw new BadInput(`${shown(other)} says nothing of a key${suggestion(other, known)}`, remedy)
+    }
+    if (!this.#has('value') && (valueColumn !== undefined || other === undefined)) {
+      throw missing(valueColumn ?? 'value', '--value-column NAME')
+    }
+  }
+
+  #word(row: Row, role: 'key' | 'value'): Word | null {
+    const encoded = this.text(row, role === 'key' ? 'key_base64' : 'value_base64')
+    return encoded === null ? this.text(row, role) : fromBase64(encoded)
+  }
+
+  #expiresAt(row: Row): number {
+    const ttl = this.text(row, 'ttl')?.trim() ?? ''
+    const end = this.text(row, 'expires_at')?.trim() ?? ''
+    // As Redis' TTL says of a key that stays.
+    if (ttl === '' || ttl === '-1') return end === '' ? 0 : momentOf(end)
+    if (end !== '') throw new BadInput('it has both ttl and expires_at', 'keep one of them')
+    const [, amount, unit = 's'] = /^(\d+)(?:\.0)?\s?(ms|[smhd])?$/.exec(ttl) ?? []
+    const ms = Number(amount) * (UNIT_MS[unit] ?? 0)
+    if (ms > 0 && ms <= limits.ttlMs) return this.#wishes.nowMs() + ms
+    throw new BadInput(
+      `ttl is ${shown(ttl)}`,
+      'seconds above 0, or 1500ms, 5m, 2h, 1d; nothing for a key that stays',
+    )
+  }
+}
+
+function cellText(cell: Cell): string | null {
+  return isJsonCell(cell) ? jsonText(cell.json) : (cell as string | null)
+}
+
+export function fromBase64(text: string): Buffer {
+  const bytes = Buffer.from(text, 'base64')
+  if (bytes.toString('base64').replace(/=+$/, '') === text.replace(/=+$/, '')) return bytes
+  throw new BadInput(`${shown(text)} is not base64`)
+}
+
+/** Milliseconds since 1970. A time without its zone could be any of two dozen. */
+export function momentOf(text: string): number {
+  if (/^\d{1,16}$/.test(text) && Number(text) >= FIRST_MS && Number.isSafeInteger(Number(text)))
+    return Number(text)
+  try {
+    const micros = /:.*(?:Z|UTC|[+-][\d:]+)$/i.test(text) ? readTimestamp(text) : null
+    if (micros !== null) return Math.max(1, Number(BigInt(micros) / 1000n))
+  } catch {
+    // A day that there is not is told like any other text.
+  }
+  throw new BadInput(
+    `expires_at is ${shown(text)}`,
+    '2030-01-31T12:00:00Z with its zone, or milliseconds since 1970',
+  )
+}
+
+/** What momentOf() reads. */
+export function momentText(ms: number): string {
+  return ms <= LAST_DATE_MS ? new Date(ms).toISOString() : `${ms}`
+}

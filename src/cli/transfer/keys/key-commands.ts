@@ -1,0 +1,136 @@
+/** Redis' commands over HTTP, where they can be made to take effect once: one by itself, or many in a script. */
+import { isUtf8 } from 'node:buffer'
+import { CliError, exitCodes } from '../../exit.ts'
+import { type ClusterLink, type HttpAnswer, refusalIn } from '../cluster-link.ts'
+import type { Sent } from '../loader.ts'
+import { type ConflictRule, DATABASES } from '../options.ts'
+import type { Word } from './key-record.ts'
+
+export type Words = readonly Word[]
+
+/** A script can hand so many words to a command. */
+export const SCRIPT_WORDS_MAX = 5_000
+/** In JSON a longer text may take six times its bytes, and more than a request has. */
+const TEXT_BYTES_MAX = 1024 * 1024
+export const KEY_EXISTS = 'BUSYKEY'
+
+/**
+ * Runs commands up to the first that fails. ARGV: the rule for keys that exist, then each command behind the number of
+ * its words. Answers how many were run, how many of them found their key taken, and the error.
+ */
+const IN_TURN = `local rule, at, done, taken = ARGV[1], 2, 0, 0
+while at <= #ARGV do
+  local name, last = ARGV[at + 1], at + tonumber(ARGV[at])
+  local reply = redis.pcall(unpack(ARGV, at + 1, last))
+  local failure = type(reply) == 'table' and reply.err
+  if rule ~= 'replace' and (reply == false or reply == 0 and name == 'RENAMENX') then failure = '${KEY_EXISTS}' end
+  if failure and rule == 'skip' and string.find(failure, '^${KEY_EXISTS}') then taken = taken + 1
+  elseif failure then return {done, taken, string.sub(failure, 1, 500)} end
+  if name ~= 'SELECT' then done = done + 1 end
+  at = last + 1
+end
+return {done, taken, ''}`
+const EXISTING = `local found = {}
+for at, key in ipairs(KEYS) do found[at] = redis.call('EXISTS', key) end
+return found`
+
+/** Bytes as JSON has them: text where they are text. */
+export type JsonWord = string | { readonly base64: string }
+
+export function jsonWord(word: Word): JsonWord {
+  if (word.length <= TEXT_BYTES_MAX) {
+    if (typeof word === 'string') return word
+    if (isUtf8(word)) return word.toString()
+  }
+  return { base64: Buffer.from(word).toString('base64') }
+}
+
+/** `{name: text}` or `{name_base64: …}`, as the HTTP API has keys and values. */
+export function jsonMember(name: string, word: Word): Record<string, string> {
+  const json = jsonWord(word)
+  return typeof json === 'string' ? { [name]: json } : { [`${name}_base64`]: json.base64 }
+}
+
+export class KeyCommands {
+  readonly #link: ClusterLink
+
+  constructor(link: ClusterLink) {
+    this.#link = link
+  }
+
+  /** The result, or what the command was refused with. */
+  async tryRead(database: number, words: Words): Promise<unknown> {
+    const { status, text } = await this.#link.post(`/v1/command?db=${database}`, words.map(jsonWord), 'read')
+    return status === 200 ? JSON.parse(text).result : { error: refusalIn(text).reason }
+  }
+
+  async read<T>(database: number, words: Words): Promise<T> {
+    const result = await this.tryRead(database, words)
+    if (isError(result))
+      throw new CliError(exitCodes.failed, `The cluster refused ${words[0]}: ${result.error}`)
+    return result as T
+  }
+
+  /** A clock that shows the cluster's time, by which lifetimes end. */
+  async clock(): Promise<() => number> {
+    const [seconds, micros] = await this.read<readonly string[]>(0, ['TIME'])
+    const aheadMs = Math.round(Number(seconds) * 1000 + Number(micros) / 1000) - Date.now()
+    return () => Date.now() + aheadMs
+  }
+
+  /** How many keys each database has that has any. INFO would tell what one node knows, which may be behind. */
+  async sizes(only?: number): Promise<ReadonlyMap<number, number>> {
+    const sizes = new Map<number, number>()
+    for (const database of only === undefined ? Array(DATABASES).keys() : [only]) {
+      const size = await this.read<number>(database, ['DBSIZE'])
+      if (size > 0) sizes.set(database, size)
+    }
+    return sizes
+  }
+
+  async existing(database: number, keys: Words): Promise<boolean[]> {
+    const found = await this.read<readonly number[]>(database, [
+      'EVAL_RO',
+      EXISTING,
+      `${keys.length}`,
+      ...keys,
+    ])
+    return found.map((count) => count > 0)
+  }
+
+  /** One command that stands for so many records. */
+  async write(database: number, words: Words, records: number): Promise<Sent> {
+    return sentBy(await this.#link.post(`/v1/command?db=${database}`, words.map(jsonWord), 'once'), records)
+  }
+
+  /** All at one moment. `keys` are fetched beforehand; SELECT is not counted among what is done. */
+  async inTurn(
+    database: number,
+    commands: readonly Words[],
+    keys: Words,
+    rule: ConflictRule,
+  ): Promise<Sent & { readonly taken: number }> {
+    const words = ['EVAL', IN_TURN, `${keys.length}`, ...keys.map(jsonWord), rule]
+    for (const command of commands) {
+      words.push(`${command.length}`)
+      for (const word of command) words.push(jsonWord(word))
+    }
+    const answer = await this.#link.post(`/v1/command?db=${database}`, words, 'once')
+    // A script that is too much work ends without any effect.
+    if (answer.status !== 200) return { ...sentBy(answer, commands.length), taken: 0 }
+    const [done, taken, failure] = JSON.parse(answer.text).result as [number, number, JsonWord]
+    if (failure === '') return { done, taken, refusal: null }
+    const message = typeof failure === 'string' ? failure : Buffer.from(failure.base64, 'base64').toString()
+    return { done, taken, refusal: { message }, of: 'next' }
+  }
+}
+
+/** Of a request that is taken as a whole or not at all. */
+export function sentBy({ status, text, isLost }: HttpAnswer, records: number): Sent {
+  if (status === 200 || isLost) return { done: records, refusal: null }
+  return { done: 0, refusal: { message: refusalIn(text).reason }, of: 'any' }
+}
+
+export function isError(result: unknown): result is { readonly error: string } {
+  return typeof result === 'object' && result !== null && 'error' in result
+}

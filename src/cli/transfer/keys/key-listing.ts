@@ -1,0 +1,123 @@
+/** The keys of a cluster on their way out: strings as a listing has them, collections as they are when it names them. */
+import type { Reply } from '../../../client/reply.ts'
+import { globMatches } from '../../../engine/commands/glob.ts'
+import { decodeDump } from '../../../engine/values/any/rdb/dump-form.ts'
+import type { ExportOptions } from '../options.ts'
+import { amount } from '../summary.ts'
+import type { Task } from '../task.ts'
+import { pagedCollection } from './collection-pages.ts'
+import { isError, type JsonWord, KeyCommands, type Words } from './key-commands.ts'
+import {
+  bytesOf,
+  type CollectionType,
+  isLast,
+  type KeyHead,
+  type KeyRecord,
+  PART_ENTRIES,
+  Parts,
+} from './key-record.ts'
+import { expiryOf, keyOf, type ListedItem, listingPages } from './listing-pages.ts'
+import { entriesOf, factsOf, typeOf } from './wholes.ts'
+
+/** Collections that are asked for together. */
+const DUMPS_MAX = 500
+/** Dumps of the first keys, until they have a megabyte. */
+const DUMPS = `local dumps, bytes = {}, 0
+for at, key in ipairs(KEYS) do
+  dumps[at] = redis.pcall('DUMP', key)
+  if type(dumps[at]) == 'string' then bytes = bytes + #dumps[at] end
+  if bytes > 1048576 then break end
+end
+return dumps`
+/** XINFO wants a connection, or a script. */
+const STREAM_INFO = "return redis.call('XINFO', 'STREAM', KEYS[1])"
+const LATER_MOMENT = 'A node lost the moment of the export; the keys behind that place are of a later one'
+
+export async function* listedKeys(task: Task, options: ExportOptions): AsyncGenerator<readonly KeyRecord[]> {
+  const { link, tally, listener } = task
+  const commands = new KeyCommands(link)
+  const { match = '*', type } = options
+  const pattern = Buffer.from(match)
+  const prefix = Buffer.from(/^[^*?[\\]*/.exec(match)?.[0] ?? '')
+  const isWanted = (item: ListedItem): boolean =>
+    (type === undefined || type === (item.members === undefined ? 'string' : item.type)) &&
+    (match === '*' || globMatches(pattern, bytesOf(keyOf(item))))
+  const sizes = await commands.sizes(options.database)
+  const total = prefix.length > 0 ? 0 : [...sizes.values()].reduce((sum, size) => sum + size, 0)
+  let seen = 0
+  for (const database of sizes.keys()) {
+    const wishes = { database, prefix, isKeysOnly: false, onBreak: () => tally.warn(LATER_MOMENT) }
+    for await (const items of listingPages(link, wishes)) {
+      for await (const records of recordsOf(task, commands, database, items.filter(isWanted))) {
+        tally.written += records.filter(isLast).length
+        yield records
+      }
+      seen += items.length
+      listener.progress('Exporting', seen, total, (count) => amount(count, 'key'))
+    }
+  }
+}
+
+async function* recordsOf(
+  task: Task,
+  commands: KeyCommands,
+  database: number,
+  items: readonly ListedItem[],
+): AsyncGenerator<readonly KeyRecord[]> {
+  const headOf = (item: ListedItem): KeyHead => ({
+    place: 0,
+    database,
+    key: keyOf(item),
+    expiresAt: expiryOf(item),
+  })
+  yield items
+    .filter(({ members }) => members === undefined)
+    .map((item) => {
+      const value = item.value ?? Buffer.from(item.value_base64 ?? '', 'base64')
+      return { ...headOf(item), type: 'string', value, mediaType: item.type }
+    })
+  const small = items.filter(({ members = Number.NaN }) => members <= PART_ENTRIES)
+  const large = items.filter(({ members = 0 }) => members > PART_ENTRIES)
+  for (let at = 0; at < small.length; ) {
+    const keys = small.slice(at, at + DUMPS_MAX).map(keyOf)
+    const result = await commands.tryRead(database, ['EVAL_RO', DUMPS, `${keys.length}`, ...keys])
+    const dumps = (isError(result) ? [result] : result) as readonly (JsonWord | { error: string } | null)[]
+    yield dumps.flatMap((dump) => {
+      const item = small[at++] as ListedItem
+      const records = isError(dump) ? null : dumped(headOf(item), dump)
+      if (records === null) large.push(item)
+      return records ?? []
+    })
+  }
+  const ask = async (words: Words): Promise<Reply> => {
+    const isInfo = words[0] === 'XINFO'
+    return replyOf(
+      await commands.tryRead(database, isInfo ? ['EVAL_RO', STREAM_INFO, '1', ...words.slice(2)] : words),
+    )
+  }
+  for (const item of large) yield* pagedCollection(ask, headOf(item), item.type as CollectionType, task.tally)
+}
+
+/** Null: it has grown too large for a dump. */
+function dumped(head: KeyHead, dump: JsonWord | null): KeyRecord[] | null {
+  if (dump === null) return []
+  const whole = decodeDump(bytesIn(dump))
+  if (Buffer.isBuffer(whole)) return null
+  if (whole.type === 'string') return [{ ...head, type: 'string', value: whole.value, mediaType: null }]
+  const parts = new Parts(head, typeOf(whole))
+  return [...parts.add(entriesOf(whole)), ...parts.end(factsOf(whole))]
+}
+
+function bytesIn(word: JsonWord): Buffer {
+  return typeof word === 'string' ? Buffer.from(word) : Buffer.from(word.base64, 'base64')
+}
+
+/** A result of /v1/command as the Redis port would have given it. */
+function replyOf(result: unknown): Reply {
+  if (result === null) return { kind: 'null' }
+  if (Array.isArray(result)) return { kind: 'array', items: result.map(replyOf) }
+  if (typeof result === 'number') return { kind: 'integer', value: result }
+  return isError(result)
+    ? { kind: 'error', text: result.error }
+    : { kind: 'bulk', bytes: bytesIn(result as JsonWord) }
+}

@@ -1,0 +1,143 @@
+/** A key on its way between a file and a cluster. Large collections travel in parts, so that memory is bounded. */
+import { parseServerUrl } from '../../../client/url.ts'
+import { limits } from '../../../protocol/limits.ts'
+import type { Entry } from '../../restore-missing/large-forms.ts'
+import type { TargetOptions } from '../../target.ts'
+import { BadInput, shown } from '../bad-input.ts'
+import { DATABASES, type KeyType } from '../options.ts'
+
+/** Bytes; a string stands for its UTF-8. */
+export type Word = string | Buffer
+export type CollectionType = Exclude<KeyType, 'string'>
+
+/** What one command adds without coming near a limit. */
+export const PART_ENTRIES = 1_000
+const PART_BYTES = 1024 * 1024
+
+export interface KeyHead {
+  readonly place: number
+  readonly database: number
+  readonly key: Word
+  /** Milliseconds since 1970; 0 = never. */
+  readonly expiresAt: number
+}
+
+export interface StringRecord extends KeyHead {
+  readonly type: 'string'
+  readonly value: Word
+  readonly mediaType: string | null
+}
+
+/** What a stream knows besides its entries. */
+export interface StreamFacts {
+  readonly lastId: string
+  readonly highestDeletedId: string
+  readonly added: number
+}
+
+export interface PartRecord extends KeyHead {
+  readonly type: CollectionType
+  /** [element], [member, score], [field, value] or [field, value, its end in ms], [id, field, value, …]. */
+  readonly entries: readonly Entry[]
+  /** From 1. */
+  readonly part: number
+  readonly isLast: boolean
+  /** With the last part of a stream. */
+  readonly facts: StreamFacts | null
+}
+
+export type KeyRecord = StringRecord | PartRecord
+
+/** Cuts the entries of one collection into parts. */
+export class Parts {
+  readonly head: KeyHead
+  readonly type: CollectionType
+  #entries: Entry[] = []
+  #bytes = 0
+  #part = 1
+
+  constructor(head: KeyHead, type: CollectionType) {
+    this.head = head
+    this.type = type
+  }
+
+  /** Gives the parts that are full. */
+  add(entries: readonly Entry[]): PartRecord[] {
+    const full: PartRecord[] = []
+    for (const entry of entries) {
+      if (this.#entries.length === PART_ENTRIES || this.#bytes >= PART_BYTES)
+        full.push(this.#take(false, null))
+      this.#entries.push(entry)
+      this.#bytes += entryBytes(entry)
+    }
+    return full
+  }
+
+  /** The last part. Only a stream can be empty: other collections are no keys then. */
+  end(facts: StreamFacts | null): PartRecord[] {
+    return this.#entries.length === 0 && this.type !== 'stream' ? [] : [this.#take(true, facts)]
+  }
+
+  #take(isLast: boolean, facts: StreamFacts | null): PartRecord {
+    const entries = this.#entries
+    this.#entries = []
+    this.#bytes = 0
+    return { ...this.head, type: this.type, entries, part: this.#part++, isLast, facts }
+  }
+}
+
+function entryBytes(entry: Entry): number {
+  return entry.reduce((sum, { length }) => sum + length, 0)
+}
+
+/** About what it takes. */
+export function weightOf(record: KeyRecord): number {
+  if (record.type === 'string') return record.key.length + record.value.length
+  return record.entries.reduce((sum, entry) => sum + entryBytes(entry) + 32, record.key.length)
+}
+
+export function isWhole(record: KeyRecord): boolean {
+  return record.type === 'string' || (record.part === 1 && record.isLast)
+}
+
+export function isLast(record: KeyRecord): boolean {
+  return record.type === 'string' || record.isLast
+}
+
+export function bytesOf(word: Word): Buffer {
+  return typeof word === 'string' ? Buffer.from(word) : word
+}
+
+/** Throws BadInput for what no cluster takes. */
+export function checkLimits(record: KeyRecord): void {
+  const { key, database } = record
+  const check = (what: string, word: Word, most: number): void => {
+    // A character has three bytes at most.
+    if (3 * word.length <= most || Buffer.byteLength(word) <= most) return
+    const problem = `key ${shown(key)}: ${what} has ${Buffer.byteLength(word)} bytes, and may have ${most}`
+    throw new BadInput(problem, 'split it, or leave it out')
+  }
+  if (database >= DATABASES) {
+    throw new BadInput(
+      `key ${shown(key)} is in database ${database}`,
+      `move it to one of 0 to ${DATABASES - 1}`,
+    )
+  }
+  check('its name', key, limits.keyBytes)
+  if (record.type === 'string') return check('its value', record.value, limits.valueBytes)
+  const hasNames = record.type !== 'list' && record.type !== 'stream'
+  for (const entry of record.entries) {
+    if (hasNames) check('a member', entry[0] as Buffer, limits.keyBytes)
+    for (const word of entry) check('a value', word, limits.valueBytes)
+  }
+}
+
+/** The database that the URL of the cluster names. */
+export function databaseIn({ url, node }: TargetOptions): number {
+  const [first = ''] = (url?.[0] ?? (node === undefined ? process.env.KVORUM_URL : '') ?? '').split(',')
+  try {
+    return parseServerUrl(first.trim()).database
+  } catch {
+    return 0
+  }
+}

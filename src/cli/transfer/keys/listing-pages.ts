@@ -1,0 +1,72 @@
+/** The pages of a listing of one database, which show one moment for as long as their node keeps it. */
+import { CliError, exitCodes } from '../../exit.ts'
+import { type ClusterLink, refusalIn } from '../cluster-link.ts'
+import { bytesOf, type Word } from './key-record.ts'
+
+const PAGE_KEYS = 5_000
+/** Of a key in a URL, where each byte may take three. */
+const URL_KEY_BYTES = 4_000
+const GONE = 410
+
+/** As GET /v1/kv tells of a key. */
+export interface ListedItem {
+  readonly key?: string
+  readonly key_base64?: string
+  readonly value?: string
+  readonly value_base64?: string
+  /** A media type, or with `members` the type of a collection. */
+  readonly type: string | null
+  readonly members?: number
+  readonly expires_at: string | null
+}
+
+export interface ListingWishes {
+  readonly database: number
+  /** Keys that do not begin so are left out. */
+  readonly prefix: Buffer
+  readonly isKeysOnly: boolean
+  /** The moment was lost; what follows is of a later one. */
+  readonly onBreak: () => void
+}
+
+export async function* listingPages(link: ClusterLink, wishes: ListingWishes): AsyncGenerator<ListedItem[]> {
+  const { database, isKeysOnly, onBreak } = wishes
+  const prefix = wishes.prefix.subarray(0, URL_KEY_BYTES)
+  const isWithin = (item: ListedItem): boolean =>
+    prefix.equals(bytesOf(keyOf(item)).subarray(0, prefix.length))
+  let last: Buffer | null = null
+  let cursor: string | null = null
+  for (let isAgain = false; ; ) {
+    const start = (last ?? prefix).toString('hex', 0, URL_KEY_BYTES).replace(/../g, '%$&')
+    const range = last === null ? `prefix=${start}` : `start=${start}`
+    const first = `db=${database}&${range}${isKeysOnly ? '&keys_only' : ''}`
+    const query: string = cursor === null ? first : `cursor=${encodeURIComponent(cursor)}`
+    const { status, text } = await link.get(`/v1/kv?${query}&limit=${PAGE_KEYS}`)
+    if (status === GONE) {
+      onBreak()
+      cursor = null
+      isAgain = last !== null
+      continue
+    }
+    if (status !== 200) throw new CliError(exitCodes.failed, `Cannot list keys: ${refusalIn(text).reason}`)
+    const page = JSON.parse(text) as { items: ListedItem[]; next_cursor: string | null }
+    const behind = last ?? prefix
+    const fresh: ListedItem[] = isAgain
+      ? page.items.filter((item) => behind.compare(bytesOf(keyOf(item))) < 0)
+      : page.items
+    const items = isAgain ? fresh.filter(isWithin) : fresh
+    const newest = items.at(-1)
+    if (newest !== undefined) last = bytesOf(keyOf(newest))
+    yield items
+    if (page.next_cursor === null || items.length < fresh.length) return
+    cursor = page.next_cursor
+  }
+}
+
+export function keyOf({ key, key_base64 = '' }: ListedItem): Word {
+  return key ?? Buffer.from(key_base64, 'base64')
+}
+
+export function expiryOf({ expires_at }: ListedItem): number {
+  return expires_at === null ? 0 : Date.parse(expires_at)
+}

@@ -1,0 +1,134 @@
+/**
+ * Takes the records of an input to the cluster, in their order. One request is on its way while the next records are
+ * read. So wherever it stops, all in front of one place is dealt with, and nothing behind it is written.
+ */
+import { CliError, exitCodes } from '../exit.ts'
+import { BadInput, type Placed, type Records } from './bad-input.ts'
+import { UnknownOutcome } from './cluster-link.ts'
+import { interruptedError, unlessStopped } from './task.ts'
+
+export interface Refusal {
+  readonly message: string
+  readonly remedy?: string
+}
+
+/** `done` records were dealt with. Then one was refused: the next one, or, when nothing tells which, `'any'`. */
+export type Sent =
+  | { readonly done: number; readonly refusal: null }
+  | { readonly done: number; readonly refusal: Refusal; readonly of: 'next' | 'any' }
+
+/** Where records of one kind are written. */
+export interface Sink<T> {
+  /** Of one request. */
+  readonly recordsMax: number
+  /** How many of the first ones go in one request: one at least. */
+  fitting(records: readonly T[]): number
+  send(records: readonly T[]): Promise<Sent>
+  /** Where something began that is written in part, and counts as not written. */
+  readonly unfinishedAt?: number | null
+}
+
+export interface LoaderOptions {
+  readonly errorsMax: number
+  /** Records in front of this place are passed over. */
+  readonly resumeAt: number
+  readonly onError: (error: BadInput) => void
+  readonly onProgress: () => void
+}
+
+export class Loader {
+  readonly #options: LoaderOptions
+  errors = 0
+  /** The first place that is not dealt with; 0: none is. */
+  next: number
+  /** The last place of a request whose outcome is not known, which began at `next`. */
+  unknownTo: number | null = null
+
+  constructor(options: LoaderOptions) {
+    this.#options = options
+    this.next = options.resumeAt
+  }
+
+  /** Throws when it ends before the input does. */
+  async load<T extends Placed>(records: Records<T>, sink: Sink<T>, stop: AbortSignal): Promise<void> {
+    const batches = records[Symbol.asyncIterator]()
+    const readAhead = (): ReturnType<typeof batches.next> => {
+      const coming = batches.next()
+      // Its failure counts when its turn has come.
+      coming.catch(() => {})
+      return coming
+    }
+    try {
+      for (let coming = readAhead(); ; ) {
+        const { done, value } = await unlessStopped(coming, stop)
+        if (done === true) return
+        coming = readAhead()
+        await this.#batch(value, sink, stop)
+        this.#options.onProgress()
+      }
+    } catch (error) {
+      this.next = sink.unfinishedAt ?? this.next
+      throw error
+    }
+  }
+
+  /** Of a reader that cannot go on. */
+  tell(error: BadInput): void {
+    this.errors++
+    this.#options.onError(error)
+  }
+
+  async #batch<T extends Placed>(
+    batch: readonly (T | BadInput)[],
+    sink: Sink<T>,
+    stop: AbortSignal,
+  ): Promise<void> {
+    let good: T[] = []
+    for (const record of batch) {
+      if (record.place < this.#options.resumeAt) continue
+      if (record instanceof BadInput) {
+        await this.#write(good, sink, stop)
+        good = []
+        this.#count(record)
+      } else good.push(record)
+    }
+    await this.#write(good, sink, stop)
+  }
+
+  /** A request that is refused as a whole is halved until the record is found that it was refused for. */
+  async #write<T extends Placed>(records: readonly T[], sink: Sink<T>, stop: AbortSignal): Promise<void> {
+    let most = sink.recordsMax
+    for (let at = 0; at < records.length; ) {
+      this.next = (records[at] as T).place
+      if (stop.aborted) throw interruptedError()
+      const offered = records.slice(at, at + most)
+      const part = offered.slice(0, sink.fitting(offered))
+      const sent = await this.#send(part, sink)
+      at += sent.done
+      if (sent.done > 0) this.next = (records[at - 1] as T).place + 1
+      if (sent.refusal === null) most = Math.min(sink.recordsMax, 2 * most)
+      else if (sent.of === 'any' && part.length > 1) most = part.length >> 1
+      else this.#count(new BadInput(sent.refusal.message, sent.refusal.remedy, (records[at++] as T).place))
+    }
+  }
+
+  async #send<T extends Placed>(part: readonly T[], sink: Sink<T>): Promise<Sent> {
+    try {
+      return await sink.send(part)
+    } catch (error) {
+      if (error instanceof UnknownOutcome) this.unknownTo = (part.at(-1) as T).place
+      throw error
+    }
+  }
+
+  #count(error: BadInput): void {
+    const { errorsMax } = this.#options
+    this.tell(error)
+    this.next = error.place
+    if (this.errors > errorsMax) {
+      const what = errorsMax === 0 ? 'Stopped at the first error' : `Stopped after ${this.errors} errors`
+      throw new CliError(exitCodes.failed, what, '--dry-run lists all errors; --max-errors N goes on past N')
+    }
+    this.next++
+  }
+}

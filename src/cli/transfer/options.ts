@@ -1,0 +1,111 @@
+/** What an import or export is asked for, which format that means, and which flags go together. */
+import { usageError } from '../exit.ts'
+
+export const FORMATS = ['csv', 'jsonl', 'rdb', 'sql', 'parquet'] as const
+export const CONFLICT_RULES = ['replace', 'skip', 'error'] as const
+export const DATE_ORDERS = ['dmy', 'mdy'] as const
+export const KEY_TYPES = ['string', 'hash', 'set', 'list', 'zset', 'stream'] as const
+export const DATABASES = 16
+
+export type Format = (typeof FORMATS)[number]
+export type ConflictRule = (typeof CONFLICT_RULES)[number]
+export type KeyType = (typeof KEY_TYPES)[number]
+
+interface SharedOptions {
+  readonly format?: Format
+  readonly table?: string
+  readonly match?: string
+  readonly database?: number
+  readonly delimiter?: string
+  readonly dryRun?: boolean
+  readonly json?: boolean
+}
+
+export interface ImportOptions extends SharedOptions {
+  readonly onConflict?: ConflictRule
+  readonly maxErrors?: number
+  readonly resumeAt?: number
+  readonly create?: boolean
+  readonly primaryKey?: readonly string[]
+  readonly columns?: readonly string[]
+  readonly keyColumn?: string
+  readonly valueColumn?: string
+  readonly keyPrefix?: string
+  readonly header?: boolean
+  readonly headerLine?: number
+  readonly null?: string
+  readonly encoding?: string
+  readonly decimal?: 'point' | 'comma'
+  readonly dateOrder?: (typeof DATE_ORDERS)[number]
+  readonly follow?: boolean
+  readonly scan?: boolean
+  readonly sourceCacert?: string
+  readonly sourceCert?: string
+  readonly sourceKey?: string
+}
+
+export interface ExportOptions extends SharedOptions {
+  readonly query?: string
+  readonly type?: KeyType
+  readonly force?: boolean
+}
+
+const EXTENSIONS: ReadonlyMap<string, Format> = new Map([
+  ...FORMATS.map((format) => [format, format] as const),
+  ['tsv', 'csv'],
+  ['ndjson', 'jsonl'],
+  ['json', 'jsonl'],
+])
+
+export function formatOf(path: string, { format }: SharedOptions): Format {
+  const found = format ?? EXTENSIONS.get(extensionOf(path))
+  if (found !== undefined) return found
+  if (/^(xlsx?|ods)$/.test(extensionOf(path))) throw usageError('Workbooks are not read or written: use CSV')
+  const what = path === '-' ? 'A stream has no name that tells' : `The name ${path} does not tell`
+  throw usageError(`${what} its format`, `--format ${FORMATS.join('|')}`)
+}
+
+/** In small letters; of a compressed file, that of its content. */
+export function extensionOf(path: string): string {
+  return /\.(\w+)(?:\.gz)?$/.exec(path.toLowerCase().replace(/\.gz$/, ''))?.[1] ?? ''
+}
+
+/** What is read or written, and as what. */
+export type Work = `${'csv' | 'jsonl' | 'rdb' | 'redis'} keys` | `${'csv' | 'jsonl' | 'parquet' | 'sql'} rows`
+
+export function workOf(format: Format | 'redis', hasRows: boolean): Work {
+  if (format === 'sql') return 'sql rows'
+  if (format === 'rdb' || format === 'redis') {
+    if (hasRows) throw usageError('Redis and its RDB files have keys, and no rows of tables')
+    return `${format} keys`
+  }
+  if (hasRows) return `${format} rows`
+  if (format === 'parquet') throw usageError('Parquet files have the rows of a table', '--table shop.items')
+  return `${format} keys`
+}
+
+type Flag = keyof ImportOptions | keyof ExportOptions
+
+/** Flags that only some work has. One that would change nothing is refused: somebody counts on it. */
+const BELONGINGS: readonly (readonly [readonly Flag[], RegExp, string])[] = [
+  [['match', 'database', 'type', 'keyPrefix'], /keys/, 'keys'],
+  [['keyColumn', 'valueColumn'], /(csv|jsonl) keys/, 'keys in CSV or JSON lines'],
+  [['create', 'primaryKey', 'columns', 'decimal', 'dateOrder'], /(csv|jsonl|parquet) rows/, '--table'],
+  [['delimiter', 'headerLine'], /csv/, 'CSV'],
+  [['null'], /csv rows/, 'CSV with --table'],
+  [['encoding'], /csv|jsonl|sql/, 'text files'],
+  [['onConflict'], /^(?!sql)/, 'other formats: statements say ON CONFLICT themselves'],
+  [['resumeAt', 'format'], /^(?!redis)/, 'files'],
+  [['follow', 'scan', 'sourceCacert', 'sourceCert', 'sourceKey'], /redis/, 'a running Redis'],
+]
+
+export function checkFlags(work: Work, options: ImportOptions & ExportOptions): void {
+  for (const [flags, pattern, what] of BELONGINGS) {
+    const given = flags.find((flag) => options[flag] !== undefined)
+    if (given !== undefined && !pattern.test(work)) throw usageError(`${flagText(given)} belongs to ${what}`)
+  }
+}
+
+export function flagText(flag: Flag): string {
+  return `--${flag.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)}`
+}

@@ -1,0 +1,98 @@
+/** Bytes that come in chunks, for readers that want so many at a time. */
+import { BadInput } from '../bad-input.ts'
+import { Checksum } from './checksum.ts'
+
+const LINE_FEED = 0x0a
+const LINE_BYTES_MAX = 64 * 1024
+const PASSED_BYTES = 1024 * 1024
+
+export class ByteSource {
+  readonly #chunks: AsyncIterator<Buffer> | Iterator<Buffer>
+  #bytes: Buffer = Buffer.alloc(0)
+  #at = 0
+  /** Bytes in front of those that are held. */
+  #before = 0
+  #checksum: Checksum | null = null
+  #summedTo = 0
+
+  constructor(chunks: AsyncIterator<Buffer> | Iterator<Buffer>) {
+    this.#chunks = chunks
+  }
+
+  /** Bytes that were taken. */
+  get offset(): number {
+    return this.#before + this.#at
+  }
+
+  /** Bytes that can be taken without waiting. */
+  get held(): number {
+    return this.#bytes.length - this.#at
+  }
+
+  /** Waits for so many. False: the input ends before. */
+  async has(count: number): Promise<boolean> {
+    if (this.held >= count) return true
+    this.#sum()
+    const pieces = [this.#bytes.subarray(this.#at)]
+    let size = this.held
+    while (size < count) {
+      const { done, value } = await this.#chunks.next()
+      if (done === true) break
+      pieces.push(value)
+      size += value.length
+    }
+    this.#before += this.#at
+    this.#bytes = Buffer.concat(pieces, size)
+    this.#at = 0
+    this.#summedTo = 0
+    return size >= count
+  }
+
+  /** A view. Throws BadInput where the input ends before. */
+  async take(count: number): Promise<Buffer> {
+    if (this.held < count && !(await this.has(count))) throw cutOff()
+    this.#at += count
+    return this.#bytes.subarray(this.#at - count, this.#at)
+  }
+
+  async byte(): Promise<number> {
+    if (this.held === 0 && !(await this.has(1))) throw cutOff()
+    return this.#bytes[this.#at++] as number
+  }
+
+  async pass(count: number): Promise<void> {
+    for (let left = count; left > 0; left -= PASSED_BYTES) await this.take(Math.min(left, PASSED_BYTES))
+  }
+
+  /** Without its end. */
+  async line(): Promise<string> {
+    for (;;) {
+      const end = this.#bytes.indexOf(LINE_FEED, this.#at)
+      if (end >= 0) return (await this.take(end + 1 - this.#at)).toString().trimEnd()
+      if (this.held > LINE_BYTES_MAX) throw new BadInput('it sends a line without an end')
+      if (!(await this.has(this.held + 1))) throw cutOff()
+    }
+  }
+
+  /** What is taken from here on is summed up. */
+  beginChecksum(): void {
+    this.#checksum = new Checksum()
+    this.#summedTo = this.#at
+  }
+
+  endChecksum(): Buffer | null {
+    this.#sum()
+    const value = this.#checksum?.value ?? null
+    this.#checksum = null
+    return value
+  }
+
+  #sum(): void {
+    this.#checksum?.add(this.#bytes.subarray(this.#summedTo, this.#at))
+    this.#summedTo = this.#at
+  }
+}
+
+function cutOff(): BadInput {
+  return new BadInput('it is cut off', 'copy it again')
+}

@@ -1,0 +1,162 @@
+/** The keys of an RDB file, as Redis up to 7.4 saves it and sends it to a replica. */
+import { BadInput, placed, type Records } from '../bad-input.ts'
+import type { Input } from '../files/input.ts'
+import { type KeyRecord, weightOf } from '../keys/key-record.ts'
+import { interruptedError, Tally, type Task } from '../task.ts'
+import { ByteSource } from './byte-source.ts'
+import { CHECKSUM_BYTES } from './checksum.ts'
+import { Opcode, RdbType } from './rdb-codes.ts'
+import { isKnownType, RdbValue } from './rdb-value.ts'
+import { damaged, RdbWords } from './rdb-words.ts'
+
+const NEWEST_VERSION = 12
+const FIRST_WITH_CHECKSUM = 5
+const BATCH_KEYS = 4_000
+const BATCH_BYTES = 1024 * 1024
+/** What Redis sends behind a snapshot that it has not saved; `redis-cli --rdb -` passes it on. */
+export const END_MARK_BYTES = 40
+
+/** The checksum stands at the end: a file that can be read twice is checked before any of it is written. */
+export async function* keysInRdbFile(task: Task, input: Input): Records<KeyRecord> {
+  if (input.size > 0 && !task.isDryRun) {
+    for await (const _ of wholeFile(input, new Tally())) {
+      if (task.stop.aborted) throw interruptedError()
+      task.listener.progress('Checking', input.position, input.size)
+    }
+  }
+  yield* wholeFile(input, task.tally)
+}
+
+async function* wholeFile(input: Input, tally: Tally): Records<KeyRecord> {
+  const source = new ByteSource(input.chunks())
+  yield* keysInRdb(source, tally)
+  const isLonger = await source.has(END_MARK_BYTES + 1)
+  const { offset } = source
+  if (isLonger || !/^(?:[\da-f]{40})?$/.test((await source.take(source.held)).toString('latin1'))) {
+    const what = 'something follows the end of the data, as in an append-only file'
+    throw new BadInput(what, 'SAVE in that Redis makes a file with all of it', offset)
+  }
+}
+
+/** Takes `source` up to the end of the checksum. */
+export async function* keysInRdb(source: ByteSource, tally: Tally): Records<KeyRecord> {
+  let batch: (KeyRecord | BadInput)[] = []
+  let bytes = 0
+  const reader = new FileReader(source, tally)
+  try {
+    await reader.begin()
+    for (let key = await reader.nextKey(); key !== null; key = await reader.nextKey()) {
+      const { value, code } = key
+      for await (const record of code === RdbType.string ? [value.string()] : value.parts(tally)) {
+        batch.push(record)
+        bytes += record instanceof BadInput ? 0 : weightOf(record)
+        if (batch.length < BATCH_KEYS && bytes < BATCH_BYTES) continue
+        yield batch
+        batch = []
+        bytes = 0
+      }
+    }
+    await reader.end()
+  } catch (error) {
+    throw placed(error, reader.place)
+  }
+  yield batch
+}
+
+class FileReader {
+  readonly #source: ByteSource
+  readonly #words: RdbWords
+  readonly #tally: Tally
+  #version = 0
+  #database = 0
+  /** Where the key began that is being read. */
+  place = 0
+
+  constructor(source: ByteSource, tally: Tally) {
+    this.#source = source
+    this.#words = new RdbWords(source)
+    this.#tally = tally
+  }
+
+  async begin(): Promise<void> {
+    this.#source.beginChecksum()
+    const head = (await this.#source.has(9)) ? (await this.#source.take(9)).toString('latin1') : ''
+    if (!/^(?:REDIS\d|VALKEY)\d{3}$/.test(head))
+      throw new BadInput('it is no RDB file: they begin with REDIS')
+    this.#version = Number(head.slice(-3))
+    if (this.#version > NEWEST_VERSION) {
+      const what = `it has version ${this.#version} of the format, and up to ${NEWEST_VERSION} is read`
+      throw new BadInput(what, 'kvorum import redis://HOST --scan')
+    }
+  }
+
+  /** Null behind the last one. */
+  async nextKey(): Promise<{ readonly code: number; readonly value: RdbValue } | null> {
+    const source = this.#source
+    let expiresAt = 0
+    for (;;) {
+      if (expiresAt === 0) this.place = source.offset
+      const code = await source.byte()
+      if (code === Opcode.end) return null
+      if (isKnownType(code)) {
+        const head = {
+          place: this.place,
+          database: this.#database,
+          key: await this.#words.string(),
+          expiresAt,
+        }
+        return { code, value: new RdbValue(this.#words, code, head) }
+      }
+      if (code === Opcode.expiryMs) expiresAt = expiryOf(Number((await source.take(8)).readBigInt64LE()))
+      else if (code === Opcode.expirySeconds)
+        expiresAt = expiryOf((await source.take(4)).readInt32LE() * 1000)
+      else await this.#other(code)
+    }
+  }
+
+  async end(): Promise<void> {
+    const own = this.#source.endChecksum()
+    if (this.#version < FIRST_WITH_CHECKSUM) return
+    const said = await this.#source.take(CHECKSUM_BYTES)
+    if (said.every((byte) => byte === 0)) this.#tally.warn('The data has no checksum (rdbchecksum no)')
+    else if (own?.equals(said) !== true) throw damaged('its checksum is not that of its content')
+  }
+
+  async #other(code: number): Promise<void> {
+    const words = this.#words
+    switch (code) {
+      case Opcode.database:
+        this.#database = await words.length()
+        return
+      case Opcode.auxiliary:
+        await words.string()
+        await words.string()
+        return
+      case Opcode.functions: {
+        const name = /name=(\S+)/.exec((await words.string()).toString('utf8', 0, 200))?.[1] ?? '?'
+        return this.#tally.warn('Functions do not come along', `library ${name}`)
+      }
+      case Opcode.moduleData:
+        return this.#tally.warn('Data of modules does not come along', await words.module())
+      case Opcode.frequency:
+        return this.#source.pass(1)
+      case Opcode.idleTime:
+        return this.#passLengths(1)
+      case Opcode.sizes:
+        return this.#passLengths(2)
+      case Opcode.slot:
+        return this.#passLengths(3)
+      default:
+        throw damaged(`no type of value that is known here has the number ${code}`)
+    }
+  }
+
+  async #passLengths(count: number): Promise<void> {
+    for (let left = count; left > 0; left--) await this.#words.length()
+  }
+}
+
+/** Times are exact numbers here, and 0 is none. */
+function expiryOf(ms: number): number {
+  return Math.min(Math.max(ms, 1), Number.MAX_SAFE_INTEGER)
+}

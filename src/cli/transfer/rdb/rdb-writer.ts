@@ -1,0 +1,178 @@
+/** Keys as an RDB file that Redis loads from 7.0 on. */
+import { encodeDump } from '../../../engine/values/any/rdb/dump-form.ts'
+import { RdbReader } from '../../../engine/values/any/rdb/rdb-reader.ts'
+import {
+  readLength,
+  readString,
+  writeLength,
+  writeString,
+} from '../../../engine/values/any/rdb/rdb-string.ts'
+import { ByteWriter } from '../../../lib/byte-writer.ts'
+import { shown } from '../bad-input.ts'
+import type { Content } from '../files/output.ts'
+import { Spool } from '../files/spool.ts'
+import { bytesOf, isWhole, type KeyHead, type KeyRecord, type PartRecord } from '../keys/key-record.ts'
+import { wholeOf } from '../keys/wholes.ts'
+import type { Tally } from '../task.ts'
+import { ByteSource } from './byte-source.ts'
+import { Checksum } from './checksum.ts'
+import { DUMP_FOOTER_BYTES, LENGTH_64, Opcode, RdbType } from './rdb-codes.ts'
+import { RdbWords } from './rdb-words.ts'
+
+/** The oldest version that has streams as they are written here. Fields that expire are told by their type. */
+const HEAD = 'REDIS0010'
+const FLUSH_FIELDS = 1_000
+
+export async function* keysAsRdb(keys: AsyncIterable<readonly KeyRecord[]>, tally: Tally): Content {
+  const checksum = new Checksum()
+  for await (const bytes of body(keys, tally)) {
+    checksum.add(bytes)
+    yield bytes
+  }
+  yield checksum.value
+}
+
+async function* body(keys: AsyncIterable<readonly KeyRecord[]>, tally: Tally): AsyncGenerator<Buffer> {
+  yield Buffer.from(HEAD)
+  let database = -1
+  let large: LargeValue | null = null
+  try {
+    for await (const batch of keys) {
+      let writer = new ByteWriter()
+      for (const record of batch) {
+        warnOfLosses(record, tally)
+        if (record.database !== database) writer.raw(Buffer.of(Opcode.database, record.database))
+        database = record.database
+        if (isWhole(record)) {
+          writeWhole(writer, record)
+          continue
+        }
+        const part = record as PartRecord
+        large ??= new LargeValue()
+        large.add(part)
+        if (!part.isLast) continue
+        yield writer.finish()
+        writer = new ByteWriter()
+        yield* large.finish(part)
+        large.close()
+        large = null
+      }
+      yield writer.finish()
+    }
+  } finally {
+    large?.close()
+  }
+  yield Buffer.of(Opcode.end)
+}
+
+function warnOfLosses(record: KeyRecord, tally: Tally): void {
+  if (record.type === 'string' && record.mediaType !== null) {
+    tally.warn('RDB files have no media types (JSON lines do)', `key ${shown(record.key)}`)
+  }
+  if (record.type === 'hash' && record.entries.some(({ length }) => length > 2)) {
+    tally.warn('Fields of hashes expire: only Redis 7.4 and newer load this file')
+  }
+}
+
+function writeWhole(writer: ByteWriter, record: KeyRecord): void {
+  if (record.type === 'string') {
+    writeHead(writer, record, RdbType.string)
+    return writeString(writer, bytesOf(record.value))
+  }
+  const dump = encodeDump(wholeOf(record))
+  writeHead(writer, record, dump[0] as number)
+  writer.raw(dump.subarray(1, -DUMP_FOOTER_BYTES))
+}
+
+function writeHead(writer: ByteWriter, { key, expiresAt }: KeyHead, code: number): void {
+  if (expiresAt !== 0) {
+    writer.u8(Opcode.expiryMs)
+    writer.u64(expiresAt)
+  }
+  writer.u8(code)
+  writeString(writer, bytesOf(key))
+}
+
+/** A file has the number of entries in front of them, which is known only behind the last: they wait on the disk. */
+class LargeValue {
+  readonly #spool = new Spool()
+  #code = 0
+  /** Entries, or the nodes of a stream. */
+  #count = 0
+  #entries = 0
+  #firstId = '0-0'
+  /** Of the field that ends first. */
+  #firstTime = Number.POSITIVE_INFINITY
+
+  add(part: PartRecord): void {
+    if (this.#entries === 0) this.#firstId = `${part.entries[0]?.[0]}`
+    this.#entries += part.entries.length
+    const whole = wholeOf(part)
+    if (whole.type === 'hash') {
+      const writer = new ByteWriter()
+      for (const { name, value, expiresAt } of whole.fields) {
+        writeLength(writer, expiresAt)
+        for (const word of [name, value]) writeString(writer, word)
+        this.#firstTime = Math.min(this.#firstTime, expiresAt || this.#firstTime)
+      }
+      this.#code = Number.isFinite(this.#firstTime) ? RdbType.hashExpiring : RdbType.hash
+      this.#count += whole.fields.length
+      return this.#spool.write(writer.finish())
+    }
+    const dump = encodeDump(whole).subarray(0, -DUMP_FOOTER_BYTES)
+    const reader = new RdbReader(dump)
+    this.#code = reader.u8()
+    const count = readLength(reader)
+    const start = dump.length - reader.left
+    this.#count += count
+    if (whole.type !== 'stream') return this.#spool.write(dump.subarray(start))
+    for (let left = 2 * count; left > 0; left--) readString(reader)
+    this.#spool.write(dump.subarray(start, dump.length - reader.left))
+  }
+
+  async *finish(last: PartRecord): AsyncGenerator<Buffer> {
+    this.#spool.end()
+    const head = new ByteWriter()
+    writeHead(head, last, this.#code)
+    if (this.#code === RdbType.hashExpiring) head.u64(this.#firstTime)
+    writeLength(head, this.#count)
+    yield head.finish()
+    yield* last.type === 'hash' ? this.#fields() : this.#spool.chunks()
+    if (last.type === 'stream') yield this.#streamEnd(last)
+  }
+
+  close(): void {
+    this.#spool.close()
+  }
+
+  /** Times are written as what lies between them and the first, plus one; 0 = none. */
+  async *#fields(): AsyncGenerator<Buffer> {
+    const words = new RdbWords(new ByteSource(this.#spool.chunks()))
+    let writer = new ByteWriter()
+    for (let left = this.#count - 1; left >= 0; left--) {
+      const time = await words.length()
+      if (this.#code === RdbType.hashExpiring)
+        writeLength(writer, time === 0 ? 0 : time - this.#firstTime + 1)
+      const [name, value] = [await words.string(), await words.string()]
+      for (const word of [name, value]) writeString(writer, word)
+      if (left % FLUSH_FIELDS !== 0 && value.length < FLUSH_FIELDS) continue
+      yield writer.finish()
+      writer = new ByteWriter()
+    }
+  }
+
+  #streamEnd({ facts, entries }: PartRecord): Buffer {
+    const writer = new ByteWriter()
+    writeLength(writer, this.#entries)
+    const ids = [facts?.lastId ?? `${entries.at(-1)?.[0]}`, this.#firstId, facts?.highestDeletedId ?? '0-0']
+    for (const half of ids.flatMap((id) => id.split('-'))) {
+      const length = Buffer.alloc(9, LENGTH_64)
+      length.writeBigUInt64BE(BigInt(half), 1)
+      writer.raw(length)
+    }
+    writeLength(writer, facts?.added ?? this.#entries)
+    // No consumer groups.
+    writeLength(writer, 0)
+    return writer.finish()
+  }
+}

@@ -1,0 +1,106 @@
+/** Applies the changes of a Redis that is followed: each once, in their order, a transaction at one moment. */
+import { encodeDump } from '../../../engine/values/any/rdb/dump-form.ts'
+import { FIRST_ID } from '../../../engine/values/stream/ids.ts'
+import { shown } from '../bad-input.ts'
+import { WITHOUT_GROUPS } from '../keys/collection-pages.ts'
+import { KeyCommands, SCRIPT_WORDS_MAX, type Words } from '../keys/key-commands.ts'
+import type { Sent, Sink } from '../loader.ts'
+import type { Task } from '../task.ts'
+import { withHeldLifetime } from './held-lifetimes.ts'
+import type { Change, Replica } from './replica.ts'
+
+const REQUEST_CHANGES = 1_000
+const REQUEST_BYTES = 512 * 1024
+/** They change no data. */
+const SILENT = new Set(['PING', 'REPLCONF', 'SELECT', 'MULTI', 'EXEC', 'PUBLISH', 'SPUBLISH'])
+/** They change what does not come along. */
+const LEFT_OUT: ReadonlyMap<string, string> = new Map([
+  ...['XGROUP', 'XCLAIM', 'XAUTOCLAIM', 'XACK'].map((name) => [name, WITHOUT_GROUPS] as const),
+  ['FUNCTION', 'Functions do not come along'],
+])
+/** No script may call them. Redis before 7 may send scripts in the place of their effects. */
+const ALONE = new Set(['EVAL', 'EVALSHA', 'SCRIPT'])
+const WITHOUT_KEY = new Set(['FLUSHALL', 'FLUSHDB', 'SWAPDB', 'BITOP'])
+const MAKE_STREAM =
+  "if redis.call('EXISTS', KEYS[1]) == 0 then redis.call('RESTORE', KEYS[1], 0, ARGV[1]) end"
+const EMPTY_STREAM = encodeDump({
+  type: 'stream',
+  entries: [],
+  lastId: FIRST_ID,
+  highestDeletedId: FIRST_ID,
+  added: 0,
+})
+
+export class ChangeSink implements Sink<Change> {
+  /** For transactions, which are not cut before that. */
+  readonly recordsMax = 10 * REQUEST_CHANGES
+  readonly #task: Task
+  readonly #commands: KeyCommands
+  readonly #replica: Replica
+  readonly #nowMs: () => number
+
+  constructor(task: Task, replica: Replica, nowMs: () => number) {
+    this.#task = task
+    this.#commands = new KeyCommands(task.link)
+    this.#replica = replica
+    this.#nowMs = nowMs
+  }
+
+  fitting(changes: readonly Change[]): number {
+    let bytes = 0
+    for (const [at, change] of changes.entries()) {
+      if (isAlone(change)) return Math.max(1, at)
+      for (const { length } of change.args) bytes += length
+      if (!change.isOpen && (at >= REQUEST_CHANGES || bytes > REQUEST_BYTES)) return at + 1
+    }
+    return changes.length
+  }
+
+  async send(changes: readonly Change[]): Promise<Sent> {
+    const wanted = changes.filter((change) => this.#isWanted(change))
+    const sent = await this.#apply(wanted)
+    const refused = sent.refusal === null ? undefined : wanted[sent.done]
+    const isAny = sent.refusal !== null && sent.of === 'any'
+    const done = refused === undefined ? changes.length : isAny ? 0 : changes.indexOf(refused)
+    this.#task.tally.changes += sent.done
+    this.#replica.applied = changes[done - 1]?.place ?? this.#replica.applied
+    if (changes.some(({ name }) => name === 'REPLCONF')) this.#replica.acknowledge()
+    if (sent.refusal === null || refused === undefined) return { done, refusal: null }
+    const message = `${refused.name} ${shown(refused.args[0] ?? '')}: ${sent.refusal.message}`
+    return { done, refusal: { message, remedy: '--max-errors N leaves it out' }, of: sent.of }
+  }
+
+  #isWanted(change: Change): boolean {
+    const loss = LEFT_OUT.get(change.name)
+    if (loss !== undefined) this.#task.tally.warn(loss)
+    return makesStream(change) || (loss === undefined && !SILENT.has(change.name))
+  }
+
+  async #apply(changes: readonly Change[]): Promise<Sent> {
+    const [first] = changes
+    if (first === undefined) return { done: 0, refusal: null }
+    if (isAlone(first)) return this.#commands.write(first.database, this.#wordsOf(first), 1)
+    const commands = changes.flatMap((change, at) => {
+      const isElsewhere = change.database !== (changes[at - 1] ?? first).database
+      return [...(isElsewhere ? [['SELECT', `${change.database}`]] : []), this.#wordsOf(change)]
+    })
+    const keys = changes
+      .filter(({ name, database }) => database === first.database && !WITHOUT_KEY.has(name))
+      .flatMap(({ args }) => args.slice(0, 1))
+    return this.#commands.inTurn(first.database, commands, keys, 'replace')
+  }
+
+  #wordsOf(change: Change): Words {
+    if (makesStream(change)) return ['EVAL', MAKE_STREAM, '1', change.args[1] ?? '', EMPTY_STREAM]
+    return withHeldLifetime(change, this.#nowMs())
+  }
+}
+
+/** XGROUP CREATE … MKSTREAM: its group does not come along, but its stream does. */
+function makesStream({ name, args }: Change): boolean {
+  return name === 'XGROUP' && args.slice(4).some((word) => /^mkstream$/i.test(word.toString()))
+}
+
+function isAlone(change: Change): boolean {
+  return ALONE.has(change.name) || change.args.length > SCRIPT_WORDS_MAX || makesStream(change)
+}

@@ -1,0 +1,73 @@
+/**
+ * While a Redis is followed, it alone says when a key is over, as to any replica: a key that expired here by itself
+ * would be missing when its renewal comes out of the backlog. So lifetimes are moved far away, and back at the end.
+ */
+import { CliError, exitCodes } from '../../exit.ts'
+import { KeyCommands, type Words } from '../keys/key-commands.ts'
+import { expiryOf, keyOf, listingPages } from '../keys/listing-pages.ts'
+import { amount } from '../summary.ts'
+import type { Task } from '../task.ts'
+import type { Change } from './replica.ts'
+
+/** 142 000 years: no other lifetime is so long, and the sum is an exact number. */
+const HOLD_MS = 2 ** 52
+const RELEASED_KEYS = 1_000
+/** Looks at each key again: programs may be writing here already. */
+const RELEASE = `for _, key in ipairs(KEYS) do
+  local at = redis.call('PEXPIRETIME', key) - ${HOLD_MS}
+  if at > 0 then redis.call('PEXPIREAT', key, string.format('%.0f', at)) end
+end`
+
+/** By the commands and options that say a time: its unit in ms, and whether it counts from now. */
+const TIMES = new Map<string, readonly [number, boolean]>([
+  ...['EX', 'SETEX', 'EXPIRE'].map((word) => [word, [1000, true]] as const),
+  ...['PX', 'PSETEX', 'PEXPIRE'].map((word) => [word, [1, true]] as const),
+  ...['EXAT', 'EXPIREAT'].map((word) => [word, [1000, false]] as const),
+  ...['PXAT', 'PEXPIREAT'].map((word) => [word, [1, false]] as const),
+])
+
+export function held(expiresAt: number): number {
+  return expiresAt === 0 ? 0 : Math.min(expiresAt, HOLD_MS - 1) + HOLD_MS
+}
+
+/** The command with its lifetime held. From 7.0 on Redis sends only PXAT, PEXPIREAT and ABSTTL. */
+export function withHeldLifetime({ name, args }: Change, nowMs: number): Words {
+  const [key = '', second = '', third = ''] = args
+  const wordAt = (at: number): string => args[at]?.toString('latin1', 0, 16).toUpperCase() ?? ''
+  const end = (word: string, time: unknown): string => {
+    const [unitMs, isRelative] = TIMES.get(word) ?? [1, false]
+    return `${held(Math.max(1, Number(time) * unitMs + (isRelative ? nowMs : 0)))}`
+  }
+  if (name === 'SET') {
+    const at = args.findIndex((_, place) => place >= 2 && TIMES.has(wordAt(place)))
+    if (at >= 0)
+      return [name, ...args.slice(0, at), 'PXAT', end(wordAt(at), args[at + 1]), ...args.slice(at + 2)]
+  } else if (name === 'RESTORE' && Number(second) !== 0) {
+    const isAbsolute = args.some((_, at) => at > 2 && wordAt(at) === 'ABSTTL')
+    return [name, key, end(isAbsolute ? 'PXAT' : 'PX', second), third, 'ABSTTL', 'REPLACE']
+  } else if (TIMES.has(name)) {
+    const time = end(name, second)
+    return name.endsWith('SETEX') ? ['SET', key, third, 'PXAT', time] : ['PEXPIREAT', key, time]
+  }
+  return [name, ...args]
+}
+
+export async function releaseLifetimes({ link, listener }: Task): Promise<void> {
+  const commands = new KeyCommands(link)
+  const sizes = await commands.sizes()
+  const total = [...sizes.values()].reduce((sum, size) => sum + size, 0)
+  let seen = 0
+  for (const database of sizes.keys()) {
+    const wishes = { database, prefix: Buffer.alloc(0), isKeysOnly: true, onBreak: () => {} }
+    for await (const items of listingPages(link, wishes)) {
+      const keys = items.filter((item) => expiryOf(item) > HOLD_MS).map(keyOf)
+      for (let at = 0; at < keys.length; at += RELEASED_KEYS) {
+        const some = keys.slice(at, at + RELEASED_KEYS)
+        const { refusal } = await commands.write(database, ['EVAL', RELEASE, `${some.length}`, ...some], 0)
+        if (refusal !== null) throw new CliError(exitCodes.failed, refusal.message)
+      }
+      seen += items.length
+      listener.progress('Starting lifetimes', seen, total, (count) => amount(count, 'key'))
+    }
+  }
+}

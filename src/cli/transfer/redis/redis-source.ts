@@ -1,0 +1,192 @@
+/** A connection to the Redis that is moved. It speaks RESP2, which every version does, and reads only when asked. */
+import { once } from 'node:events'
+import type { Socket } from 'node:net'
+import { encodeWords } from '../../../client/connection.ts'
+import type { Reply } from '../../../client/reply.ts'
+import { beginConnection, whyNot } from '../../../client/socket.ts'
+import { formatServerUrl, parseServerUrl, type ServerUrl } from '../../../client/url.ts'
+import { CliError, exitCodes, usageError } from '../../exit.ts'
+import { tlsOptions } from '../../target.ts'
+import { shown } from '../bad-input.ts'
+import { Spool } from '../files/spool.ts'
+import type { Words } from '../keys/key-commands.ts'
+import type { ImportOptions } from '../options.ts'
+import { ByteSource } from '../rdb/byte-source.ts'
+import { unlessStopped } from '../task.ts'
+
+const CONNECT_MS = 10_000
+/** Redis sends something to its replicas every ten seconds, and each second while it makes a snapshot. */
+const SILENCE_MS = 90_000
+/** Redis' own bound for a string. */
+const BULK_BYTES_MAX = 512 * 1024 * 1024
+const DEPTH_MAX = 8
+
+/** No message repeats the text: where it is no URL, nobody knows which part is the password. */
+export function sourceUrl(text: string): ServerUrl {
+  if (text.includes('@')) process.title = 'kvorum'
+  try {
+    if (!/[#?].*@/.test(text)) return parseServerUrl(text)
+  } catch {
+    // Told below.
+  }
+  const form = 'redis[s]://[[user]:password@]host[:port][/database]'
+  throw usageError(
+    `The source is not of the form ${form}`,
+    'KVORUM_SOURCE_PASSWORD takes any password as it is',
+  )
+}
+
+export function sourceName(text: string): string {
+  return formatServerUrl(sourceUrl(text))
+}
+
+export class RedisSource {
+  readonly name: string
+  readonly bytes: ByteSource
+  /** Of a replica: Redis drops one that does not take at once what it is sent. */
+  readonly spool: Spool | null
+  readonly #socket: Socket
+
+  /** Connects and logs in. */
+  static async open(
+    url: ServerUrl,
+    options: ImportOptions,
+    isReplica: boolean,
+    stop: AbortSignal,
+  ): Promise<RedisSource> {
+    const { sourceCacert = '', sourceCert = '', sourceKey = '' } = options
+    const tls = tlsOptions({ cacert: sourceCacert, cert: sourceCert, key: sourceKey })
+    const { socket, readyEvent } = beginConnection(url, tls)
+    const source = new RedisSource(formatServerUrl(url), socket, isReplica)
+    const timer = setTimeout(() => socket.destroy(new Error(`no answer within ${CONNECT_MS} ms`)), CONNECT_MS)
+    try {
+      const ready = once(socket, readyEvent).catch((error) => {
+        const why = whyNot(error).replace('--cacert', '--source-cacert')
+        throw new CliError(exitCodes.unreachable, `Cannot connect to ${source.name}: ${why}`)
+      })
+      await unlessStopped(
+        ready.then(() => source.#logIn(url)),
+        stop,
+      )
+      return source
+    } catch (error) {
+      source.close()
+      throw error
+    } finally {
+      clearTimeout(timer)
+    }
+  }
+
+  private constructor(name: string, socket: Socket, isReplica: boolean) {
+    this.name = name
+    this.#socket = socket.setNoDelay(true)
+    const spool = isReplica ? new Spool() : null
+    this.spool = spool
+    socket.on('error', (error) => spool?.end(error))
+    if (spool !== null) {
+      socket.on('close', () => spool.end())
+      socket.on('data', (chunk) => {
+        try {
+          spool.write(chunk)
+        } catch (error) {
+          socket.destroy(error as Error)
+        }
+      })
+    }
+    const chunks = spool?.chunks() ?? socket[Symbol.asyncIterator]()
+    this.bytes = new ByteSource({ next: () => this.#next(chunks) })
+  }
+
+  send(commands: readonly Words[]): void {
+    if (this.#socket.writable) this.#socket.write(Buffer.concat(commands.map(encodeWords)))
+  }
+
+  ask(words: Words): Promise<Reply> {
+    this.send([words])
+    return this.reply()
+  }
+
+  async askAll(commands: readonly Words[]): Promise<Reply[]> {
+    this.send(commands)
+    const replies: Reply[] = []
+    for (const _ of commands) replies.push(await this.reply())
+    return replies
+  }
+
+  /** A part of what INFO says; '' where it is not told. */
+  async info(section: string): Promise<string> {
+    const reply = await this.ask(['INFO', section])
+    return reply.kind === 'bulk' ? reply.bytes.toString() : ''
+  }
+
+  /** Empty lines in front of it only say that Redis is alive. */
+  async line(): Promise<string> {
+    for (;;) {
+      const line = await this.bytes.line()
+      if (line !== '') return line
+    }
+  }
+
+  async reply(depth = 0): Promise<Reply> {
+    const line = await this.line()
+    const [kind, text] = [line[0], line.slice(1)]
+    if (kind === '+' || kind === '-') return { kind: kind === '+' ? 'status' : 'error', text }
+    const number = /^-?\d+$/.test(text) ? Number(text) : Number.NaN
+    if (kind === ':') return { kind: 'integer', value: number }
+    if (number === -1) return { kind: 'null' }
+    if (kind === '$' && number >= 0 && number <= BULK_BYTES_MAX) {
+      return { kind: 'bulk', bytes: (await this.bytes.take(number + 2)).subarray(0, number) }
+    }
+    if (kind !== '*' || !(number >= 0) || depth > DEPTH_MAX) {
+      throw new CliError(exitCodes.failed, `${this.name} does not answer as Redis does: ${shown(line)}`)
+    }
+    const items: Reply[] = []
+    while (items.length < number) items.push(await this.reply(depth + 1))
+    return { kind: 'array', items }
+  }
+
+  /** What has come can still be read. */
+  hangUp(): void {
+    this.#socket.destroy()
+  }
+
+  close(): void {
+    this.hangUp()
+    this.spool?.close()
+  }
+
+  async #logIn({ user, ...url }: ServerUrl): Promise<void> {
+    const password = url.password || (process.env.KVORUM_SOURCE_PASSWORD ?? '')
+    const reply = await this.ask(
+      password === '' ? ['PING'] : ['AUTH', ...(user === '' ? [] : [user]), password],
+    )
+    if (reply.kind !== 'error' || reply.text.startsWith('NOPERM')) return
+    // A server that does not know AUTH repeats its arguments.
+    const text = password === '' ? reply.text : reply.text.replaceAll(password, '***')
+    const isLogin = password !== '' || text.startsWith('NOAUTH')
+    const remedy = isLogin ? 'its password in KVORUM_SOURCE_PASSWORD' : ''
+    throw new CliError(
+      isLogin ? exitCodes.forbidden : exitCodes.failed,
+      `${this.name} refuses: ${text}`,
+      remedy,
+    )
+  }
+
+  /** Never the end: a connection has none that is meant. */
+  async #next(chunks: AsyncIterator<Buffer>): Promise<IteratorResult<Buffer>> {
+    const timer = setTimeout(() => this.#socket.destroy(new Error(`silent for ${SILENCE_MS} ms`)), SILENCE_MS)
+    try {
+      const result = await chunks.next()
+      if (result.done === true) throw new Error('it was closed')
+      return result
+    } catch (error) {
+      if (error instanceof CliError) throw error
+      throw new CliError(
+        exitCodes.unreachable,
+        `Lost the connection to ${this.name}: ${(error as Error).message}`,
+      )
+    } finally {
+      clearTimeout(timer)
+    }
+  }
+}

@@ -1,0 +1,155 @@
+/** The keys of a Redis that lets nobody be its replica: one after the other, each as it is when its turn comes. */
+import type { Reply } from '../../../client/reply.ts'
+import { limits } from '../../../protocol/limits.ts'
+import { CliError, exitCodes } from '../../exit.ts'
+import { itemsOf } from '../../restore-missing/large-forms.ts'
+import { BadInput, type Records, shown } from '../bad-input.ts'
+import { pagedCollection } from '../keys/collection-pages.ts'
+import { type CollectionType, type KeyHead, type KeyRecord, PART_ENTRIES } from '../keys/key-record.ts'
+import { DATABASES } from '../options.ts'
+import { ByteSource } from '../rdb/byte-source.ts'
+import { RdbType } from '../rdb/rdb-codes.ts'
+import { isKnownType, RdbValue } from '../rdb/rdb-value.ts'
+import { RdbWords } from '../rdb/rdb-words.ts'
+import type { Tally } from '../task.ts'
+import type { RedisSource } from './redis-source.ts'
+
+const SCAN_COUNT = '500'
+const BATCH_BYTES = 1024 * 1024
+/** What tells the size of each type. */
+const SIZES: ReadonlyMap<string, string> = new Map(
+  Object.entries({
+    string: 'STRLEN',
+    hash: 'HLEN',
+    set: 'SCARD',
+    list: 'LLEN',
+    zset: 'ZCARD',
+    stream: 'XLEN',
+  }),
+)
+
+interface Found {
+  readonly head: KeyHead
+  readonly type: string
+  readonly size: number
+}
+
+export interface ScanWishes {
+  readonly databases: readonly number[]
+  readonly match: string
+  readonly nowMs: () => number
+}
+
+/** By what INFO keyspace says; of a server that does not say, all. */
+export function databasesIn(keyspace: string): number[] {
+  if (keyspace === '') return [...Array(DATABASES).keys()]
+  return Array.from(keyspace.matchAll(/^db(\d+):/gm), ([, number]) => Number(number))
+}
+
+export async function* scannedKeys(
+  source: RedisSource,
+  tally: Tally,
+  wishes: ScanWishes,
+): Records<KeyRecord> {
+  for (const database of wishes.databases) {
+    // Some servers have one database, and no SELECT.
+    const selected = await source.ask(['SELECT', `${database}`])
+    if (selected.kind === 'error' && database !== 0) {
+      tally.warn(`Not read: ${selected.text}`, `database ${database}`)
+      continue
+    }
+    let cursor = '0'
+    do {
+      const [next, keys] = itemsOf(
+        checked(await source.ask(['SCAN', cursor, 'MATCH', wishes.match, 'COUNT', SCAN_COUNT])),
+      )
+      cursor = bytesIn(next).toString()
+      const found = await factsOf(source, database, itemsOf(keys).map(bytesIn), wishes.nowMs)
+      yield* recordsOf(source, found, tally)
+    } while (cursor !== '0')
+  }
+}
+
+/** Of those that are still there. */
+async function factsOf(
+  source: RedisSource,
+  database: number,
+  keys: Buffer[],
+  nowMs: () => number,
+): Promise<Found[]> {
+  const types = (await source.askAll(keys.map((key) => ['TYPE', key]))).map((reply) =>
+    checked(reply).kind === 'status' ? (reply as Reply & { kind: 'status' }).text : '',
+  )
+  const askedMs = nowMs()
+  const numbers = await source.askAll(
+    keys.flatMap((key, at) => [
+      ['PTTL', key],
+      [SIZES.get(types[at] ?? '') ?? 'EXISTS', key],
+    ]),
+  )
+  return keys.flatMap((key, at) => {
+    const leftMs = numberIn(checked(numbers[2 * at] as Reply))
+    if (leftMs < -1 || types[at] === 'none') return []
+    const head = { place: 0, database, key, expiresAt: leftMs === -1 ? 0 : askedMs + leftMs }
+    return [{ head, type: types[at] ?? '', size: numberIn(numbers[2 * at + 1]) }]
+  })
+}
+
+async function* recordsOf(source: RedisSource, found: readonly Found[], tally: Tally): Records<KeyRecord> {
+  const isSmall = ({ type, size }: Found): boolean =>
+    SIZES.has(type) && size <= (type === 'string' ? limits.valueBytes : PART_ENTRIES)
+  const small = found.filter(isSmall)
+  const others = found.filter((one) => !isSmall(one))
+  source.send(small.map(({ head, type }) => [type === 'string' ? 'GET' : 'DUMP', head.key]))
+  let batch: (KeyRecord | BadInput)[] = []
+  let bytes = 0
+  for (const one of small) {
+    const reply = await source.reply()
+    const { head, type } = one
+    if (reply.kind === 'null') continue
+    if (type === 'string' && reply.kind === 'error') batch.push(leftOut(head, reply.text))
+    else if (type === 'string') batch.push({ ...head, type, value: bytesIn(reply), mediaType: null })
+    // DUMP may be refused, or newer than this program.
+    else if (!isKnownType(bytesIn(reply)[0] ?? -1)) others.push(one)
+    else batch.push(...(await dumped(head, bytesIn(reply), tally)))
+    bytes += bytesIn(reply).length
+    if (bytes < BATCH_BYTES) continue
+    yield batch
+    batch = []
+    bytes = 0
+  }
+  yield batch
+  for (const { head, type, size } of others) {
+    if (type === 'string')
+      yield [leftOut(head, `its value has ${size} bytes, and may have ${limits.valueBytes}`)]
+    else if (!SIZES.has(type)) yield [leftOut(head, `there is no type ${type} here`)]
+    else yield* pagedCollection((words) => source.ask(words), head, type as CollectionType, tally)
+  }
+}
+
+async function dumped(head: KeyHead, dump: Buffer, tally: Tally): Promise<(KeyRecord | BadInput)[]> {
+  const bytes = new ByteSource([dump].values())
+  const code = await bytes.byte()
+  const value = new RdbValue(new RdbWords(bytes), code, head)
+  const records: (KeyRecord | BadInput)[] = []
+  for await (const record of code === RdbType.string ? [value.string()] : value.parts(tally))
+    records.push(record)
+  return records
+}
+
+function leftOut({ key }: KeyHead, why: string): BadInput {
+  return new BadInput(`key ${shown(key)}: ${why}`, '--max-errors N leaves it out')
+}
+
+function checked(reply: Reply): Reply {
+  if (reply.kind !== 'error') return reply
+  throw new CliError(exitCodes.failed, `The source refuses to be read: ${reply.text}`)
+}
+
+function bytesIn(reply: Reply | undefined): Buffer {
+  return reply?.kind === 'bulk' ? reply.bytes : Buffer.alloc(0)
+}
+
+function numberIn(reply: Reply | undefined): number {
+  return reply?.kind === 'integer' ? Number(reply.value) : 0
+}

@@ -1,0 +1,89 @@
+/** What came of an import or export: as --json shows it, and in words. */
+import { grouped } from '../../lib/grouped.ts'
+import { bytesText } from '../progress.ts'
+
+export type PlaceName = 'line' | 'row' | 'offset'
+
+interface Summary {
+  readonly unit: 'key' | 'row' | 'statement'
+  readonly dry_run: boolean
+  readonly written: number
+  readonly seconds: number
+  readonly per_second: number
+  readonly warnings: readonly string[]
+}
+
+export interface ExportSummary extends Summary {
+  readonly file: string
+  readonly bytes: number
+}
+
+export interface ImportSummary extends Summary {
+  readonly source: string
+  readonly skipped: number
+  readonly expired: number
+  readonly changes: number
+  readonly error_count: number
+  readonly errors: readonly ({ readonly message: string; readonly remedy: string } & {
+    readonly [name in PlaceName]?: number
+  })[]
+  /** Null: the input was read to its end. */
+  readonly stopped: {
+    readonly reason: string
+    readonly remedy: string
+    /** What the two numbers count; null where the input has no places to come back to. */
+    readonly place: PlaceName | null
+    /** All in front of it is dealt with. */
+    readonly resume_at: number | null
+    /** From there up to here nobody knows; nothing behind it is written. */
+    readonly unknown_to: number | null
+  } | null
+  readonly exit_status: number
+}
+
+/** Lines as editors and compilers name them. */
+export function placeText(source: string, name: PlaceName, place: number): string {
+  return name === 'line' ? `${source}:${place}` : `${source}, ${name} ${place}`
+}
+
+export function importText(summary: ImportSummary): string {
+  const { dry_run, written, skipped, expired, changes, error_count, unit } = summary
+  const others = [
+    skipped > 0 ? `${grouped(skipped)} there already` : '',
+    expired > 0 ? `${grouped(expired)} expired` : '',
+    changes > 0 ? `then ${amount(changes, 'change')}` : '',
+    error_count > 0 ? amount(error_count, 'error') : '',
+  ].filter((part) => part !== '')
+  const head = dry_run
+    ? `Dry run, nothing written: ${amount(written, unit)} would be imported`
+    : `Imported ${amount(written, unit)} ${speedText(summary)}`
+  return [`${[head, ...others].join('; ')}.`, ...stopText(summary)].join('\n')
+}
+
+function stopText({ stopped, dry_run, written, skipped, error_count }: ImportSummary): string[] {
+  if (stopped === null || dry_run) return []
+  const { place, resume_at, unknown_to } = stopped
+  if (place === null) return written > 0 || unknown_to !== null ? ['The copy is not complete.'] : []
+  const before = `What stands before ${place} ${resume_at} is imported${error_count > 1 ? ', but for the errors' : ''}`
+  if (unknown_to !== null) {
+    return [`${before}. From there to ${place} ${unknown_to} it may or may not be; nothing behind that is.`]
+  }
+  return written + skipped === 0 ? [] : [`${before}, and nothing else. Go on with --resume-at ${resume_at}.`]
+}
+
+export function exportText(summary: ExportSummary): string {
+  const { dry_run, written, unit, file, bytes } = summary
+  const what = `${amount(written, unit)}, ${bytesText(bytes)}`
+  if (dry_run) return `Dry run, nothing written: ${what} would be exported.`
+  return `Exported ${what}${file === '-' ? '' : `, to ${file}`} ${speedText(summary)}.`
+}
+
+/** The rate of a moment says nothing. */
+function speedText({ seconds, per_second, ...others }: Summary & { readonly changes?: number }): string {
+  const hasRate = seconds >= 1 && (others.changes ?? 0) === 0
+  return `in ${seconds.toFixed(1)} s${hasRate ? ` (${grouped(per_second)} a second)` : ''}`
+}
+
+export function amount(count: number, unit: string): string {
+  return `${grouped(Math.round(count))} ${unit}${count === 1 ? '' : 's'}`
+}

@@ -1,0 +1,116 @@
+/** A cell of a file as a value of its column, judged by the code that the cluster judges with. Nothing is guessed. */
+import { isUtf8 } from 'node:buffer'
+import { SqlFailure } from '../../../sql/errors/failure.ts'
+import { castValue } from '../../../sql/types/cast.ts'
+import { typeText } from '../../../sql/types/print.ts'
+import type { SqlType, TypeKind } from '../../../sql/types/sql-type.ts'
+import { BadInput, shown } from '../bad-input.ts'
+import { jsonText } from '../files/json-lines.ts'
+import { type Cell, isJsonCell } from '../files/rows.ts'
+import type { ImportOptions } from '../options.ts'
+import type { Text } from './sql-requests.ts'
+import type { Column } from './table.ts'
+
+export const TEXT_TYPE: SqlType = { kind: 'text' }
+export const WHOLE_KINDS: ReadonlySet<TypeKind> = new Set(['smallint', 'int', 'bigint'])
+export const NUMBER_KINDS: ReadonlySet<TypeKind> = new Set([...WHOLE_KINDS, 'float', 'double', 'decimal'])
+export const JSON_KINDS: ReadonlySet<TypeKind> = new Set(['json', 'file'])
+const DATE_KINDS: ReadonlySet<TypeKind> = new Set(['date', 'timestamp', 'datetime'])
+
+const WITH_POINT = /^[+-]?\d{1,3}(?:[,'\s]\d{3})+(?:\.\d*)?$/
+const WITH_COMMA = /^[+-]?(?:\d*|\d{1,3}(?:[.'\s]\d{3})+)(?:,\d*)?(?:[eE][+-]?\d+)?$/
+const POINT_OR_THOUSANDS = /^[+-]?[1-9]\d{0,2}\.\d{3}$/
+const YEAR_LAST = /^(\d{1,2})([-/.])(\d{1,2})\2(\d{4})(?!\d)/
+const NULL_WORD = /^(?:null|nil|none|na|n\/a|nan|#n\/a|-)$/i
+
+/** How a file writes numbers and dates. */
+export interface Spelling extends Pick<ImportOptions, 'decimal' | 'dateOrder'> {
+  readonly hasSemicolons?: boolean
+}
+
+/** Throws BadInput. */
+export function readCell(
+  cell: Cell,
+  column: Pick<Column, 'name' | 'type' | 'maxLength'>,
+  spelling: Spelling,
+): Text {
+  const { name, type, maxLength } = column
+  if (cell === null) return null
+  const given = givenText(cell, column)
+  if (type.kind === 'text') {
+    if (maxLength === 0 || given.length <= maxLength || [...given].length <= maxLength) return given
+    throw new BadInput(`column ${name}: ${shown(given)} is longer than ${maxLength} characters`, 'shorten it')
+  }
+  // Programs that put every cell in quotes have no other way to say NULL.
+  if (type.kind !== 'bytes' && given.trim() === '') return null
+  try {
+    // A number of JSON has no spelling of its own.
+    const isSpelled = typeof cell === 'string' || (isJsonCell(cell) && cell.json.startsWith('"'))
+    const text = respelled(given, type, isSpelled ? spelling : {})
+    castValue(text, TEXT_TYPE, type)
+    return text
+  } catch (error) {
+    if (error instanceof BadInput) throw new BadInput(`column ${name}: ${error.message}`, error.remedy)
+    if (!(error instanceof SqlFailure)) throw error
+    const why = error.code === 'INVALID_TEXT' ? '' : `: ${error.message}`
+    throw new BadInput(
+      `column ${name}: ${shown(given)} is no ${typeText(type)}${why}`,
+      remedyFor(given.trim(), type),
+    )
+  }
+}
+
+function givenText(cell: NonNullable<Cell>, { name, type }: Pick<Column, 'name' | 'type'>): string {
+  if (typeof cell === 'string') return cell
+  if (isJsonCell(cell)) return JSON_KINDS.has(type.kind) ? cell.json : jsonText(cell.json)
+  if (type.kind === 'bytes') return `\\x${cell.toString('hex')}`
+  if (isUtf8(cell)) return cell.toString()
+  throw new BadInput(`column ${name}: ${shown(cell)} is no text`, 'a column of type BYTES')
+}
+
+/** As SQL reads it. Throws BadInput for what can be read in two ways. */
+export function respelled(
+  given: string,
+  { kind }: SqlType,
+  { decimal, dateOrder, hasSemicolons }: Spelling,
+): string {
+  if (kind === 'uuid') return given.trim()
+  if (DATE_KINDS.has(kind) && dateOrder !== undefined) {
+    return given.trim().replace(YEAR_LAST, dateOrder === 'dmy' ? '$4-$3-$1' : '$4-$1-$3')
+  }
+  if (!NUMBER_KINDS.has(kind)) return given
+  let text = given.trim()
+  if (decimal === 'comma') {
+    if (WITH_COMMA.test(text)) text = text.replace(/[.'\s]/g, '').replace(',', '.')
+    else if (text.includes('.'))
+      throw new BadInput(`${shown(given)} has a point, and no thousands`, '--decimal point')
+  } else if (decimal === 'point') {
+    if (WITH_POINT.test(text)) text = text.replace(/[,'\s]/g, '')
+  } else if (POINT_OR_THOUSANDS.test(text) && (hasSemicolons === true || WHOLE_KINDS.has(kind))) {
+    const both = `${Number(text)} or ${text.replace('.', '')}`
+    throw new BadInput(`${shown(given)} may be ${both}`, '--decimal point, or --decimal comma')
+  }
+  // Data frames write whole numbers so, once a column has gaps.
+  return WHOLE_KINDS.has(kind) ? text.replace(/(?<=\d)\.0+$/, '') : text
+}
+
+const EXAMPLES: Readonly<Partial<Record<TypeKind, string>>> = {
+  boolean: 'true or false',
+  date: '2024-01-31',
+  time: '13:45:00',
+  timestamp: '2024-01-31 13:45:00',
+  datetime: '2024-01-31 13:45:00+01',
+  bytes: '\\x00ff',
+  json: 'JSON, in which texts stand in double quotes',
+  embedding: '[0.5, 1]',
+  uuid: '32 hexadecimal digits',
+}
+
+function remedyFor(text: string, { kind }: SqlType): string {
+  if (NULL_WORD.test(text)) return `--null '${text}', if it stands for NULL in CSV`
+  if (DATE_KINDS.has(kind) && YEAR_LAST.test(text)) return '--date-order dmy, or --date-order mdy'
+  if (NUMBER_KINDS.has(kind) && /\d[,'\s]\d/.test(text))
+    return '--decimal comma for 1.234,5; --decimal point for 1,234.5'
+  const number = WHOLE_KINDS.has(kind) ? 'a whole number within its range' : 'a plain number like 1234.5'
+  return `write it as ${EXAMPLES[kind] ?? number}`
+}

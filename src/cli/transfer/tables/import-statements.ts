@@ -1,0 +1,93 @@
+/** Runs the statements of a file. Changes of rows take effect once; INSERTs that follow each other share a commit. */
+import { limits } from '../../../protocol/limits.ts'
+import type { Input } from '../files/input.ts'
+import { linesOf, textOf } from '../files/text.ts'
+import type { Loader, Sent, Sink } from '../loader.ts'
+import type { ImportOptions } from '../options.ts'
+import type { Task } from '../task.ts'
+import { runSql, type SqlRefusal } from './sql-requests.ts'
+import { type Statement, statementsIn, withLine } from './statement-file.ts'
+import { StatementTrial, valueRows } from './statement-trial.ts'
+
+const SHARED_STATEMENTS = 200
+const SHARED_ROWS = 1_000
+const SHARED_LENGTH = 128 * 1024
+/** The cluster knows them again by their idempotency key, or they change nothing. */
+const REPEATABLE = new Set([
+  'insert',
+  'update',
+  'delete',
+  'begin',
+  'select',
+  'show',
+  'describe',
+  'use namespace',
+])
+/** The cluster does not know them again, but it says that what they make is there. */
+const MAKERS = new Set(['create table', 'create namespace', 'create index'])
+
+export function importStatements(
+  task: Task,
+  loader: Loader,
+  input: Input,
+  options: ImportOptions,
+): Promise<void> {
+  const statements = statementsIn(linesOf(textOf(input.chunks(), options.encoding)))
+  return loader.load(statements, new StatementSink(task), task.stop)
+}
+
+class StatementSink implements Sink<Statement> {
+  readonly recordsMax = SHARED_STATEMENTS
+  readonly #task: Task
+  readonly #trial: StatementTrial
+
+  constructor(task: Task) {
+    this.#task = task
+    this.#trial = new StatementTrial(task.link)
+  }
+
+  fitting(statements: readonly Statement[]): number {
+    if (this.#task.isDryRun) return 1
+    let [rows, length] = [0, 0]
+    const end = statements.findIndex(({ parsed, params, text }) => {
+      rows += (parsed.length === 1 && valueRows(parsed[0])?.length) || limits.sqlChangedRows
+      length += text.length
+      return rows > SHARED_ROWS || length > SHARED_LENGTH || params.length > 0
+    })
+    return end < 0 ? statements.length : Math.max(1, end)
+  }
+
+  async send(statements: readonly Statement[]): Promise<Sent> {
+    const first = statements[0] as Statement
+    const refusal = await (this.#task.isDryRun ? this.#trial.refusalOf(first) : this.#run(statements))
+    if (refusal === null) {
+      this.#task.tally.written += statements.length
+      return { done: statements.length, refusal: null }
+    }
+    const message = withLine(refusal.message, first.place, refusal.line)
+    return { done: 0, refusal: { message, remedy: refusal.hint }, of: 'any' }
+  }
+
+  async #run(statements: readonly Statement[]): Promise<SqlRefusal | null> {
+    const { link, tally } = this.#task
+    const { text, params, namespace, parsed, place } = statements[0] as Statement
+    const { kind = '', ...syntax } = parsed[0]?.statement ?? {}
+    if (kind === 'set') tally.warn('SET does not hold for the statements behind it', `line ${place}`)
+    const isUnnamed = kind === 'create index' && 'name' in syntax && syntax.name === ''
+    const isMaker = MAKERS.has(kind) && !isUnnamed
+    const sql =
+      statements.length === 1 ? text : `BEGIN; ${statements.map((one) => one.text).join('\n')}\n;COMMIT`
+    const request = { sql, params, namespace_id: namespace }
+    const { refusal, isRepeated } = await runSql(
+      link,
+      request,
+      REPEATABLE.has(kind) || isMaker ? 'once' : 'unsafe',
+    )
+    if (!isMaker || !isRepeated || !/already exists/i.test(refusal?.message ?? '')) return refusal
+    tally.warn(
+      'Sent again after a node was lost, a statement found what it makes there already',
+      `line ${place}`,
+    )
+    return null
+  }
+}

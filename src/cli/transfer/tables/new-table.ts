@@ -1,0 +1,193 @@
+/** The table that --create makes: of the types that a file declares, or that all of its first rows fit. */
+import { SqlFailure } from '../../../sql/errors/failure.ts'
+import { printName } from '../../../sql/expression/print.ts'
+import { checkQuotedName } from '../../../sql/schema/names.ts'
+import { castValue } from '../../../sql/types/cast.ts'
+import { typeText } from '../../../sql/types/print.ts'
+import type { PlainKind } from '../../../sql/types/sql-type.ts'
+import { CliError, exitCodes, usageError } from '../../exit.ts'
+import { BadInput, type Records, shown } from '../bad-input.ts'
+import { jsonText } from '../files/json-lines.ts'
+import { type Cell, isJsonCell, type Row, type RowFile } from '../files/rows.ts'
+import type { ImportOptions } from '../options.ts'
+import type { Task } from '../task.ts'
+import { respelled, type Spelling, TEXT_TYPE } from './cell-reader.ts'
+import { AS_TEXT, columnName } from './row-reader.ts'
+import { resultOf, runSql, textsOf } from './sql-requests.ts'
+import { type Column, namesText, plainColumn, type Table, type TableName, tableText } from './table.ts'
+
+/** They wait in memory until the table is there. */
+const SAMPLE_ROWS = 100_000
+const SAMPLE_LENGTH = 16 * 1024 * 1024
+
+const CLOCK = /\d{1,2}:\d\d(?::\d\d(?:\.\d{1,6})?)?/.source
+const DAY = /\d{4}-\d\d?-\d\d?/.source
+/** The first that fits counts. Nothing that a type would show otherwise fits it: 007 and +49 are texts. */
+const SHAPES: readonly (readonly [PlainKind, RegExp])[] = [
+  ['bigint', /^(?:0|-?[1-9]\d*)$/],
+  ['double', /^-?(?:0|[1-9]\d*)(?:\.\d+(?:[eE][+-]?\d+)?|[eE][+-]\d+)$/],
+  ['boolean', /^(?:true|false)$/i],
+  ['date', new RegExp(`^${DAY}$`)],
+  ['timestamp', new RegExp(`^${DAY}[T ]${CLOCK}$`)],
+  ['datetime', new RegExp(`^${DAY}[T ]${CLOCK} ?(?:Z|UTC|[+-]\\d\\d(?::?\\d\\d)?)$`)],
+  ['time', /^\d\d:\d\d:\d\d(?:\.\d{1,6})?$/],
+  ['uuid', /^[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}$/],
+]
+/** What holds both, by their names in the order of the alphabet; else TEXT does. */
+const WIDER: Readonly<Record<string, PlainKind>> = {
+  'bigint double': 'double',
+  'date timestamp': 'timestamp',
+}
+/** A DOUBLE tells all numbers of so many digits apart, and no program prints more than two more of one. */
+const DOUBLE_DIGITS = 15
+
+export interface Planned {
+  readonly table: Table
+  /** All of them, from the first. */
+  readonly rows: Records<Row>
+}
+
+export async function planTable(name: TableName, file: RowFile, options: ImportOptions): Promise<Planned> {
+  const { sample, rows } = await sampleOf(file.rows)
+  const [first] = sample
+  // Such a file is read in the wrong way, and its table would be wrong as well.
+  if (first instanceof BadInput) throw first
+  const seen = new Map<string, Seen>()
+  const seenIn = (names: readonly string[]): (Seen | undefined)[] =>
+    names.map((given) => {
+      const column = columnName(given, options.columns)
+      if (column === null) return undefined
+      if (!seen.has(column))
+        seen.set(checkedName(column, given, file.namesAt), { kinds: new Set(), isLong: false })
+      return seen.get(column)
+    })
+  const names = file.names ?? []
+  let last = { names, columns: seenIn(names) }
+  const spelling = { ...file, ...options }
+  for (const row of file.types === undefined ? sample : []) {
+    if (row instanceof BadInput) continue
+    if (row.names !== last.names) last = { names: row.names, columns: seenIn(row.names) }
+    for (const [at, column] of last.columns.entries()) {
+      if (row.names[at]?.endsWith(AS_TEXT) === true) column?.kinds.add('json')
+      else if (column !== undefined) look(column, row.cells[at] ?? null, spelling)
+    }
+  }
+  const declared = (column: string) =>
+    file.types?.[names.findIndex((one) => columnName(one, undefined) === column)]
+  const columns = Array.from(seen, ([column, facts]) =>
+    plainColumn(column, declared(column) ?? { kind: kindOf(facts) }),
+  )
+  if (columns.length === 0) throw new BadInput('it has no columns to make a table of')
+  return { table: withKey({ ...name, columns }, options.primaryKey, file.primaryKey), rows }
+}
+
+function checkedName(column: string, given: string, place: number): string {
+  try {
+    checkQuotedName({ text: column, at: -1 })
+    return column
+  } catch (error) {
+    const what = `${shown(given)} cannot be the name of a column: ${(error as Error).message}`
+    throw new BadInput(what, 'rename it in the file, or leave it out by --columns', place)
+  }
+}
+
+function withKey(
+  table: TableName & { readonly columns: readonly Column[] },
+  wanted: readonly string[] | undefined,
+  declared: readonly string[] | undefined,
+): Table {
+  const isThere = (name: string): boolean => table.columns.some((column) => column.name === name)
+  const plain = (names: readonly string[]): string[] =>
+    names.map((name) => columnName(name, undefined) ?? name)
+  const own = plain(declared ?? ['id'])
+  const primaryKey =
+    wanted === undefined ? (own.every(isThere) ? own : []) : plain(wanted.filter((name) => name !== ''))
+  const missing = primaryKey.find((name) => !isThere(name))
+  if (missing !== undefined) throw usageError(`The file has no column ${shown(missing)} for the primary key`)
+  const columns = table.columns.map((column) => ({
+    ...column,
+    isNullable: !primaryKey.includes(column.name),
+  }))
+  return { ...table, columns, primaryKey }
+}
+
+async function sampleOf(all: Records<Row>): Promise<{ sample: (Row | BadInput)[]; rows: Records<Row> }> {
+  const batches = all[Symbol.asyncIterator]()
+  const taken: (readonly (Row | BadInput)[])[] = []
+  let [count, length] = [0, 0]
+  while (count < SAMPLE_ROWS && length < SAMPLE_LENGTH) {
+    const { done, value } = await batches.next()
+    if (done === true) break
+    taken.push(value)
+    count += value.length
+    for (const row of value) {
+      for (const cell of row instanceof BadInput ? [] : row.cells)
+        length += (isJsonCell(cell) ? cell.json : cell)?.length ?? 1
+    }
+  }
+  async function* again(): Records<Row> {
+    while (taken.length > 0) yield taken.shift() ?? []
+    yield* { [Symbol.asyncIterator]: () => batches }
+  }
+  return { sample: taken.flat(), rows: again() }
+}
+
+interface Seen {
+  readonly kinds: Set<PlainKind>
+  /** It has a whole number that no DOUBLE holds. */
+  isLong: boolean
+}
+
+function look(seen: Seen, cell: Cell, spelling: Spelling): void {
+  if (cell === null || cell === '' || Buffer.isBuffer(cell)) return
+  if (isJsonCell(cell) && /^[[{]/.test(cell.json)) return void seen.kinds.add('json')
+  if (seen.kinds.has('text')) return
+  try {
+    const text = isJsonCell(cell) ? jsonText(cell.json) : cell
+    const kind = shapeOf(text, isJsonCell(cell) ? {} : spelling)
+    // JSON says itself what is a number.
+    const isQuoted =
+      isJsonCell(cell) && cell.json.startsWith('"') && ['bigint', 'double', 'boolean'].includes(kind)
+    seen.kinds.add(isQuoted ? 'text' : kind)
+    seen.isLong ||= kind === 'bigint' && text.length > DOUBLE_DIGITS
+  } catch (error) {
+    if (!(error instanceof BadInput || error instanceof SqlFailure)) throw error
+    seen.kinds.add('text')
+  }
+}
+
+function shapeOf(given: string, spelling: Spelling): PlainKind {
+  const dated = respelled(given, { kind: 'date' }, spelling)
+  const text =
+    /^[-\d.,' ]+$/.test(dated) && dated === given ? respelled(given, { kind: 'double' }, spelling) : dated
+  const [kind = 'text'] = SHAPES.find(([, shape]) => shape.test(text)) ?? []
+  const digits = kind === 'double' ? text.replace(/[eE].*|\D/g, '').replace(/^0+|0+$/g, '').length : 0
+  if (digits > DOUBLE_DIGITS + 2) return 'text'
+  castValue(text, TEXT_TYPE, { kind })
+  return kind
+}
+
+function kindOf({ kinds, isLong }: Seen): PlainKind {
+  if (kinds.has('json')) return 'json'
+  const [only = 'text'] = kinds
+  if (kinds.size <= 1) return only
+  return (isLong ? undefined : WIDER[[...kinds].sort().join(' ')]) ?? 'text'
+}
+
+/** Makes it, and its namespace if that is not there; a dry run only says what it would. */
+export async function createTable({ link, listener, isDryRun }: Task, table: Table): Promise<void> {
+  const { namespace, columns, primaryKey } = table
+  const parts = columns.map(({ name, type }) => `${printName(name)} ${typeText(type)}`)
+  if (primaryKey.length > 0) parts.push(`PRIMARY KEY (${namesText(primaryKey)})`)
+  const definition = `${tableText(table)} (${parts.join(', ')})`
+  if (isDryRun) return listener.note(`Would make the table ${definition}`)
+  const question = 'SELECT schema_name FROM information_schema.schemata WHERE lower(schema_name) = lower($1)'
+  if ((await textsOf(link, question, namespace)).length === 0) {
+    await resultOf(link, { sql: `CREATE SCHEMA IF NOT EXISTS ${printName(namespace)}` }, 'once')
+  }
+  const { refusal } = await runSql(link, { sql: `CREATE TABLE IF NOT EXISTS ${definition}` }, 'once')
+  if (refusal === null) return listener.note(`Made the table ${definition}`)
+  const remedy =
+    primaryKey.length === 0 ? '--primary-key COLUMN, or a table in a new namespace' : refusal.hint
+  throw new CliError(exitCodes.failed, `Cannot make the table: ${refusal.message}`, remedy)
+}

@@ -1,0 +1,174 @@
+/** The rows of a Parquet file, one group of them at a time. */
+import { brotliDecompressSync, gunzipSync } from 'node:zlib'
+import { decompress } from 'fzstd'
+import {
+  type AsyncBuffer,
+  type Compressors,
+  type FileMetaData,
+  parquetMetadataAsync,
+  parquetRead,
+  parquetSchema,
+} from 'hyparquet'
+import { typeText } from '../../../sql/types/print.ts'
+import type { SqlType } from '../../../sql/types/sql-type.ts'
+import { bytesText } from '../../progress.ts'
+import { BadInput, type Records } from '../bad-input.ts'
+import type { Input } from '../files/input.ts'
+import type { Row, RowFile } from '../files/rows.ts'
+import { TemporaryFile } from '../files/spool.ts'
+import { asStored, type ColumnForm, formOf, TABLE_FACTS } from './parquet-types.ts'
+import { columnName } from './row-reader.ts'
+
+/** A group is read as a whole. */
+const GROUP_BYTES_MAX = 1e9
+const GROUP_VALUES_MAX = 100e6
+const BATCH_ROWS = 5_000
+const MAGIC = 'PAR1'
+
+const compressors: Compressors = {
+  GZIP: (bytes, size) => gunzipSync(bytes, { maxOutputLength: size + 1 }),
+  BROTLI: (bytes, size) => brotliDecompressSync(bytes, { maxOutputLength: size + 1 }),
+  ZSTD: (bytes, size) => decompress(bytes, new Uint8Array(size)),
+}
+const letters = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
+const parsers = {
+  stringFromBytes: (bytes: Uint8Array) => bytes && letters.decode(bytes),
+  timestampFromNanoseconds: (nanos: bigint) => nanos,
+}
+
+/** `only`: the columns that are wanted. */
+export async function openParquet(input: Input, only: readonly string[] | undefined): Promise<RowFile> {
+  const { file, close } = await seekable(input)
+  try {
+    const metadata = await parquetMetadataAsync(file, { geoparquet: false }).catch((error: Error) => {
+      throw new BadInput(`it is damaged or cut off (${error.message})`, 'copy it again')
+    })
+    const trees = parquetSchema(metadata).children.filter(({ element: { name } }) => {
+      return columnName(name, only) !== null || columnName(name, undefined) === null
+    })
+    const names = trees.map(({ element }) => element.name)
+    const forms = trees.map(formOf)
+    const facts = factsIn(metadata)
+    const types = forms.map(({ type }, at) => facts.types.get(names[at] ?? '') ?? type)
+    const stored = { ...metadata, schema: metadata.schema.map(asStored) }
+    const rows = rowsOf({ input, file, metadata: stored, names, forms })
+    return {
+      names,
+      namesAt: 0,
+      types,
+      ...(facts.primaryKey && { primaryKey: facts.primaryKey }),
+      rows,
+      close,
+    }
+  } catch (error) {
+    close()
+    throw error
+  }
+}
+
+/** What a file has stands at its end: a stream waits on the disk. */
+async function seekable(input: Input): Promise<{ readonly file: AsyncBuffer; readonly close: () => void }> {
+  const { file: handle, size } = input
+  if (
+    handle !== null &&
+    size > 0 &&
+    (await handle.read(Buffer.alloc(4), 0, 4, 0)).buffer.toString() === MAGIC
+  ) {
+    const slice = async (start: number, end = size): Promise<ArrayBuffer> => {
+      const bytes = new Uint8Array(Math.min(end, size) - start)
+      return (await handle.read(bytes, 0, bytes.length, start)).buffer.buffer
+    }
+    return { file: { byteLength: size, slice }, close: () => {} }
+  }
+  const copy = new TemporaryFile()
+  try {
+    for await (const chunk of input.chunks()) {
+      copy.append(chunk)
+      if (copy.read(0, 4).toString() !== MAGIC) throw new BadInput('it is no Parquet file', '--format')
+    }
+  } catch (error) {
+    copy.close()
+    throw error
+  }
+  const slice = (start: number, end = copy.size): ArrayBuffer =>
+    copy.read(start, end - start).buffer as ArrayBuffer
+  return { file: { byteLength: copy.size, slice }, close: () => copy.close() }
+}
+
+/** Types that Parquet cannot tell from others. Whatever else stands there is not believed. */
+function factsIn({ key_value_metadata }: FileMetaData): {
+  types: Map<string, SqlType>
+  primaryKey?: string[]
+} {
+  try {
+    const facts = JSON.parse(key_value_metadata?.find(({ key }) => key === TABLE_FACTS)?.value ?? '')
+    const types = Object.entries<SqlType>(facts.types).filter(([, type]) =>
+      /^(?:FLOAT|JSON|FILE|EMBEDDING\(\d+\))$/.test(typeText(type)),
+    )
+    return { types: new Map(types), ...(facts.primaryKey && { primaryKey: facts.primaryKey.map(String) }) }
+  } catch {
+    return { types: new Map() }
+  }
+}
+
+interface Opened {
+  readonly input: Input
+  readonly file: AsyncBuffer
+  readonly metadata: FileMetaData
+  readonly names: string[]
+  readonly forms: readonly ColumnForm[]
+}
+
+async function* rowsOf(opened: Opened): Records<Row> {
+  const { input, metadata, names, forms } = opened
+  let rowStart = 0
+  for (const group of metadata.row_groups) {
+    const count = Number(group.num_rows)
+    const bytes = Number(group.total_byte_size)
+    if (bytes > GROUP_BYTES_MAX || count * names.length > GROUP_VALUES_MAX) {
+      const what = `a group of ${count} rows and ${bytesText(bytes)} is too large to be read at once`
+      throw new BadInput(what, 'write the file with groups of 100 000 rows', rowStart + 1)
+    }
+    const columns = await readGroup(opened, rowStart, count)
+    for (let from = 0; from < count; from += BATCH_ROWS) {
+      const length = Math.min(BATCH_ROWS, count - from)
+      input.position = Math.floor((input.size * (rowStart + from + length)) / Number(metadata.num_rows))
+      yield Array.from({ length }, (_, at) => {
+        const cells = forms.map(({ cell }, column) => {
+          const value = columns[column]?.[from + at] ?? null
+          return value === null ? null : cell(value)
+        })
+        return { place: rowStart + from + at + 1, names, cells }
+      })
+    }
+    rowStart += count
+  }
+}
+
+/** Column by column. */
+async function readGroup(
+  { file, metadata, names }: Opened,
+  rowStart: number,
+  count: number,
+): Promise<unknown[][]> {
+  const columns = names.map((): unknown[] => [])
+  try {
+    await parquetRead({
+      ...{ file, metadata, compressors, parsers, rowStart },
+      rowEnd: rowStart + count,
+      columns: names,
+      utf8: false,
+      onChunk: ({ columnName: name, columnData }) => {
+        const column = columns[names.indexOf(name)] ?? []
+        for (const value of columnData) column.push(value)
+      },
+    })
+    if (columns.some(({ length }) => length !== count))
+      throw new Error('a column has not as many values as rows')
+    return columns
+  } catch (error) {
+    const { message } = error as Error
+    const remedy = /codec/.test(message) ? 'write it with snappy, gzip, brotli or zstd' : 'copy it again'
+    throw new BadInput(`the rows from here on cannot be read (${message})`, remedy, rowStart + 1)
+  }
+}

@@ -1,0 +1,54 @@
+/** Rows as a Parquet file, a group for each page, with the types that the files of FLUSH TABLE have. */
+import type { DecodedArray } from 'hyparquet'
+import { ByteWriter, ParquetWriter } from 'hyparquet-writer'
+import { columnsOf, type FileColumn, schemaOf } from '../../../cluster/storages/parquet/columns.ts'
+import type { TableDefinition } from '../../../sql/schema/definition.ts'
+import { castValue } from '../../../sql/types/cast.ts'
+import type { SqlType } from '../../../sql/types/sql-type.ts'
+import type { Content } from '../files/output.ts'
+import { TEXT_TYPE } from './cell-reader.ts'
+import { TABLE_FACTS } from './parquet-types.ts'
+import type { Rows } from './table-rows.ts'
+
+export async function* rowsAsParquet({ columns, primaryKey, pages }: Rows): Content {
+  // A FLOAT is kept with the digits of a DOUBLE.
+  const types = columns.map(({ type }): SqlType => (type.kind === 'float' ? { kind: 'double' } : type))
+  const fileColumns = fileColumnsOf(columns.map(({ name }, at) => ({ name, type: types[at] as SqlType })))
+  const facts = {
+    types: Object.fromEntries(columns.map(({ name, type }) => [name, type])),
+    ...(primaryKey.length > 0 && { primaryKey }),
+  }
+  const writer = new ByteWriter()
+  const kvMetadata = [{ key: TABLE_FACTS, value: JSON.stringify(facts) }]
+  const parquet = new ParquetWriter({
+    writer,
+    schema: schemaOf(fileColumns),
+    kvMetadata,
+    createdBy: 'kvorum',
+  })
+  const written = (): Buffer => {
+    const bytes = Buffer.from(writer.getBytes())
+    writer.index = 0
+    return bytes
+  }
+  for await (const rows of pages) {
+    if (rows.length === 0) continue
+    const columnData = fileColumns.map(({ name, physical }, at) => {
+      const data = rows.map((row) => physical(castValue(row[at] ?? null, TEXT_TYPE, types[at] as SqlType)))
+      return { name, data: data as DecodedArray }
+    })
+    parquet.write({ columnData, rowGroupSize: rows.length })
+    yield written()
+  }
+  parquet.finish()
+  yield written()
+}
+
+/** columnsOf() looks at no more of a definition than this, and adds columns of its own. */
+function fileColumnsOf(columns: readonly { name: string; type: SqlType }[]): readonly FileColumn[] {
+  const table = {
+    columns: columns.map((column, at) => ({ ...column, id: at + 1, droppedIn: 0 })),
+    primaryKey: [],
+  }
+  return columnsOf(table as unknown as TableDefinition).filter(({ id }) => id <= columns.length)
+}

@@ -1,0 +1,118 @@
+/** Rows of a file as rows of a table: which column each cell belongs to, and whether it fits. */
+import { nearestWord } from '../../../lib/suggest.ts'
+import { BadInput, shown } from '../bad-input.ts'
+import { jsonText } from '../files/json-lines.ts'
+import { isJsonCell, plainName, type Row } from '../files/rows.ts'
+import type { Tally } from '../task.ts'
+import { readCell, type Spelling } from './cell-reader.ts'
+import type { Text } from './sql-requests.ts'
+import type { Column, Table } from './table.ts'
+
+/** Behind the name of a member of JSON lines: its string is the value as text, whatever the column's type. */
+export const AS_TEXT = ':text'
+/** What the files of FLUSH TABLE, and `SELECT *` in KalamDB's ways, have beside the columns. */
+const DELETED = '_deleted'
+const BOOKKEEPING = new Set(['_seq', DELETED, '_row_id'])
+
+export interface TableRow {
+  readonly place: number
+  /** By the table's columns; undefined: its default. */
+  readonly values: readonly (Text | undefined)[]
+  /** Places of the columns that the file has for this row. */
+  readonly given: readonly number[]
+}
+
+/** The column that a name of a file means, as a table could have it. Null: none. */
+export function columnName(name: string, only: readonly string[] | undefined): string | null {
+  const plain = plainName(name.endsWith(AS_TEXT) ? name.slice(0, -AS_TEXT.length) : name)
+  const isWanted = only === undefined || only.some((one) => plainName(one) === plain)
+  if (name === '' || BOOKKEEPING.has(plain) || !isWanted) return null
+  return plain.replace(/^_+/, '').replace(/^\d/, 'c_$&')
+}
+
+interface Layout {
+  readonly names: readonly string[]
+  /** By cell: the place of its column, or -1. */
+  readonly places: readonly number[]
+  readonly given: readonly number[]
+  readonly deletedAt: number
+}
+
+export class RowReader {
+  readonly #table: Table
+  readonly #only: readonly string[] | undefined
+  readonly #spelling: Spelling
+  readonly #tally: Tally
+  #layout: Layout | null = null
+
+  constructor(table: Table, only: readonly string[] | undefined, spelling: Spelling, tally: Tally) {
+    this.#table = table
+    this.#only = only
+    this.#spelling = spelling
+    this.#tally = tally
+  }
+
+  /** Throws BadInput when rows of these names cannot be rows of the table. */
+  layoutOf(names: readonly string[]): Layout {
+    if (this.#layout?.names === names) return this.#layout
+    const { columns } = this.#table
+    const places = names.map((name) => this.#placeOf(name, names))
+    const given = places.filter((place) => place >= 0)
+    const twice = columns[given.find((place, at) => given.indexOf(place) < at) ?? -1]
+    if (twice !== undefined) throw new BadInput(`column ${twice.name} is there twice`, 'rename or remove one')
+    const needed = columns.find((column, place) => !given.includes(place) && isNeeded(column))
+    if (needed !== undefined)
+      throw new BadInput(`column ${needed.name} is missing`, 'it is NOT NULL and has no default')
+    if (given.length === 0) throw new BadInput('it has no column of the table')
+    this.#layout = { names, places, given, deletedAt: names.indexOf(DELETED) }
+    return this.#layout
+  }
+
+  /** Null: it is the trace of a deleted row. Throws BadInput. */
+  read({ place, names, cells }: Row): TableRow | null {
+    const { places, given, deletedAt } = this.layoutOf(names)
+    const { columns } = this.#table
+    const deleted = cells[deletedAt] ?? null
+    if ((isJsonCell(deleted) ? deleted.json : deleted) === 'true') {
+      this.#tally.warn(
+        `Rows that are marked ${DELETED} are passed over; no row is removed for them`,
+        `${place}`,
+      )
+      return null
+    }
+    const values = new Array<Text | undefined>(columns.length)
+    for (const [at, index] of places.entries()) {
+      const column = columns[index]
+      if (column === undefined) continue
+      const cell = cells[at] ?? null
+      const isText = isJsonCell(cell) && names[at]?.endsWith(AS_TEXT) === true
+      const value = readCell(isText ? jsonText(cell.json) : cell, column, this.#spelling)
+      if (value === null && isNeeded(column)) {
+        throw new BadInput(
+          `column ${column.name} is NOT NULL, and has no value`,
+          'give it one; "" is the empty text',
+        )
+      }
+      values[index] = value === null && !column.isNullable ? undefined : value
+    }
+    return { place, values, given }
+  }
+
+  #placeOf(name: string, names: readonly string[]): number {
+    const { columns, namespace, name: table } = this.#table
+    const known = columns.map((column) => column.name.toLowerCase())
+    const wanted = columnName(name, this.#only)
+    const place = known.indexOf(wanted ?? '')
+    if (wanted === null || place >= 0) return place
+    const near = nearestWord(wanted, known)
+    const isNone = near === null && !names.some((other) => known.includes(columnName(other, undefined) ?? ''))
+    const remedy = isNone
+      ? 'in CSV: --no-header if this is data, --header-line N if it is a title, --delimiter if it is all names'
+      : `${near === null ? '' : `call it ${near}, or `}--columns to take only some of: ${known.join(', ')}`
+    throw new BadInput(`${namespace}.${table} has no column ${shown(name)}`, remedy)
+  }
+}
+
+function isNeeded(column: Column): boolean {
+  return !column.isNullable && column.default === null
+}

@@ -1,0 +1,42 @@
+/** Rows as CSV and as JSON lines, so that an import reads the same rows again. */
+import { csvLine } from '../files/csv.ts'
+import type { Content } from '../files/output.ts'
+import { JSON_KINDS, NUMBER_KINDS } from './cell-reader.ts'
+import { AS_TEXT } from './row-reader.ts'
+import type { Text } from './sql-requests.ts'
+import type { Column } from './table.ts'
+import type { Rows } from './table-rows.ts'
+
+/** JSON that would not be the same as a member of a line. */
+const NOT_EMBEDDED = /[\r\n]|^\s|\s$|^null$/
+
+export async function* rowsAsCsv({ columns, pages }: Rows, delimiter: string): Content {
+  yield csvLine(
+    columns.map(({ name }) => name),
+    delimiter,
+  )
+  for await (const rows of pages) yield rows.map((row) => csvLine(row, delimiter)).join('')
+}
+
+export async function* rowsAsJson({ columns, pages }: Rows): Content {
+  const members = columns.map(memberOf)
+  for await (const rows of pages) {
+    yield rows.map((row) => `{${members.map((member, at) => member(row[at] ?? null)).join(',')}}\n`).join('')
+  }
+}
+
+function memberOf({ name, type: { kind } }: Column): (text: Text) => string {
+  const head = `${JSON.stringify(name)}:`
+  return (text) => {
+    if (text === null) return `${head}null`
+    if (JSON_KINDS.has(kind) && NOT_EMBEDDED.test(text)) {
+      return `${JSON.stringify(name + AS_TEXT)}:${JSON.stringify(text)}`
+    }
+    const isBare =
+      JSON_KINDS.has(kind) ||
+      kind === 'boolean' ||
+      kind === 'embedding' ||
+      (NUMBER_KINDS.has(kind) && /\d$/.test(text))
+    return head + (isBare ? text : JSON.stringify(text))
+  }
+}

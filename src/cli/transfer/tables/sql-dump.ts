@@ -1,0 +1,160 @@
+/** Tables as the SQL that makes them again: namespaces, definitions, indexes, and INSERTs that one request takes. */
+import { printName, printText } from '../../../sql/expression/print.ts'
+import { columnTypeText } from '../../../sql/schema/describe.ts'
+import { SIGN, Tokens } from '../../../sql/text/tokens.ts'
+import { usageError } from '../../exit.ts'
+import type { ClusterLink } from '../cluster-link.ts'
+import type { Content } from '../files/output.ts'
+import type { ExportOptions } from '../options.ts'
+import type { Task } from '../task.ts'
+import { WHOLE_KINDS } from './cell-reader.ts'
+import { resultOf, runSql, SqlState, type Text, textsOf } from './sql-requests.ts'
+import {
+  allTables,
+  type Column,
+  describeTable,
+  namesText,
+  type Table,
+  type TableName,
+  tableNamed,
+  tableText,
+} from './table.ts'
+import { queryRows, type Rows, tableRows } from './table-rows.ts'
+
+const INSERT_ROWS = 500
+const INSERT_VALUES = 20_000
+/** In characters, of three bytes at most. */
+const INSERT_LENGTH = 256 * 1024
+
+export async function* tablesAsSql(task: Task, { table, query }: ExportOptions): Content {
+  const { link } = task
+  if (query !== undefined) {
+    if (table === undefined)
+      throw usageError('INSERTs need the name of their table', '--table beside --query')
+    return yield* insertsOf(tableNamed(table), await queryRows(task, query), false)
+  }
+  const tables: Table[] = []
+  for (const name of table === undefined ? await allTables(link) : [tableNamed(table)]) {
+    tables.push(await describeTable(link, name))
+  }
+  for (const [name, options] of await textsOf(
+    link,
+    'SELECT name, options FROM system.namespaces ORDER BY name',
+  )) {
+    const isWanted = table === undefined || tables[0]?.namespace === name
+    if (isWanted && name !== 'default') {
+      yield `CREATE NAMESPACE IF NOT EXISTS ${printName(name ?? '')}${withText(options, printText)};\n`
+    } else if (isWanted && options !== null) {
+      yield `ALTER NAMESPACE "default" SET OPTIONS${withText(options, printText).replace(' WITH', '')};\n`
+    }
+  }
+  for (const one of tables) {
+    const generated = await alwaysGenerated(link, one)
+    yield `\n${await definitionOf(task, one, generated)}`
+    yield* insertsOf(one, tableRows(task, one), generated.length > 0)
+  }
+}
+
+/** `options` is a JSON object, or nothing. */
+function withText(options: Text | undefined, nameOf: (name: string) => string): string {
+  const all = Object.entries<string | number>(JSON.parse(options ?? '{}'))
+  if (all.length === 0) return ''
+  return ` WITH (${all.map(([name, value]) => `${nameOf(name)} = ${printText(`${value}`)}`).join(', ')})`
+}
+
+/** Indexes come before the rows: an index for all of them at once could take longer than a request may. */
+async function definitionOf(
+  { link, tally }: Task,
+  table: Table,
+  generated: readonly Column[],
+): Promise<string> {
+  const name = tableText(table)
+  const question =
+    'SELECT table_type, storage_id, options FROM system.tables WHERE namespace_id = $1 AND table_name = $2'
+  const [kind, storage, options] = (await textsOf(link, question, table.namespace, table.name))[0] ?? []
+  if (kind !== 'shared')
+    tally.warn("Where each user has rows of his own, only this user's are exported", name)
+  if (storage !== 'local') tally.warn('Storages are not exported; an import needs that of', name)
+  const { rows = [] } = await resultOf(link, { sql: `SHOW INDEXES FROM ${name}` })
+  const indexes = rows
+    .filter(([, , , state]) => state === 'ready' || state === 'filling')
+    .map(([index, columns, isUnique]) => {
+      return { name: printName(`${index}`), columns: namesText(`${columns}`.split(', ')), isUnique }
+    })
+  const parts = [
+    ...table.columns.map((column) => columnText(column, generated.includes(column))),
+    ...(table.primaryKey.length === 0 ? [] : [`PRIMARY KEY (${namesText(table.primaryKey)})`]),
+    ...indexes
+      .filter(({ isUnique }) => isUnique)
+      .map((index) => `CONSTRAINT ${index.name} UNIQUE (${index.columns})`),
+    ...(await checksOf(link, table)),
+  ]
+  return [
+    `CREATE TABLE ${name} (\n  ${parts.join(',\n  ')}\n)${withText(options, (option) => option)};\n`,
+    ...indexes
+      .filter(({ isUnique }) => !isUnique)
+      .map((index) => `CREATE INDEX ${index.name} ON ${name} (${index.columns});\n`),
+  ].join('')
+}
+
+function columnText(column: Column, isGenerated: boolean): string {
+  const own = `${printName(column.name)} ${columnTypeText(column)}${column.isNullable ? '' : ' NOT NULL'}`
+  if (isGenerated) return `${own} GENERATED ALWAYS AS IDENTITY`
+  return column.default === null ? own : `${own} DEFAULT (${column.default})`
+}
+
+/** No table of the system says which they are; the plan of an INSERT is refused for them. */
+async function alwaysGenerated(link: ClusterLink, table: Table): Promise<Column[]> {
+  const found: Column[] = []
+  for (const column of table.columns.filter((one) => one.type.kind === 'bigint' && one.default !== null)) {
+    const sql = `EXPLAIN INSERT INTO ${tableText(table)} (${printName(column.name)}) VALUES (1)`
+    if ((await runSql(link, { sql }, 'read')).refusal?.state === SqlState.alwaysGenerated) found.push(column)
+  }
+  return found
+}
+
+/** Their conditions are told by the plan of an INSERT alone, in a list: `…, name CHECK condition, …`. */
+async function checksOf(link: ClusterLink, table: Table): Promise<string[]> {
+  const plan = await textsOf(link, `EXPLAIN INSERT INTO ${tableText(table)} DEFAULT VALUES`)
+  const list = plan
+    .map(([line]) => /^Constraints: (.*)/s.exec(line ?? '')?.[1])
+    .find((text) => text !== undefined)
+  const tokens = new Tokens()
+  tokens.read(`${list ?? ''},`)
+  const checks: string[] = []
+  for (let at = 0, first = 0, depth = 0; at < tokens.count; at++) {
+    const sign = tokens.kinds[at] === SIGN ? tokens.slice(at) : ''
+    if (sign === '(' || sign === '[') depth++
+    else if (sign === ')' || sign === ']') depth--
+    if (sign !== ',' || depth > 0) continue
+    if (at > first + 2 && tokens.slice(first + 1) === 'CHECK') {
+      const condition = tokens.text.slice(tokens.starts[first + 2], tokens.starts[at])
+      checks.push(`CONSTRAINT ${tokens.slice(first)} CHECK (${condition})`)
+    }
+    first = at + 1
+  }
+  return checks
+}
+
+async function* insertsOf(table: TableName, { columns, pages }: Rows, isOverriding: boolean): Content {
+  const names = namesText(columns.map(({ name }) => name))
+  const head = `INSERT INTO ${tableText(table)} (${names})${isOverriding ? ' OVERRIDING SYSTEM VALUE' : ''} VALUES`
+  const most = Math.min(INSERT_ROWS, Math.floor(INSERT_VALUES / columns.length))
+  const areBare = columns.map(({ type: { kind } }) => WHOLE_KINDS.has(kind) || kind === 'boolean')
+  let tuples: string[] = []
+  let length = 0
+  const statement = (): string => `${head}\n${tuples.join(',\n')};\n`
+  for await (const rows of pages) {
+    for (const row of rows) {
+      const tuple = `(${row.map((text, at) => (text === null ? 'NULL' : areBare[at] ? text : printText(text))).join(', ')})`
+      if (tuples.length === most || (tuples.length > 0 && length + tuple.length > INSERT_LENGTH)) {
+        yield statement()
+        tuples = []
+        length = 0
+      }
+      tuples.push(tuple)
+      length += tuple.length
+    }
+  }
+  if (tuples.length > 0) yield statement()
+}

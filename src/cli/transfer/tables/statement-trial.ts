@@ -1,0 +1,115 @@
+/**
+ * The dry run of a file of SQL. The cluster tries INSERTs and takes them back, as long as nothing in front of them
+ * would have changed what they meet. Values for tables that the file itself makes are checked here.
+ */
+import { SqlFailure } from '../../../sql/errors/failure.ts'
+import { placeOf } from '../../../sql/text/place.ts'
+import type { ExpressionSyntax, QualifiedName } from '../../../sql/text/query-syntax.ts'
+import type { CreateTableSyntax, InsertSyntax, ParsedStatement } from '../../../sql/text/syntax.ts'
+import { namedType } from '../../../sql/types/named-type.ts'
+import { BadInput } from '../bad-input.ts'
+import type { ClusterLink } from '../cluster-link.ts'
+import { readCell } from './cell-reader.ts'
+import { runSql, type SqlRefusal } from './sql-requests.ts'
+import type { Statement } from './statement-file.ts'
+import { type Column, findTable, plainColumn } from './table.ts'
+
+/** They take nothing out of the way of an INSERT. */
+const HARMLESS = new Set(
+  'insert,select,set,begin,commit,use namespace,create namespace,alter namespace,create table,create index'.split(
+    ',',
+  ),
+)
+/** What a number that is written bare can be checked against here. */
+const BARE_NUMBERS = new Set(['smallint', 'int', 'bigint', 'float', 'double', 'decimal', 'uuid'])
+
+/** The rows of INSERT … VALUES; null of every other statement. */
+export function valueRows(
+  parsed: ParsedStatement | undefined,
+): readonly (readonly ExpressionSyntax[])[] | null {
+  const statement = parsed?.statement
+  if (statement?.kind !== 'insert' || statement.source === 'default') return null
+  return statement.source.body.kind === 'values' ? statement.source.body.rows : null
+}
+
+export class StatementTrial {
+  readonly #link: ClusterLink
+  readonly #made = new Map<string, readonly Column[]>()
+  #isUnchanged = true
+
+  constructor(link: ClusterLink) {
+    this.#link = link
+  }
+
+  async refusalOf(whole: Statement): Promise<SqlRefusal | null> {
+    for (const parsed of whole.parsed) {
+      const { statement } = parsed
+      this.#isUnchanged &&= HARMLESS.has(statement.kind)
+      if (statement.kind === 'alter table') this.#made.clear()
+      try {
+        if (statement.kind === 'create table') await this.#make(statement, whole.namespace)
+        const refusal = statement.kind === 'insert' ? await this.#insert(statement, parsed, whole) : null
+        if (refusal !== null) return refusal
+      } catch (error) {
+        if (!(error instanceof SqlFailure || error instanceof BadInput)) throw error
+        const [hint, at] = error instanceof BadInput ? [error.remedy, error.place] : [error.hint, error.at]
+        return { message: error.message, hint, state: '', line: placeOf(whole.text, Math.max(0, at)).line }
+      }
+    }
+    return null
+  }
+
+  async #make({ table, columns, ifNotExists }: CreateTableSyntax, used: string): Promise<void> {
+    const isThere = this.#isUnchanged && (await findTable(this.#link, nameOf(table, used))) !== null
+    if (isThere && ifNotExists) return
+    const made = columns.map(({ name, type }) => plainColumn(name.text.toLowerCase(), namedType(type)))
+    this.#made.set(keyOf(table, used), made)
+    if (isThere) throw new BadInput(`table ${keyOf(table, used)} is there already`)
+  }
+
+  async #insert(insert: InsertSyntax, parsed: ParsedStatement, whole: Statement): Promise<SqlRefusal | null> {
+    const columns = this.#made.get(keyOf(insert.table, whole.namespace))
+    if (columns !== undefined) checkValues(insert, parsed, columns)
+    else if (this.#isUnchanged && whole.params.length === 0) {
+      const sql = `BEGIN; ${parsed.text}\n;ROLLBACK`
+      const { refusal } = await runSql(this.#link, { sql, namespace_id: whole.namespace }, 'read')
+      const linesBefore = placeOf(whole.text, insert.at).line - 1
+      return refusal && { ...refusal, line: refusal.line + linesBefore }
+    }
+    return null
+  }
+}
+
+function nameOf({ namespace, name }: QualifiedName, used: string): { namespace: string; name: string } {
+  return { namespace: namespace || used, name }
+}
+
+function keyOf(table: QualifiedName, used: string): string {
+  return Object.values(nameOf(table, used)).join('.').toLowerCase()
+}
+
+/** Throws BadInput, whose place is a token. */
+function checkValues(insert: InsertSyntax, parsed: ParsedStatement, all: readonly Column[]): void {
+  const named = insert.columns.map(({ text, at }) => {
+    const column = all.find(({ name }) => name === text.toLowerCase())
+    if (column === undefined) throw new BadInput(`the table has no column ${text}`, '', at)
+    return column
+  })
+  const columns = named.length === 0 ? all : named
+  for (const row of valueRows(parsed) ?? []) {
+    if (row.length > columns.length || row.length < named.length) {
+      throw new SqlFailure('VALUE_COUNT', [`${columns.length}`, `${row.length}`], row[0]?.at)
+    }
+    for (const [at, cell] of row.entries()) {
+      const literal = cell.kind === 'literal' ? parsed.literals[cell.index] : undefined
+      const column = columns[at] as Column
+      if (literal === undefined || !('text' in literal)) continue
+      if (literal.kind !== 'text' && !BARE_NUMBERS.has(column.type.kind)) continue
+      try {
+        readCell(literal.text, column, {})
+      } catch (error) {
+        throw error instanceof BadInput ? new BadInput(error.message, '', cell.at) : error
+      }
+    }
+  }
+}

@@ -1,0 +1,103 @@
+/** Rows on their way out, as text that SQL reads again: those of a table page by page, those of a query at once. */
+import { type Json, JsonNumber, writeJson } from '../../../lib/exact-json.ts'
+import { printName } from '../../../sql/expression/print.ts'
+import { parse } from '../../../sql/text/parse.ts'
+import { integerOf } from '../../../sql/types/integer.ts'
+import { printValue } from '../../../sql/types/print.ts'
+import type { SqlType } from '../../../sql/types/sql-type.ts'
+import { CliError, exitCodes, usageError } from '../../exit.ts'
+import { amount } from '../summary.ts'
+import type { Task } from '../task.ts'
+import { resultOf, runSql, type Text, textsOf, typeIn } from './sql-requests.ts'
+import { type Column, plainColumn, type Table, tableText } from './table.ts'
+
+/** Nothing says how long rows are before some were read. */
+const FIRST_PAGE_ROWS = 100
+/** Without a primary key each page costs a pass through the table. */
+const PAGES = { keyed: { rows: 20_000, bytes: 2e6 }, keyless: { rows: 100_000, bytes: 8e6 } } as const
+const READS = new Set(['select', 'show', 'describe'])
+const TIME_KINDS = new Set(['timestamp', 'datetime', 'date', 'time'])
+
+export interface Rows {
+  readonly columns: readonly Column[]
+  readonly primaryKey: readonly string[]
+  readonly pages: AsyncIterable<readonly (readonly Text[])[]>
+}
+
+export function tableRows(task: Task, table: Table): Rows {
+  return { ...table, pages: pagesOf(task, table) }
+}
+
+/**
+ * Each page goes on behind the last row. With a key (a, b) that is `a = last AND b > last` until there are no more,
+ * then `a > last`: conditions that the key leads to, which `(a, b) > (…)` is not.
+ */
+async function* pagesOf({ link, tally, listener }: Task, table: Table): Rows['pages'] {
+  const { columns, primaryKey } = table
+  const keys = primaryKey.length > 0 ? primaryKey.map(printName) : ['_seq']
+  const size = primaryKey.length > 0 ? PAGES.keyed : PAGES.keyless
+  const items = [...new Set([...columns.map(({ name }) => printName(name)), ...keys])]
+  const from = `FROM ${tableText(table)}`
+  const select = `SELECT ${items.map((item, at) => `CAST(${item} AS TEXT) AS "${at}"`).join(', ')} ${from}`
+  const total = Number((await textsOf(link, `SELECT COUNT(*) ${from}`))[0]?.[0])
+  let last: readonly Text[] = []
+  let seen = 0
+  for (let most = FIRST_PAGE_ROWS; ; ) {
+    const conditions = last.map((_, at) => `${keys[at]} ${at === last.length - 1 ? '>' : '='} $${at + 1}`)
+    const where = last.length === 0 ? '' : `WHERE ${conditions.join(' AND ')}`
+    const sql = `${select} ${where} ORDER BY ${keys.join(', ')} LIMIT ${most}`
+    const { results, refusal, bytes } = await runSql(link, { sql, params: last }, 'read')
+    if (refusal !== null) {
+      if (most === 1)
+        throw new CliError(exitCodes.failed, `Cannot read ${tableText(table)}: ${refusal.message}`)
+      most = Math.ceil(most / 16)
+      continue
+    }
+    const rows = (results[0]?.rows ?? []) as readonly (readonly Text[])[]
+    tally.written += rows.length
+    seen += rows.length
+    listener.progress(`Exporting ${table.name}`, seen, total, (count) => amount(count, 'row'))
+    yield items.length > columns.length ? rows.map((row) => row.slice(0, -1)) : rows
+    if (rows.length < most && last.length <= 1) return
+    if (rows.length < most) last = last.slice(0, -1)
+    else {
+      last = keys.map((key) => rows.at(-1)?.[items.indexOf(key)] ?? null)
+      most = Math.max(1, Math.min(size.rows, 16 * most, Math.floor((most * size.bytes) / bytes)))
+    }
+  }
+}
+
+export async function queryRows({ link, tally }: Task, sql: string): Promise<Rows> {
+  checkQuery(sql)
+  const { schema = [], rows = [] } = await resultOf(link, { sql })
+  const columns = schema.map(({ name, data_type }, at) => {
+    const isRepeated = schema.findIndex((other) => other.name === name) < at
+    return plainColumn(isRepeated ? `${name}_${at + 1}` : name, typeIn(data_type))
+  })
+  tally.written += rows.length
+  async function* pages(): Rows['pages'] {
+    for (let at = 0; at < rows.length; at += PAGES.keyed.rows) {
+      const page = rows.slice(at, at + PAGES.keyed.rows)
+      yield page.map((row) => columns.map(({ type }, place) => textIn(row[place] ?? null, type)))
+    }
+  }
+  return { columns, primaryKey: [], pages: pages() }
+}
+
+/** An export changes nothing, and so may be asked again. */
+function checkQuery(sql: string): void {
+  let kinds: readonly string[]
+  try {
+    kinds = parse(sql).map(({ statement }) => statement.kind)
+  } catch (error) {
+    throw usageError(`--query: ${(error as Error).message}`)
+  }
+  if (kinds.length !== 1 || !READS.has(kinds[0] ?? '')) throw usageError('--query takes one SELECT')
+}
+
+function textIn(cell: Json, type: SqlType): Text {
+  if (cell === null || typeof cell === 'string') return cell
+  if (type.kind === 'bytes') return printValue(Buffer.from(cell as readonly number[]), type)
+  if (!TIME_KINDS.has(type.kind)) return writeJson(cell)
+  return printValue(cell instanceof JsonNumber ? integerOf(BigInt(cell.text)) : (cell as number), type)
+}

@@ -1,0 +1,97 @@
+/** What the cluster says of a table, asked so that everybody who may read it gets an answer. */
+import { suggestion } from '../../../lib/suggest.ts'
+import { printName } from '../../../sql/expression/print.ts'
+import type { SqlType } from '../../../sql/types/sql-type.ts'
+import { CliError, exitCodes, usageError } from '../../exit.ts'
+import { shown } from '../bad-input.ts'
+import type { ClusterLink } from '../cluster-link.ts'
+import { resultOf, textsOf, typeIn } from './sql-requests.ts'
+
+export interface TableName {
+  readonly namespace: string
+  readonly name: string
+}
+
+export interface Column {
+  readonly name: string
+  readonly type: SqlType
+  readonly isNullable: boolean
+  /** As SQL. */
+  readonly default: string | null
+  /** Of a VARCHAR; 0: any. */
+  readonly maxLength: number
+}
+
+export interface Table extends TableName {
+  readonly columns: readonly Column[]
+  readonly primaryKey: readonly string[]
+}
+
+/** Names are the same whatever their capitals. */
+const OF_TABLE = 'lower(table_schema) = lower($1) AND lower(table_name) = lower($2)'
+
+export function tableNamed(text: string): TableName {
+  const [, namespace = 'default', name] = /^(?:(\w+)\.)?(\w+)$/.exec(text.replaceAll('"', '')) ?? []
+  if (name === undefined) throw usageError(`${shown(text)} is no name of a table`, '--table shop.items')
+  return { namespace, name }
+}
+
+export function tableText({ namespace, name }: TableName): string {
+  return `${printName(namespace)}.${printName(name)}`
+}
+
+export function namesText(names: readonly string[]): string {
+  return names.map(printName).join(', ')
+}
+
+export function plainColumn(name: string, type: SqlType): Column {
+  return { name, type, isNullable: true, default: null, maxLength: 0 }
+}
+
+/** Null: there is none, as far as this user may know. */
+export async function findTable(link: ClusterLink, wanted: TableName): Promise<Table | null> {
+  const facts = await textsOf(
+    link,
+    `SELECT column_name, is_nullable, column_default, CAST(character_maximum_length AS TEXT), table_schema, table_name
+     FROM information_schema.columns WHERE ${OF_TABLE} ORDER BY ordinal_position`,
+    wanted.namespace,
+    wanted.name,
+  )
+  const [, , , , namespace, name] = facts[0] ?? []
+  if (namespace == null || name == null) return null
+  const names = facts.map(([column]) => column ?? '')
+  const { schema = [] } = await resultOf(link, {
+    sql: `SELECT ${namesText(names)} FROM ${tableText(wanted)} LIMIT 0`,
+  })
+  const keys = await textsOf(
+    link,
+    `SELECT column_name FROM information_schema.key_column_usage
+     WHERE ${OF_TABLE} AND constraint_name = table_name || '_pkey' ORDER BY ordinal_position`,
+    namespace,
+    name,
+  )
+  const columns = facts.map(([column, nullable, value = null, length], at) => ({
+    name: column ?? '',
+    type: typeIn(schema[at]?.data_type ?? 'Text'),
+    isNullable: nullable === 'YES',
+    default: value,
+    maxLength: Number(length ?? 0),
+  }))
+  return { namespace, name, columns, primaryKey: keys.map(([column]) => column ?? '') }
+}
+
+export async function describeTable(link: ClusterLink, wanted: TableName, remedy = ''): Promise<Table> {
+  const table = await findTable(link, wanted)
+  if (table !== null) return table
+  const named = ({ namespace, name }: TableName): string => `${namespace}.${name}`
+  const near = suggestion(named(wanted), (await allTables(link)).map(named))
+  throw new CliError(exitCodes.notFound, `There is no table ${named(wanted)}${near}`, remedy)
+}
+
+export async function allTables(link: ClusterLink): Promise<TableName[]> {
+  const rows = await textsOf(
+    link,
+    "SELECT table_schema, table_name FROM information_schema.tables WHERE table_type = 'BASE TABLE' ORDER BY 1, 2",
+  )
+  return rows.map(([namespace, name]) => ({ namespace: namespace ?? '', name: name ?? '' }))
+}

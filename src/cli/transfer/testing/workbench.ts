@@ -1,0 +1,123 @@
+/** Imports and exports in the process of a test, with files in a folder of its own. */
+import { readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import type { Connection } from '../../../client/connection.ts'
+import type { Reply } from '../../../client/reply.ts'
+import { itemsOf } from '../../restore-missing/large-forms.ts'
+import type { TargetOptions } from '../../target.ts'
+import { ClusterLink } from '../cluster-link.ts'
+import { runExport } from '../export.ts'
+import { runImport } from '../import.ts'
+import type { ExportOptions, ImportOptions } from '../options.ts'
+import type { ExportSummary, ImportSummary } from '../summary.ts'
+import { textsOf } from '../tables/sql-requests.ts'
+import type { Listener, Surroundings } from '../task.ts'
+
+/** Nobody looks on, and nobody interrupts, but for what is given. */
+export function surroundingsOf(listener: Partial<Listener> = {}, stop?: AbortSignal): Surroundings {
+  const never = new AbortController().signal
+  const silent = { progress: () => {}, note: () => {}, error: () => {} }
+  return { stop: stop ?? never, abort: never, listener: { ...silent, ...listener } }
+}
+
+export class Workbench {
+  readonly folder: string
+  readonly target: TargetOptions
+
+  constructor(folder: string, redisPort: number) {
+    this.folder = folder
+    this.target = { url: [`redis://127.0.0.1:${redisPort}`] }
+  }
+
+  path(name: string): string {
+    return join(this.folder, name)
+  }
+
+  /** Gives its path. */
+  write(name: string, content: string | Buffer): string {
+    writeFileSync(this.path(name), content)
+    return this.path(name)
+  }
+
+  read(name: string): string {
+    return readFileSync(this.path(name), 'utf8')
+  }
+
+  import(
+    source: string,
+    options: ImportOptions = {},
+    surroundings = surroundingsOf(),
+  ): Promise<ImportSummary> {
+    return runImport(source, options, this.target, surroundings)
+  }
+
+  export(name: string, options: ExportOptions = {}, surroundings = surroundingsOf()): Promise<ExportSummary> {
+    return runExport(this.path(name), options, this.target, surroundings)
+  }
+
+  /** The rows of its first result. */
+  async sql(text: string, ...params: string[]): Promise<readonly (readonly unknown[])[]> {
+    const link = await ClusterLink.open(this.target, surroundingsOf())
+    try {
+      return await textsOf(link, text, ...params)
+    } finally {
+      link.close()
+    }
+  }
+}
+
+/** What a summary says went wrong, one text for each. */
+export function troubleOf({ errors, stopped }: ImportSummary): string[] {
+  const told = errors.map(({ line, row, offset, message }) => `${line ?? row ?? offset ?? '-'}: ${message}`)
+  return stopped === null || errors.length > 0 ? told : [stopped.reason]
+}
+
+/** All that Redis' commands tell of the keys of some databases, by `database:key`; read by no code of an export. */
+export async function keysIn(connection: Connection, databases = [0, 3]): Promise<Record<string, unknown>> {
+  const found: Record<string, unknown> = {}
+  for (const database of databases) {
+    await connection.command('SELECT', database)
+    for (const reply of itemsOf(await connection.command('KEYS', '*'))) {
+      const key = reply.kind === 'bulk' ? reply.bytes : Buffer.alloc(0)
+      const expiresAt = plain(await connection.command('PEXPIRETIME', key))
+      found[`${database}:${key.toString('latin1')}`] = { expiresAt, value: await contentOf(connection, key) }
+    }
+  }
+  await connection.command('SELECT', 0)
+  return found
+}
+
+async function contentOf(connection: Connection, key: Buffer): Promise<unknown> {
+  const ask = async (name: string, ...args: (string | Buffer)[]): Promise<unknown[]> =>
+    plain(await connection.send([name, key, ...args])) as unknown[]
+  switch (plain(await connection.command('TYPE', key))) {
+    case 'hash': {
+      const pairs = ((await ask('HGETALL')) as string[][]).sort()
+      const names = pairs.map(([name = '']) => Buffer.from(name, 'latin1'))
+      const times = await ask('HPEXPIRETIME', 'FIELDS', `${names.length}`, ...names)
+      return pairs.map((pair, at) => [...pair, Array.isArray(times) ? times[at] : -1])
+    }
+    case 'set':
+      return { set: (await ask('SMEMBERS')).sort() }
+    case 'list':
+      return ask('LRANGE', '0', '-1')
+    case 'zset':
+      return ask('ZRANGE', '0', '-1', 'WITHSCORES')
+    case 'stream': {
+      const info = plain(await connection.command('XINFO', 'STREAM', key)) as string[][]
+      return [
+        info.filter(([name = '']) => /^(last-gen|max-del|entries)/.test(name)),
+        await ask('XRANGE', '-', '+'),
+      ]
+    }
+    default:
+      return ask('GET')
+  }
+}
+
+function plain(reply: Reply): unknown {
+  if (reply.kind === 'bulk') return reply.bytes.toString('latin1')
+  if (reply.kind === 'map') return reply.pairs.map((pair) => pair.map(plain))
+  if ('items' in reply) return reply.items.map(plain)
+  return 'value' in reply ? reply.value : 'text' in reply ? reply.text : null
+}

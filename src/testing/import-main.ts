@@ -1,0 +1,126 @@
+/**
+ * npm run bench:import -- [--lines N] [--table] [--kill]: lines of CSV into three nodes by the real command, as keys or
+ * as rows, then counted and looked at. Prints the rate and the importer's peak memory. --kill: the leader dies halfway.
+ */
+import assert from 'node:assert/strict'
+import { spawn } from 'node:child_process'
+import { createWriteStream, statSync } from 'node:fs'
+import { pipeline } from 'node:stream/promises'
+import { parseArgs } from 'node:util'
+import type { ImportSummary } from '../cli/transfer/summary.ts'
+import { Workbench } from '../cli/transfer/testing/workbench.ts'
+import { replyText } from '../client/reply.ts'
+import { grouped } from '../lib/grouped.ts'
+import { type TestCluster, withCluster } from './processes/cluster.ts'
+import { machine } from './processes/figures.ts'
+import type { NodeProcess } from './processes/node-process.ts'
+import { pause } from './processes/wait.ts'
+
+const SAMPLES = 1_000
+const WRITTEN_LINES = 10_000
+const TABLE = 'bench.people'
+const PROGRAM = new URL('../program/main.js', import.meta.url).href
+/** The command line, which tells at its end the most memory that it has had, in KiB. */
+const ENTRY = `import { runCli } from '${PROGRAM}'; await runCli(process.argv); console.log(process.resourceUsage().maxRSS)`
+
+const { values: flags } = parseArgs({
+  options: {
+    lines: { type: 'string', default: '10000000' },
+    table: { type: 'boolean' },
+    kill: { type: 'boolean' },
+  },
+})
+const lines = Number(flags.lines)
+assert.ok(Number.isSafeInteger(lines) && lines > 0, '--lines wants a number')
+const isTable = flags.table === true
+
+/** Keys have 16 bytes and come in no order; rows come by their ids, as from another database. */
+function cellsOf(line: number): readonly string[] {
+  const mixed = (Math.imul(line, 0x9e3779b1) >>> 0).toString(16).padStart(8, '0')
+  if (!isTable) return [`user:${mixed}:${mixed.slice(0, 2)}`, `value ${line} of ${mixed}`.padEnd(32, '.')]
+  return [`${line}`, `name ${mixed}`, `${line % 1_000}.25`, `2024-01-${10 + (line % 20)} 12:00:00`]
+}
+
+function* content(): Generator<string> {
+  yield isTable ? 'id,name,balance,seen\n' : 'key,value\n'
+  for (let from = 0; from < lines; from += WRITTEN_LINES) {
+    const length = Math.min(WRITTEN_LINES, lines - from)
+    yield Array.from({ length }, (_, at) => `${cellsOf(from + at).join(',')}\n`).join('')
+  }
+}
+
+async function imported(
+  bench: Workbench,
+  path: string,
+): Promise<{ summary: ImportSummary; peakKiB: number }> {
+  const words = [
+    '-u',
+    ...(bench.target.url ?? []),
+    'import',
+    path,
+    '--json',
+    ...(isTable ? ['--table', TABLE] : []),
+  ]
+  const child = spawn(process.execPath, ['--input-type=module', '-e', ENTRY, 'kvorum', ...words], {
+    stdio: ['ignore', 'pipe', 'inherit'],
+  })
+  const [summary = '', peak] = `${Buffer.concat(await child.stdout.toArray())}`.split('\n')
+  return { summary: JSON.parse(summary), peakKiB: Number(peak) }
+}
+
+async function countAt(node: NodeProcess, bench: Workbench): Promise<number> {
+  if (!isTable) return Number(replyText(await node.command('DBSIZE')))
+  return Number((await bench.sql(`SELECT COUNT(*) FROM ${TABLE}`))[0]?.[0])
+}
+
+async function verify(node: NodeProcess, bench: Workbench): Promise<void> {
+  assert.equal(await countAt(node, bench), lines)
+  const sampled = Array.from({ length: SAMPLES }, (_, at) =>
+    cellsOf(Math.round((at * (lines - 1)) / (SAMPLES - 1))),
+  )
+  for (const [key = '', ...wanted] of sampled) {
+    const found = isTable
+      ? (await bench.sql(`SELECT name, balance, CAST(seen AS TEXT) FROM ${TABLE} WHERE id = $1`, key))[0]
+      : [replyText(await node.command('GET', key))]
+    assert.deepEqual(found, wanted)
+  }
+}
+
+async function measure(cluster: TestCluster): Promise<void> {
+  const leader = await cluster.leader()
+  const follower = cluster.others(leader)[0] as NodeProcess
+  const [bench, witness] = [leader, follower].map(
+    ({ options }) => new Workbench(cluster.folder, options.redisPort),
+  )
+  assert.ok(bench !== undefined && witness !== undefined)
+  const path = bench.path('lines.csv')
+  await pipeline(content(), createWriteStream(path))
+  if (isTable) {
+    await bench.sql(`CREATE SCHEMA bench;
+      CREATE TABLE ${TABLE} (id BIGINT PRIMARY KEY, name TEXT, balance DECIMAL(10, 2), seen TIMESTAMP)`)
+  }
+  const { cores, load1 } = machine()
+  let isOver = false
+  const running = imported(bench, path).finally(() => {
+    isOver = true
+  })
+  while (flags.kill === true && leader.isRunning && !isOver) {
+    if ((await countAt(follower, witness)) >= lines / 2) await leader.kill()
+    else await pause(200)
+  }
+  const { summary, peakKiB } = await running
+  assert.equal(summary.exit_status, 0, JSON.stringify(summary))
+  await verify(follower, witness)
+  const megabytes = (bytes: number): string => `${Math.round(bytes / 1e6)} MB`
+  console.log(
+    `${grouped(lines)} lines of CSV (${megabytes(statSync(path).size)}) as ${summary.unit}s into three nodes`,
+  )
+  console.log(`  ${summary.seconds.toFixed(1)} s, ${grouped(summary.per_second)} lines a second`)
+  console.log(`  the importer's peak memory: ${megabytes(peakKiB * 1024)}`)
+  if (!leader.isRunning) console.log('  the leader, to which it talked, was killed halfway')
+  console.log(
+    `  counted, and ${SAMPLES} of them compared, at another node; ${cores} cores, load ${load1} before`,
+  )
+}
+
+await withCluster({}, measure)
