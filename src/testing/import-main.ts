@@ -21,7 +21,8 @@ const WRITTEN_LINES = 10_000
 const TABLE = 'bench.people'
 const PROGRAM = new URL('../program/main.js', import.meta.url).href
 /** The command line, which tells at its end the most memory that it has had, in KiB. */
-const ENTRY = `import { runCli } from '${PROGRAM}'; await runCli(process.argv); console.log(process.resourceUsage().maxRSS)`
+const ENTRY = `import { runCli } from '${PROGRAM}'; await runCli(process.argv)
+  console.log(process.resourceUsage().maxRSS)`
 
 const { values: flags } = parseArgs({
   options: {

@@ -6,6 +6,7 @@ import { randomUUID } from 'node:crypto'
 import { Agent, type IncomingMessage, request as requestPlain } from 'node:http'
 import { request as requestSecure, Agent as SecureAgent } from 'node:https'
 import { setTimeout as pause } from 'node:timers/promises'
+import { limits } from '../../protocol/limits.ts'
 import { CliError, exitCodes } from '../exit.ts'
 import { type SqlServer, sqlServers } from '../sql/servers.ts'
 import type { TargetOptions } from '../target.ts'
@@ -39,6 +40,15 @@ export interface HttpAnswer {
   readonly isRepeated: boolean
 }
 
+const TOO_LARGE: HttpAnswer = {
+  status: 413,
+  text: JSON.stringify({
+    error: { message: `it takes more than the ${limits.jsonBodyBytes} bytes of a request` },
+  }),
+  isLost: false,
+  isRepeated: false,
+}
+
 interface Request {
   readonly path: string
   /** Null: a GET. */
@@ -62,6 +72,7 @@ export class ClusterLink {
   }
   #at = 0
   #wasReached = false
+  #isClosed = false
 
   static async open(target: TargetOptions, surroundings: Surroundings): Promise<ClusterLink> {
     return new ClusterLink(await sqlServers(target, {}), surroundings)
@@ -77,17 +88,21 @@ export class ClusterLink {
   }
 
   /** Throws UnknownOutcome, or CliError when nothing was applied. */
-  post(path: string, body: object, repetition: Repetition): Promise<HttpAnswer> {
+  async post(path: string, json: object, repetition: Repetition): Promise<HttpAnswer> {
+    const body = Buffer.from(JSON.stringify(json))
+    // A node would hang up on it, and leave its outcome open.
+    if (body.length > limits.jsonBodyBytes) return TOO_LARGE
     const idempotencyKey = repetition === 'once' ? randomUUID() : ''
-    return this.#insist({ path, body: Buffer.from(JSON.stringify(body)), repetition, idempotencyKey })
+    return this.#insist({ path, body, repetition, idempotencyKey })
   }
 
   close(): void {
+    this.#isClosed = true
     for (const agent of Object.values(this.#agents)) agent.destroy()
   }
 
   async #insist(request: Request): Promise<HttpAnswer> {
-    const { stop, abort, listener } = this.#surroundings
+    const { abort, listener } = this.#surroundings
     const sinceMs = performance.now()
     let isOpen = false
     let isTold = false
@@ -102,7 +117,7 @@ export class ClusterLink {
       const waitedMs = performance.now() - sinceMs
       const isOver = waitedMs > GIVE_UP_MS || abort.aborted
       if (isOpen && (isOver || request.repetition === 'unsafe')) throw new UnknownOutcome(reason)
-      if (!isOpen && (abort.aborted || (stop.aborted && waitedMs > TELL_MS))) {
+      if (abort.aborted || this.#isClosed) {
         throw new CliError(exitCodes.interrupted, `Interrupted while waiting for the cluster: ${reason}`)
       }
       if (isOver) throw new CliError(exitCodes.noQuorum, `No request was taken for two minutes: ${reason}`)

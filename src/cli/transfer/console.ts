@@ -13,6 +13,8 @@ import type { Listener, Surroundings } from './task.ts'
 const SIGNALS = ['SIGINT', 'SIGTERM'] as const
 /** Who has waited so long after Ctrl-C is told why. */
 const SLOW_END_MS = 1_000
+/** npx and timeout pass on a signal that this process has got already. */
+const ECHO_MS = 250
 
 export async function importCommand(
   source: string,
@@ -25,7 +27,10 @@ export async function importCommand(
   if (isJson) return print(JSON.stringify(summary))
   const { stopped, errors, error_count } = summary
   if (error_count > errors.length) note(`${error_count - errors.length} more errors are not shown.`)
-  if (stopped !== null) tellError(stopped.reason, stopped.remedy)
+  // Errors of the input were told as they came.
+  if (stopped?.reason.startsWith('Stopped') === true)
+    note(`${[stopped.reason, stopped.remedy].filter(Boolean).join(': ')}.`)
+  else if (stopped !== null) tellError(stopped.reason, stopped.remedy)
   tellWarnings(summary.warnings)
   print(importText(summary))
 }
@@ -47,7 +52,10 @@ async function watched<T>(isJson: boolean, run: (surroundings: Surroundings) => 
   const [stop, abort] = [new AbortController(), new AbortController()]
   const listener = new Screen(isJson)
   let timer: NodeJS.Timeout | undefined
+  let lastMs = Number.NEGATIVE_INFINITY
   const interrupt = (): void => {
+    if (performance.now() - lastMs < ECHO_MS) return
+    lastMs = performance.now()
     // A third one ends the process, whatever it does.
     if (stop.signal.aborted) forget()
     else

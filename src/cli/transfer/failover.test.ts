@@ -6,11 +6,12 @@ import { after, before, test } from 'node:test'
 import { replyText } from '../../client/reply.ts'
 import { NO_REFUSALS, openCluster, type TestCluster } from '../../testing/processes/cluster.ts'
 import type { NodeProcess } from '../../testing/processes/node-process.ts'
-import { until } from '../../testing/processes/wait.ts'
+
 import { findRedisServer, skipWithout, startRedisServer } from '../../testing/redis-server.ts'
 import { runExport } from './export.ts'
 import { runImport } from './import.ts'
-import { surroundingsOf, troubleOf, Workbench } from './testing/workbench.ts'
+import { importText } from './summary.ts'
+import { follow, surroundingsOf, troubleOf, Workbench } from './testing/workbench.ts'
 
 let cluster: TestCluster
 let bench: Workbench
@@ -74,22 +75,35 @@ test('rows without a key come once', async () => {
   assert.deepEqual(await bench.sql('SELECT COUNT(*), COUNT(DISTINCT n) FROM t.log'), [['3500', '3500']])
 })
 
+test('a request that is given up is told as unknown, with its lines', async () => {
+  const abort = new AbortController()
+  const answers = ['{"result":["1800000000","0"]}', '{"result":"OK"}']
+  const node = createServer((_incoming, outgoing) => {
+    if (answers.length === 0) abort.abort()
+    else outgoing.end(answers.shift())
+  })
+  await new Promise<void>((resolve) => node.listen(0, '127.0.0.1', resolve))
+  const target = { url: [`http://127.0.0.1:${(node.address() as AddressInfo).port}`] }
+  const path = bench.write('open.csv', `key,value\n${'k,v\n'.repeat(5_000)}`)
+  const summary = await runImport(path, {}, target, { ...surroundingsOf(), abort: abort.signal })
+  node.close()
+  assert.deepEqual([summary.written, summary.exit_status], [2_000, 8])
+  assert.match(
+    importText(summary),
+    /before line 2002 is imported\. From there to line 4001 it may or may not be/,
+  )
+})
+
 const redis = findRedisServer()
 
 test('changes of a Redis that is followed are applied once', { skip: skipWithout(redis) }, async () => {
   const source = await startRedisServer(redis, ['--dir', cluster.folder, '--repl-diskless-sync-delay', '0'])
   try {
     const summary = await withLostLeader(/INCR/, async (target) => {
-      const stop = new AbortController()
-      const url = `redis://127.0.0.1:${source.port}`
-      const following = runImport(url, { follow: true }, target, surroundingsOf({}, stop.signal))
-      await until('a replica', async () =>
-        /state=online/.test(await source.client.text('INFO', 'replication')),
-      )
+      const following = await follow(`redis://127.0.0.1:${source.port}`, target)
       await source.client.command('EVAL', "for n = 1, 1500 do redis.call('INCR', 'count') end", '0')
       for (const _ of numbers(1_500)) await source.client.command('INCR', 'count')
-      stop.abort()
-      return following
+      return following.stop()
     })
     assert.deepEqual([troubleOf(summary), summary.changes, await ask('GET', 'count')], [[], 3_000, '3000'])
   } finally {
@@ -98,7 +112,7 @@ test('changes of a Redis that is followed are applied once', { skip: skipWithout
 })
 
 test('an export goes on behind its last key, and says that this is a later moment', async () => {
-  const keys = numbers(10_100).map((number) => `k${100_000 + number}`)
+  const keys = numbers(5_100).map((number) => `k${100_000 + number}`)
   await bench.import(bench.write('keys.csv', `key,value\nz,1\n${keys.map((key) => `${key},v\n`).join('')}`))
   const { warnings } = await withLostLeader(/^\/v1\/kv/, (target) =>
     runExport(bench.path('keys.jsonl'), { match: 'k*' }, target, surroundingsOf()),

@@ -102,6 +102,9 @@ async function summarized(
     () => null,
     (error) => failureOf(error, loader),
   )
+  if (failure === null && loader.next === 0 && tally.expired === 0 && input !== null) {
+    tally.warn(`Nothing to import was found in ${name}`)
+  }
   const { written, skipped, expired, changes, warnings } = tally
   const seconds = (performance.now() - sinceMs) / 1000
   return {
@@ -135,7 +138,7 @@ function failureOf(error: unknown, loader: Loader): CliError {
   if (error instanceof CliError) return error
   if (error instanceof BadInput) {
     loader.tell(error)
-    return new CliError(exitCodes.failed, 'Nothing behind that can be read')
+    return new CliError(exitCodes.failed, 'Stopped: nothing behind that error can be read')
   }
   const { message } = error as Error
   if (!(error instanceof UnknownOutcome)) return new CliError(exitCodeOf(error), message)

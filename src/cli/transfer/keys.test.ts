@@ -9,7 +9,7 @@ import { openCluster, type TestCluster } from '../../testing/processes/cluster.t
 import { until } from '../../testing/processes/wait.ts'
 import { findRedisServer, skipWithout, startRedisServer } from '../../testing/redis-server.ts'
 import { runCli, startCli } from '../testing/run-cli.ts'
-import { keysIn, surroundingsOf, troubleOf, Workbench } from './testing/workbench.ts'
+import { follow, keysIn, surroundingsOf, troubleOf, Workbench } from './testing/workbench.ts'
 
 const LATER = Date.now() + 3_600_000
 const BYTES = Buffer.of(0xff, 0, 0x22, 0x0a)
@@ -125,6 +125,25 @@ describe('export, then import', () => {
     await bench.import(bench.path('texts.csv'))
     assert.deepEqual(await keysIn(node), wanted)
     assert.equal((await bench.export('texts.csv', { force: true, match: 'e*g' })).written, 1)
+  })
+
+  test('leaves the file that was there when it is interrupted', async () => {
+    await node.command('MSET', 'a', 1, 'b', 2)
+    bench.write('kept.jsonl', 'old')
+    const stop = new AbortController()
+    const surroundings = surroundingsOf({ progress: () => stop.abort() }, stop.signal)
+    await assert.rejects(bench.export('kept.jsonl', { force: true }, surroundings), { exitCode: 130 })
+    const left = readdirSync(bench.folder).filter((name) => name.startsWith('kept'))
+    assert.deepEqual([left, bench.read('kept.jsonl')], [['kept.jsonl'], 'old'])
+  })
+
+  test('of a large hash leaves out the fields that have expired meanwhile', async () => {
+    const value = [...MANY.map((number) => [`f${number}`, 'v', '2001-01-01T00:00:00Z']), ['stays', 'v']]
+    const summary = await bench.import(
+      bench.write('hash.jsonl', JSON.stringify({ key: 'h', type: 'hash', value })),
+    )
+    assert.deepEqual(troubleOf(summary), [])
+    assert.deepEqual(await keysIn(node), { '0:h': { expiresAt: -1, value: [['stays', 'v', -1]] } })
   })
 
   test('of a collection whose last line is missing leaves nothing of it', async () => {
@@ -353,9 +372,7 @@ describe('a running Redis', { skip: skipWithout(REDIS['7.4']) }, () => {
   test('is followed up to Ctrl-C, and alone says when a key is over', async () => {
     await withRedis(REDIS['7.4'], [], async (redis, url) => {
       await redis.command('SET', 'session', 'v', 'PXAT', LATER)
-      const stop = new AbortController()
-      const following = bench.import(url, { follow: true }, surroundingsOf({}, stop.signal))
-      await until('the snapshot', async () => (await get('session')) === 'v')
+      const following = await follow(url, bench.target)
       assert.ok(Number(replyText(await node.command('PEXPIRETIME', 'session'))) > 2 ** 52)
       assert.match(troubleOf(await bench.import(url, { follow: true })).join(), /The cluster has keys/)
       await fill(redis)
@@ -369,8 +386,7 @@ describe('a running Redis', { skip: skipWithout(REDIS['7.4']) }, () => {
       ]
       for (const words of changes) await redis.send(words)
       await until('a key to be over', async () => (await redis.command('GET', 'brief')).kind === 'null')
-      stop.abort()
-      const summary = await following
+      const summary = await following.stop()
       assert.deepEqual([troubleOf(summary), summary.exit_status], [[], 0])
       assert.deepEqual(await keysIn(node), await keysIn(redis))
     })

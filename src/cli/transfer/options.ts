@@ -100,6 +100,7 @@ const BELONGINGS: readonly (readonly [readonly Flag[], RegExp, string])[] = [
 ]
 
 export function checkFlags(work: Work, options: ImportOptions & ExportOptions): void {
+  if (options.header === false && !work.startsWith('csv')) throw usageError('--no-header belongs to CSV')
   for (const [flags, pattern, what] of BELONGINGS) {
     const given = flags.find((flag) => options[flag] !== undefined)
     if (given !== undefined && !pattern.test(work)) throw usageError(`${flagText(given)} belongs to ${what}`)

@@ -60,11 +60,12 @@ export function importText(summary: ImportSummary): string {
   return [`${[head, ...others].join('; ')}.`, ...stopText(summary)].join('\n')
 }
 
-function stopText({ stopped, dry_run, written, skipped, error_count }: ImportSummary): string[] {
+function stopText({ stopped, dry_run, written, skipped, errors }: ImportSummary): string[] {
   if (stopped === null || dry_run) return []
   const { place, resume_at, unknown_to } = stopped
   if (place === null) return written > 0 || unknown_to !== null ? ['The copy is not complete.'] : []
-  const before = `What stands before ${place} ${resume_at} is imported${error_count > 1 ? ', but for the errors' : ''}`
+  const hasGaps = errors.some((error) => (error[place] ?? Number.NaN) < (resume_at ?? 0))
+  const before = `What stands before ${place} ${resume_at} is imported${hasGaps ? ', but for the errors' : ''}`
   if (unknown_to !== null) {
     return [`${before}. From there to ${place} ${unknown_to} it may or may not be; nothing behind that is.`]
   }

@@ -246,7 +246,8 @@ describe('Parquet', { skip: skipWithoutDuckDb() }, () => {
       const path = bench.path(`${codec}.parquet`)
       askDuckDb(`COPY (SELECT n::INT AS id, 18446744073709551615::UBIGINT AS huge, 0.1::FLOAT AS single,
         -12345678901234567890.12::DECIMAL(30, 2) AS price, TIMESTAMP_NS '2024-01-02 03:04:05.678901234' AS stamp,
-        'text ' || n AS words, [1.10::DECIMAL(4, 2), NULL] AS list, {'day': DATE '2024-01-02', 'in': [[1], []]} AS nested,
+        'text ' || n AS words, [1.10::DECIMAL(4, 2), NULL] AS list,
+        {'day': DATE '2024-01-02', 'in': [[1], []]} AS nested,
         MAP {'k': 9007199254740993} AS pairs, NULLIF(n, 2500)::SMALLINT AS gap FROM range(2501) t(n))
         TO '${path}' (COMPRESSION ${codec}, ROW_GROUP_SIZE 2048)`)
       const summary = await bench.import(path, { table: `t.${codec}`, create: true, resumeAt: 2_000 })

@@ -40,6 +40,7 @@ export const TOGETHER: readonly (readonly string[])[] = [
     'docs/deploy.md',
     'docs/sql.md',
     'docs/live.md',
+    'docs/import.md',
     'docs/users.md',
   ],
   ['docs/migrate/simple-kv.md', 'docs/docker.md'],

@@ -63,8 +63,10 @@ export class Input {
   }
 
   async close(): Promise<void> {
-    if (this.file !== null) await this.file.close()
-    else if (this.#isRead) process.stdin.destroy()
+    if (this.file === null && this.#isRead) process.stdin.destroy()
+    const closed = this.file?.close().catch(() => {})
+    // A named pipe closes only when its writer has said something more.
+    if (this.size > 0) await closed
   }
 
   async *#stored(): AsyncGenerator<Buffer> {

@@ -36,14 +36,17 @@ export class GrowingCollection {
 
   async add(record: PartRecord, rule: ConflictRule): Promise<Sent & { readonly taken: number }> {
     const name = this.#name
-    const { key, expiresAt, part, isLast } = record
+    const { type, key, expiresAt, part, isLast } = record
     const commands = [
       // Fails when the lease has ended: what would be there then is a part only.
       ...(part === 1 ? [] : [['RENAME', name, name]]),
+      // A field of its own keeps a hash there whose first fields have all expired.
+      ...(type === 'hash' ? [['HSET', name, name, '']] : []),
       ...additionsOf(name, record),
       ['PEXPIRE', name, `${LEASE_MS}`],
     ]
     if (isLast) {
+      if (type === 'hash') commands.push(['HDEL', name, name])
       commands.push(expiresAt === 0 ? ['PERSIST', name] : ['PEXPIREAT', name, `${expiresAt}`])
       commands.push([rule === 'replace' ? 'RENAME' : 'RENAMENX', name, key])
     }

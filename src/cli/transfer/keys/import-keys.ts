@@ -8,7 +8,7 @@ import { textOf } from '../files/text.ts'
 import type { Loader } from '../loader.ts'
 import type { ImportOptions, Work } from '../options.ts'
 import { keysInRdbFile } from '../rdb/rdb-file.ts'
-import type { Task } from '../task.ts'
+import { type Task, unlessStopped } from '../task.ts'
 import { keysInCsv, POSITIONAL_NAMES } from './csv-keys.ts'
 import { keysInJson } from './json-keys.ts'
 import { KeyCommands } from './key-commands.ts'
@@ -33,7 +33,7 @@ export async function importKeyFile(
     const csv = { nulls: [], namesOf: (width: number) => POSITIONAL_NAMES.slice(0, Math.max(2, width)) }
     records =
       work === 'csv keys'
-        ? keysInCsv(await openCsv(texts, options, csv), wishes)
+        ? keysInCsv(await unlessStopped(openCsv(texts, options, csv), task.stop), wishes)
         : keysInJson(openJsonLines(texts), wishes)
   }
   await loadKeys(task, loader, records, wishes)
@@ -54,7 +54,13 @@ export async function loadKeys(
   const pattern = match === undefined ? null : Buffer.from(match)
   const wanted = converted(records, (record) => {
     const { key, expiresAt } = record
-    if (record.place < resumeAt || (database !== undefined && record.database !== database)) return null
+    if (record.place < resumeAt) return null
+    if (database !== undefined && record.database !== database) {
+      tally.warn(
+        `Only database ${database} was asked for: the keys of database ${record.database} are left out`,
+      )
+      return null
+    }
     if (pattern !== null && !globMatches(pattern, bytesOf(key))) return null
     if (expiresAt !== 0 && expiresAt <= nowMs()) {
       if (isLast(record)) tally.expired++

@@ -1,4 +1,4 @@
-/** The keys of a cluster on their way out: strings as a listing has them, collections as they are when it names them. */
+/** The keys of a cluster on their way out: strings as a listing has them, collections as they are a moment later. */
 import type { Reply } from '../../../client/reply.ts'
 import { globMatches } from '../../../engine/commands/glob.ts'
 import { decodeDump } from '../../../engine/values/any/rdb/dump-form.ts'

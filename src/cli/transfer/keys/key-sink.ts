@@ -91,7 +91,7 @@ export class KeySink implements Sink<KeyRecord> {
     const first = records[0] as KeyRecord
     if (this.#task.isDryRun) return this.#foreseen(records, await this.#existing(records))
     if (first.type === 'string' || first.part === 1) await this.close()
-    if (!isWhole(first)) return this.#writePart(first as PartRecord)
+    if (!isOneCommand(first)) return this.#writePart(first as PartRecord)
     if (records.some(isTyped)) return this.#writeTyped(records as readonly StringRecord[])
     if (
       this.#rule === 'replace' &&
@@ -170,6 +170,11 @@ export class KeySink implements Sink<KeyRecord> {
       return outcome
     }
   }
+}
+
+/** A dump is one argument, which has a limit of its own. */
+function isOneCommand(record: KeyRecord): boolean {
+  return record.type === 'string' || (isWhole(record) && weightOf(record) < limits.valueBytes / 2)
 }
 
 function isTyped(record: KeyRecord): boolean {

@@ -4,6 +4,7 @@ import type { Input } from '../files/input.ts'
 import { linesOf, textOf } from '../files/text.ts'
 import type { Loader, Sent, Sink } from '../loader.ts'
 import type { ImportOptions } from '../options.ts'
+import { amount } from '../summary.ts'
 import type { Task } from '../task.ts'
 import { runSql, type SqlRefusal } from './sql-requests.ts'
 import { type Statement, statementsIn, withLine } from './statement-file.ts'
@@ -26,20 +27,33 @@ const REPEATABLE = new Set([
 /** The cluster does not know them again, but it says that what they make is there. */
 const MAKERS = new Set(['create table', 'create namespace', 'create index'])
 
-export function importStatements(
+export async function importStatements(
   task: Task,
   loader: Loader,
   input: Input,
   options: ImportOptions,
 ): Promise<void> {
   const statements = statementsIn(linesOf(textOf(input.chunks(), options.encoding)))
-  return loader.load(statements, new StatementSink(task), task.stop)
+  const sink = new StatementSink(task)
+  try {
+    await loader.load(statements, sink, task.stop)
+  } catch (error) {
+    const { line, count } = sink.last
+    if (line === loader.next && !task.isDryRun) {
+      task.tally.warn(
+        `Of line ${line}, where it stopped, ${amount(count, 'statement')} did run: remove them to go on`,
+      )
+    }
+    throw error
+  }
 }
 
 class StatementSink implements Sink<Statement> {
   readonly recordsMax = SHARED_STATEMENTS
   readonly #task: Task
   readonly #trial: StatementTrial
+  /** How many statements were run of the last line that had any. */
+  last = { line: -1, count: 0 }
 
   constructor(task: Task) {
     this.#task = task
@@ -62,6 +76,9 @@ class StatementSink implements Sink<Statement> {
     const refusal = await (this.#task.isDryRun ? this.#trial.refusalOf(first) : this.#run(statements))
     if (refusal === null) {
       this.#task.tally.written += statements.length
+      for (const { place } of statements) {
+        this.last = { line: place, count: place === this.last.line ? this.last.count + 1 : 1 }
+      }
       return { done: statements.length, refusal: null }
     }
     const message = withLine(refusal.message, first.place, refusal.line)

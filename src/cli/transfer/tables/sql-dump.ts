@@ -146,7 +146,8 @@ async function* insertsOf(table: TableName, { columns, pages }: Rows, isOverridi
   const statement = (): string => `${head}\n${tuples.join(',\n')};\n`
   for await (const rows of pages) {
     for (const row of rows) {
-      const tuple = `(${row.map((text, at) => (text === null ? 'NULL' : areBare[at] ? text : printText(text))).join(', ')})`
+      const literals = row.map((text, at) => (text === null ? 'NULL' : areBare[at] ? text : printText(text)))
+      const tuple = `(${literals.join(', ')})`
       if (tuples.length === most || (tuples.length > 0 && length + tuple.length > INSERT_LENGTH)) {
         yield statement()
         tuples = []

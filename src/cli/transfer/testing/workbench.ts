@@ -20,6 +20,26 @@ export function surroundingsOf(listener: Partial<Listener> = {}, stop?: AbortSig
   return { stop: stop ?? never, abort: never, listener: { ...silent, ...listener } }
 }
 
+/** Follows the Redis at `url`; settles when its snapshot is in. `stop` is Ctrl-C, and gives what came of it. */
+export async function follow(
+  url: string,
+  target: TargetOptions,
+): Promise<{ stop(): Promise<ImportSummary> }> {
+  const interruption = new AbortController()
+  let note = (_text: string): void => {}
+  const isFollowing = new Promise<void>((resolve) => {
+    note = (text) => text.includes('following') && resolve()
+  })
+  const summary = runImport(url, { follow: true }, target, surroundingsOf({ note }, interruption.signal))
+  await Promise.race([isFollowing, summary])
+  return {
+    stop: () => {
+      interruption.abort()
+      return summary
+    },
+  }
+}
+
 export class Workbench {
   readonly folder: string
   readonly target: TargetOptions
