@@ -4,8 +4,8 @@ import { resolve } from 'node:path'
 import { type Command, InvalidArgumentError, Option } from 'commander'
 import { hostName, nodeName } from '../server/config-values.ts'
 import { CA_NAME, pathsOf } from './cert/paths.ts'
-import { CliError, exitCodes, print } from './exit.ts'
-import { wholeNumber, withExamples } from './verb.ts'
+import { CliError, exitCodes, narrate, printResult } from './exit.ts'
+import { wholeNumber, withExamples, withJson } from './verb.ts'
 
 const DEFAULT_FOLDER = './kvorum-certs'
 const CA_DAYS = 3_650
@@ -46,8 +46,7 @@ export function addCertCommands(program: Command): void {
     .description('Make the certificate of a client.')
     .option('--renew', 'Keep the key, replace the certificate.')
     .action((name: string, options: Options) => makeClient(name, options))
-  cert
-    .command('revoke [names...]')
+  withJson(cert.command('revoke [names...]'), 'crl, the path of the list')
     .description('Take back every certificate of these names; without names, write the list as it is.')
     .option('--out <DIR>', 'Folder of the authority and of what it signs.', DEFAULT_FOLDER)
     .action((names: readonly string[], options: Options) => revokeNames(names, options))
@@ -57,14 +56,14 @@ async function revokeNames(names: readonly string[], options: Pick<Options, 'out
   for (const name of names) requireName(name)
   const { revoke } = await import('./cert/revoke.ts')
   const path = revoke(options.out, names, Date.now())
-  print(`Wrote ${path}.`)
-  print('Next: copy it to every node, and kill -HUP those that read it already.')
-  print(`The others: tls_crl = "${resolve(path)}" in the configuration file, then kill -HUP;`)
-  print('or restart them with --tls-crl.')
+  printResult({ crl: path }, `Wrote ${path}.`)
+  narrate('Next: copy it to every node, and kill -HUP those that read it already.')
+  narrate(`The others: tls_crl = "${resolve(path)}" in the configuration file, then kill -HUP;`)
+  narrate('or restart them with --tls-crl.')
 }
 
 function common(command: Command, days: number): Command {
-  return command
+  return withJson(command, 'the paths of what was written')
     .option('--out <DIR>', 'Folder of the authority and of what it signs.', DEFAULT_FOLDER)
     .addOption(
       new Option('--days <COUNT>', 'How long it is valid.').argParser(wholeNumber(1, DAYS_MAX)).default(days),
@@ -74,8 +73,11 @@ function common(command: Command, days: number): Command {
 async function makeCa(options: Options): Promise<void> {
   const { makeAuthority } = await import('./cert/files.ts')
   const made = makeAuthority(options.out, options.days)
-  print(`Made ${made.cert} (for every node and client) and ${made.key} (keep it to yourself).`)
-  print(`Next: kvorum cert node NAME --host HOST${outOption(options)}`)
+  printResult(
+    { cert: made.cert, key: made.key },
+    `Made ${made.cert} (for every node and client) and ${made.key} (keep it to yourself).`,
+  )
+  narrate(`Next: kvorum cert node NAME --host HOST${outOption(options)}`)
 }
 
 async function makeNode(name: string, options: Options): Promise<void> {
@@ -87,8 +89,11 @@ async function makeNode(name: string, options: Options): Promise<void> {
   const made = makeCertificate({ ...wanted(options), use: 'node', name, hosts, renew })
   if (renew) return sayRenewed(made.cert)
   const ca = pathsOf(options.out, CA_NAME).cert
-  print(`Made ${made.cert} and ${made.key}, for ${hosts.join(', ')}.`)
-  print(`Next: kvorum start --node-id ${name} ${flagsOf(made, ca)}`)
+  printResult(
+    { cert: made.cert, key: made.key, ca, hosts },
+    `Made ${made.cert} and ${made.key}, for ${hosts.join(', ')}.`,
+  )
+  narrate(`Next: kvorum start --node-id ${name} ${flagsOf(made, ca)}`)
 }
 
 async function makeClient(name: string, options: Options): Promise<void> {
@@ -98,13 +103,13 @@ async function makeClient(name: string, options: Options): Promise<void> {
   const made = makeCertificate({ ...wanted(options), use: 'client', name, hosts: [], renew })
   if (renew) return sayRenewed(made.cert)
   const ca = pathsOf(options.out, CA_NAME).cert
-  print(`Made ${made.cert} and ${made.key}.`)
-  print(`Next: redis-cli --tls --cacert ${ca} --cert ${made.cert} --key ${made.key}`)
+  printResult({ cert: made.cert, key: made.key, ca }, `Made ${made.cert} and ${made.key}.`)
+  narrate(`Next: redis-cli --tls --cacert ${ca} --cert ${made.cert} --key ${made.key}`)
 }
 
 function sayRenewed(path: string): void {
-  print(`Renewed ${path}.`)
-  print('Next: kill -HUP the node that uses it; its connections stay.')
+  printResult({ cert: path, renewed: true }, `Renewed ${path}.`)
+  narrate('Next: kill -HUP the node that uses it; its connections stay.')
 }
 
 function wanted(options: Options): { folder: string; days: number } {

@@ -6,7 +6,7 @@ import { launchCluster } from './cluster/launch.ts'
 import { compatInline, DEFAULT_FOLDER, findNode, type LayoutWishes, requireLayout } from './cluster/layout.ts'
 import { withLock } from './cluster/lock.ts'
 import { showLogs } from './cluster/logs.ts'
-import { PORT_MAX, wholeNumber, withExamples } from './verb.ts'
+import { PORT_MAX, wholeNumber, withExamples, withJson } from './verb.ts'
 
 const NODES_MAX = 9
 
@@ -27,15 +27,21 @@ export function addClusterCommands(program: Command): void {
   ])
   addStart(cluster)
   addRestart(cluster)
-  verb(cluster, 'stop', 'Stop all nodes; their data is kept.').action(({ data }) =>
-    withLock(data, () => stopCluster(data)),
-  )
+  withJson(
+    verb(cluster, 'stop', 'Stop all nodes; their data is kept.'),
+    'the nodes that were stopped',
+  ).action(({ data }) => withLock(data, () => stopCluster(data)))
   verb(cluster, 'status', 'One line per node with its live role; exit status 7 without a leader.')
     .option('--json', 'Print JSON.')
     .action(({ data, json }) => showStatus(data, json === true))
   addLogs(cluster)
-  verb(cluster, 'kill <node>', 'kill -9 a node: node2, or 2.').action((node, { data }) => killOne(data, node))
-  verb(cluster, 'clean', 'Remove the data of a stopped cluster.')
+  withJson(verb(cluster, 'kill <node>', 'kill -9 a node: node2, or 2.'), 'killed and pid').action(
+    (node, { data }) => killOne(data, node),
+  )
+  withJson(
+    verb(cluster, 'clean', 'Remove the data of a stopped cluster.'),
+    'the folder, and the nodes that were removed',
+  )
     .option('-y, --yes', 'Do not ask.')
     .action(async ({ data, yes }) => {
       await withLock(data, () => cleanCluster(data, yes === true))
@@ -92,7 +98,7 @@ function withLaunchOptions(command: Command): Command {
     new Option(`${flag} <PORT>`, `${what} of node1; the next nodes have the next ports.`).argParser(
       wholeNumber(1, PORT_MAX),
     )
-  return command
+  return withJson(command, 'leader, console, and the nodes with their ports')
     .argument('[flags...]', 'After --: flags for every node, as of kvorum start.')
     .addOption(
       new Option('--nodes <COUNT>', 'Nodes of a new cluster (default: 3).').argParser(
@@ -120,5 +126,5 @@ function addLogs(cluster: Command): void {
       const nodes = wanted === undefined ? layout.nodes : [findNode(layout, wanted)]
       await showLogs(layout, { nodes, lines, follow: follow === true })
     })
-  withExamples(logs, ['kvorum cluster logs', 'kvorum cluster logs 2 --follow'])
+  withExamples(withJson(logs, 'one record a line'), ['kvorum cluster logs', 'kvorum cluster logs 2 --follow'])
 }

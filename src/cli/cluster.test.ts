@@ -77,7 +77,7 @@ describe('kvorum cluster', () => {
 
   test('a cluster that starts whole is led by node1', async () => {
     const result = await place.start()
-    assert.equal(result.stderr, '')
+    assert.match(result.stderr, /^Web console: http:\/\/127\.0\.0\.1:\d+\/console\n$/)
     assert.deepEqual(result.stdout.split('\n'), [
       `Starting node1 on port ${place.port} (PRIMARY)...`,
       `Starting node2 on port ${place.port + 1} (SECONDARY)...`,

@@ -2,9 +2,10 @@
 import { type Command, Option } from 'commander'
 import type { Argument, Connection } from '../client/connection.ts'
 import { type Reply, replyText } from '../client/reply.ts'
-import { CliError, exitCodes, print } from './exit.ts'
+import { CliError, exitCodes, printBytes, printResult } from './exit.ts'
+import { bytesJson, speaksJson } from './output/json.ts'
 import { connectTarget, type TargetOptions } from './target.ts'
-import { targetOf, wholeNumber, withExamples } from './verb.ts'
+import { targetOf, wholeNumber, withExamples, withJson } from './verb.ts'
 
 export function addDataCommands(program: Command): void {
   addGet(program)
@@ -20,10 +21,11 @@ function addGet(program: Command): void {
     .action(async (key: string, options: { raw?: boolean }, command: Command) => {
       const reply = await ask(targetOf(command), 'GET', key)
       if (reply.kind === 'null') throw new CliError(exitCodes.notFound, `There is no key '${key}'`)
-      process.stdout.write(reply.kind === 'bulk' ? reply.bytes : (replyText(reply) ?? ''))
-      if (options.raw !== true) process.stdout.write('\n')
+      const value = reply.kind === 'bulk' ? reply.bytes : Buffer.from(replyText(reply) ?? '')
+      if (speaksJson()) printResult({ key, ...bytesJson('value', value) })
+      else printBytes(value, options.raw === true ? '' : '\n')
     })
-  withExamples(get, [
+  withExamples(withJson(get, 'key, and value or value_base64'), [
     'kvorum get greeting',
     'kvorum -n node3 get greeting',
     'kvorum get picture --raw > picture.png',
@@ -48,11 +50,11 @@ function addSet(program: Command): void {
     .action(async (key: string, text: string, options: SetOptions, command: Command) => {
       const value = text === '-' ? await readStandardInput() : text
       const reply = await ask(targetOf(command), 'SET', key, value, ...setArguments(options))
-      if (reply.kind !== 'null') return print(replyText(reply) ?? '')
+      if (reply.kind !== 'null') return printResult({ key, written: true }, replyText(reply) ?? '')
       const state = options.nx === true ? 'exists already' : 'does not exist'
       throw new CliError(exitCodes.precondition, `Nothing was written: '${key}' ${state}`)
     })
-  withExamples(set, [
+  withExamples(withJson(set, 'key and written'), [
     'kvorum set greeting "hello, world"',
     'kvorum set session:42 data --ttl 3600',
     'kvorum set picture - < picture.png',
@@ -72,9 +74,10 @@ function addDelete(program: Command): void {
     .command('del <key...>')
     .description('Delete keys; prints how many existed.')
     .action(async (keys: string[], _options: object, command: Command) => {
-      print(replyText(await ask(targetOf(command), 'DEL', ...keys)) ?? '')
+      const count = replyText(await ask(targetOf(command), 'DEL', ...keys)) ?? ''
+      printResult({ deleted: Number(count) }, count)
     })
-  withExamples(del, ['kvorum del greeting', 'kvorum del a b c'])
+  withExamples(withJson(del, 'deleted, the number'), ['kvorum del greeting', 'kvorum del a b c'])
 }
 
 /** One command on a connection of its own. */

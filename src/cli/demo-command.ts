@@ -7,8 +7,8 @@ import { runInteractive } from './demo/interactive.ts'
 import { runScenes, scenes } from './demo/scenes.ts'
 import { findStage, onTemporaryCluster, type Stage } from './demo/stage.ts'
 import { tour } from './demo/tour.ts'
-import { CliError, exitCodes, print } from './exit.ts'
-import { PORT_MAX, wholeNumber, withExamples } from './verb.ts'
+import { CliError, exitCodes, narrate } from './exit.ts'
+import { PORT_MAX, wholeNumber, withExamples, withJson } from './verb.ts'
 
 export function addDemoCommand(program: Command): void {
   const demo = program
@@ -29,7 +29,7 @@ export function addDemoCommand(program: Command): void {
       const chosen = ['host', 'port'].some((name) => command.getOptionValueSource(name) === 'cli')
       return runDemo(scene, options, chosen)
     })
-  withExamples(demo, [
+  withExamples(withJson(demo, 'one line for each answer that is checked'), [
     'kvorum demo                       everything, on a temporary cluster when none is running',
     'kvorum demo tour                  writes anywhere, a watch, a killed leader, nothing lost',
     'kvorum demo restrictions',
@@ -59,7 +59,7 @@ async function runDemo(scene: string, { host, port }: Address, chosen: boolean):
     failures += found.failures
   }
   if (failures > 0) throw new CliError(exitCodes.failed, `${failures} answers were not as expected`)
-  if (scene !== 'interactive') print('\nDemo complete: every answer was as expected.')
+  if (scene !== 'interactive') narrate('\nDemo complete: every answer was as expected.')
 }
 
 async function perform(stage: Stage, scene: string): Promise<void> {

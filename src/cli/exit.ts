@@ -1,10 +1,13 @@
 /**
  * What the command line says when it fails, and its exit status: one table, the same for every command
- * (docs/reference/cli.md). Data goes to stdout, everything else to stderr.
+ * (docs/reference/cli.md). Data goes to stdout, everything else to stderr; a terminal gets nothing that it would obey.
  */
 import { ConnectionError } from '../client/connection.ts'
+import { KvorumError } from '../client/link/error.ts'
 import { ReplyError } from '../client/reply.ts'
-import { errors } from '../protocol/errors.ts'
+import { type ErrorRow, errors } from '../protocol/errors.ts'
+import { speaksJson } from './output/json.ts'
+import { terminalBytes, terminalJson, terminalText } from './output/terminal.ts'
 
 export const exitCodes = {
   ok: 0,
@@ -25,10 +28,11 @@ export const exitMeanings: Readonly<Record<keyof typeof exitCodes, string>> = {
   failed: 'Failed for another reason; the message says which.',
   usage: 'Wrong arguments or configuration; nothing was done.',
   notFound: 'The key does not exist.',
-  precondition: 'A condition did not hold: `--nx`, `--xx`, a value of the wrong type.',
+  precondition: 'A condition did not hold: `--nx`, `--xx`, a compare of `txn`, a value of the wrong type.',
   forbidden: 'Password missing or wrong.',
   unreachable: 'No node could be connected.',
-  noQuorum: 'The cluster has no leader or no majority, or refuses for now; nothing was applied.',
+  noQuorum:
+    'The cluster has no leader or no majority, or refuses for now; nothing was applied. `doctor`: a check failed.',
   unknownOutcome: 'No answer in time: it may or may not have been applied.',
   interrupted: 'Interrupted by Ctrl-C.',
 }
@@ -54,9 +58,17 @@ export function usageError(message: string, remedy = ''): CliError {
 export function exitCodeOf(error: unknown): number {
   if (error instanceof CliError) return error.exitCode
   if (error instanceof ReplyError) return replyExitCode(error.message)
+  if (error instanceof KvorumError) return requestExitCode(error)
   if (!(error instanceof ConnectionError)) return exitCodes.failed
   if (error.kind === 'timeout' || error.sent) return exitCodes.unknownOutcome
   return exitCodes.unreachable
+}
+
+/** Of a request over HTTP. One try that may have been applied outweighs whatever the last one was told. */
+function requestExitCode({ code, outcome }: KvorumError): number {
+  if (outcome === 'unknown' || code === 'TIMEOUT') return exitCodes.unknownOutcome
+  if (code === 'UNREACHABLE') return exitCodes.unreachable
+  return (errors as Readonly<Record<string, ErrorRow>>)[code]?.exit ?? exitCodes.failed
 }
 
 /** By the whole text where the error table has it, else by its first word when that is not the general ERR. */
@@ -69,22 +81,61 @@ function replyExitCode(text: string): number {
   return rows.find((row) => row.resp.startsWith(`${word} `))?.exit ?? exitCodes.failed
 }
 
-/** Writes the error to stderr in the form all commands share. */
-export function printError(error: unknown): void {
-  const text = error instanceof Error ? error.message : String(error)
-  const message = error instanceof ReplyError ? text.replace(/^ERR /, '') : text
-  process.stderr.write(`error: ${message.replaceAll('\n', '\n       ')}\n`)
-  if (error instanceof CliError && error.remedy !== '') {
-    process.stderr.write(`  try: ${error.remedy.replaceAll('\n', '\n       ')}\n`)
+/** That of the table of errors where a node has answered with one, else the name of the exit status. */
+function codeOf(error: unknown, status: number): string {
+  if (error instanceof KvorumError) return error.outcome === 'unknown' ? 'UNKNOWN_OUTCOME' : error.code
+  if (error instanceof ReplyError) {
+    const known = Object.entries(errors).find(([, row]) => error.message.startsWith(row.resp))
+    return known?.[0] ?? (error.code === 'ERR' ? 'COMMAND_FAILED' : error.code)
   }
+  const name = Object.entries(exitCodes).find(([, code]) => code === status)?.[0] ?? 'failed'
+  return name.replace(/[A-Z]/g, '_$&').toUpperCase()
+}
+
+function messageOf(error: unknown): string {
+  if (error instanceof ReplyError) return error.message.replace(/^ERR /, '')
+  if (error instanceof KvorumError && error.outcome === 'unknown')
+    return `${error.message}; it may or may not have been applied`
+  return error instanceof Error ? error.message : String(error)
+}
+
+/** Writes the error to stderr in the form all commands share; with --json as one line. */
+export function printError(error: unknown): void {
+  const message = messageOf(error)
+  const remedy = error instanceof CliError ? error.remedy : ''
+  if (speaksJson()) {
+    const status = exitCodeOf(error)
+    const facts = { code: codeOf(error, status), message, remedy: remedy || undefined, exit_status: status }
+    return note(terminalJson(JSON.stringify({ error: facts })))
+  }
+  note(`error: ${message.replaceAll('\n', '\n       ')}`)
+  if (remedy !== '') note(`  try: ${remedy.replaceAll('\n', '\n       ')}`)
 }
 
 /** One line, or several, of data. */
 export function print(text: string): void {
-  process.stdout.write(`${text}\n`)
+  const shown = process.stdout.isTTY ? terminalText(speaksJson() ? terminalJson(text) : text) : text
+  process.stdout.write(`${shown}\n`)
+}
+
+/** Data that is exact in a pipe, and as near to that as is safe on a terminal. */
+export function printBytes(bytes: Buffer, end = '\n'): void {
+  process.stdout.write(
+    process.stdout.isTTY ? terminalBytes(bytes) + end : Buffer.concat([bytes, Buffer.from(end)]),
+  )
+}
+
+/** What a verb has found or done: one line of JSON with --json, else the lines for people. */
+export function printResult(json: object, ...lines: readonly string[]): void {
+  for (const line of speaksJson() ? [JSON.stringify(json)] : lines) print(line)
+}
+
+/** A line for people that has no counterpart in JSON. */
+export function narrate(text: string): void {
+  if (!speaksJson()) print(text)
 }
 
 /** A message that is not data. */
 export function note(text: string): void {
-  process.stderr.write(`${text}\n`)
+  process.stderr.write(`${process.stderr.isTTY ? terminalText(text) : text}\n`)
 }

@@ -9,8 +9,8 @@ import { type Command, Option } from 'commander'
 import { formatHostPort, hostFromHere } from '../lib/host-port.ts'
 import { ConfigError, type NodeConfig, resolveConfig } from '../server/config.ts'
 import { type PemContent, readPem } from '../server/tls/pem-file.ts'
-import { CliError, exitCodes, print } from './exit.ts'
-import { withExamples } from './verb.ts'
+import { CliError, exitCodes, printResult } from './exit.ts'
+import { withExamples, withJson } from './verb.ts'
 
 const LIMIT_MS = 4_000
 const ANSWER_BYTES = 64 * 1024
@@ -37,13 +37,17 @@ export function addHealthCommand(program: Command): void {
       'Its HTTP port, http[s]://host:port; from KVORUM_HOST and KVORUM_HTTP_PORT when not said.',
     )
     .action((options: Options) => checkHealth(options))
-  withExamples(health, ['kvorum health', 'kvorum health --check leader --http-url http://127.0.0.1:8081'])
+  withExamples(withJson(health, 'check, ok, and the lines of the answer'), [
+    'kvorum health',
+    'kvorum health --check leader --http-url http://127.0.0.1:8081',
+  ])
 }
 
 async function checkHealth(options: Options): Promise<void> {
   const own = options.httpUrl === undefined ? ownConfig() : null
   const answer = await get(pageOf(options.httpUrl ?? urlOf(own), paths[options.check]), tlsOf(own))
-  print(answer.text.trimEnd())
+  const text = answer.text.trimEnd()
+  printResult({ check: options.check, ok: answer.status === 200, lines: text.split('\n') }, text)
   if (answer.status !== 200) throw new CliError(exitCodes.noQuorum, `The node is not ${options.check}`)
 }
 

@@ -2,8 +2,10 @@
 import { basename } from 'node:path'
 import { CommanderError } from 'commander'
 import { packageVersion } from '../server/package-file.ts'
-import { CliError, exitCodeOf, exitCodes, printError } from './exit.ts'
+import { CliError, exitCodeOf, exitCodes, printError, usageError } from './exit.ts'
+import { speakJson, speaksJson } from './output/json.ts'
 import { buildProgram } from './program.ts'
+import { withCallVerb } from './redis/call-command.ts'
 import { startFlagNames } from './start-command.ts'
 import { withTwoDashes } from './start-flags.ts'
 
@@ -15,10 +17,11 @@ export async function runCli(argv: readonly string[]): Promise<void> {
   if (argv.some((word) => /:\/\/[^/]*:[^/]*@/.test(word))) process.title = 'kvorum'
   try {
     if (isKalam(argv)) await runKalam(argv)
-    else await buildProgram().parseAsync(withTwoDashes(argv, startFlagNames()))
+    else await runKvorum(argv)
   } catch (error) {
     if (error instanceof CommanderError) {
-      // Help and version are thrown as well, with 0; everything else it has printed already.
+      // Help and version are thrown as well, with 0; everything else it has printed already, but not as JSON.
+      if (error.exitCode !== 0 && speaksJson()) printError(usageError(mistakeIn(error)))
       process.exitCode = error.exitCode === 0 ? exitCodes.ok : exitCodes.usage
       return
     }
@@ -26,6 +29,16 @@ export async function runCli(argv: readonly string[]): Promise<void> {
     if (!(error instanceof CliError) && process.env.DEBUG) console.error(error)
     process.exitCode = exitCodeOf(error)
   }
+}
+
+async function runKvorum(argv: readonly string[]): Promise<void> {
+  speakJson(argv.find((word) => word === '--json' || word === '--') === '--json')
+  const program = buildProgram()
+  await program.parseAsync(withTwoDashes(withCallVerb(argv, program), startFlagNames()))
+}
+
+function mistakeIn({ code, message }: CommanderError): string {
+  return code === 'commander.help' ? 'A verb is missing' : message.replace(/^error: /, '')
 }
 
 async function runKalam(argv: readonly string[]): Promise<void> {

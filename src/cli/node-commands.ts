@@ -5,10 +5,10 @@ import type { Argument } from '../client/connection.ts'
 import { parseHostPort } from '../lib/host-port.ts'
 import { fetchStatus, type StatusReport } from './cluster/probe.ts'
 import { ask, withConnection } from './data-commands.ts'
-import { CliError, exitCodes, note, print } from './exit.ts'
+import { CliError, exitCodes, note, print, printResult } from './exit.ts'
 import { type NewMember, untilJoined } from './node-join.ts'
 import { formatTable } from './table.ts'
-import { targetOf, withExamples } from './verb.ts'
+import { isTimeGiven, targetOf, withExamples, withJson } from './verb.ts'
 
 /** How long a membership change may take when no --timeout is given. */
 const CHANGE_LIMIT_MS = 600_000
@@ -28,8 +28,7 @@ export function addNodeCommands(program: Command): void {
   addChanges(node)
   const leader = program.command('leader').description('The leader of the cluster.')
   withExamples(leader, ['kvorum leader transfer', 'kvorum leader transfer node2'])
-  leader
-    .command('transfer [node]')
+  withJson(leader.command('transfer [node]'), 'ok')
     .description('Hand leadership to a node, or to the one that is furthest.')
     .action((to: string | undefined, _options: object, command: Command) =>
       change(command, ['LEADER', 'TRANSFER', ...(to === undefined ? [] : [to])], 'the next leader'),
@@ -98,20 +97,17 @@ function addList(node: Command): void {
 }
 
 function addChanges(node: Command): void {
-  node
-    .command('add <name> <address>')
+  withJson(node.command('add <name> <address>'), 'ok')
     .description('Make a node a member: it first learns all data, then votes.')
     .action((name: string, address: string, _options: object, command: Command) =>
       join(command, ['NODE', 'ADD', name, peerAddress(address)], { name, address }),
     )
-  node
-    .command('remove <name>')
+  withJson(node.command('remove <name>'), 'ok')
     .description('Remove a member; its data stays on its disk.')
     .action((name: string, _options: object, command: Command) =>
       change(command, ['NODE', 'REMOVE', name], 'a majority of the members'),
     )
-  node
-    .command('replace <old> <name> <address>')
+  withJson(node.command('replace <old> <name> <address>'), 'ok')
     .description('Let a new or wiped node take the place of a member, in one step.')
     .action((old: string, name: string, address: string, _options: object, command: Command) =>
       join(command, ['NODE', 'REPLACE', old, name, peerAddress(address)], { name, address }),
@@ -133,16 +129,12 @@ async function change(command: Command, words: readonly Argument[], whom: string
   } finally {
     clearTimeout(timer)
   }
-  print('OK')
+  printResult({ ok: true }, 'OK')
 }
 
 /** Ends when the new member has learned all data, however long that takes. */
 async function join(command: Command, words: readonly Argument[], member: NewMember): Promise<void> {
   const target = targetOf(command)
   await untilJoined(isTimeGiven(command) ? target : { ...target, timeout: 0 }, words, member)
-  print('OK')
-}
-
-function isTimeGiven(command: Command): boolean {
-  return command.getOptionValueSourceWithGlobals('timeout') === 'cli'
+  printResult({ ok: true }, 'OK')
 }

@@ -2,22 +2,27 @@
 import { Command, Option } from 'commander'
 import { packageVersion } from '../server/package-file.ts'
 import { addBackupCommands } from './backup/commands.ts'
+import { addBenchCommand } from './bench/bench-command.ts'
 import { addCertCommands } from './cert-commands.ts'
 import { addClusterCommands } from './cluster-commands.ts'
 import { addConfigCommand } from './config-command.ts'
 import { addDataCommands } from './data-commands.ts'
 import { addDemoCommand } from './demo-command.ts'
-import { exitCodes, exitMeanings } from './exit.ts'
+import { exitCodes, exitMeanings, note } from './exit.ts'
 import { addHealthCommand } from './health-command.ts'
+import { addHelpCommands } from './help/help-commands.ts'
 import { addInspectCommand } from './inspect-command.ts'
+import { addKeyCommands } from './keys/key-commands.ts'
 import { addNodeCommands } from './node-commands.ts'
+import { addObserveCommands } from './observe/observe-commands.ts'
+import { speaksJson } from './output/json.ts'
 import { addRecoverCommand } from './rebirth/recover-command.ts'
 import { addRestoreCommand } from './rebirth/restore-command.ts'
-import { runShell } from './shell.ts'
+import { addRedisCommands } from './redis/call-command.ts'
 import { addSqlCommand } from './sql/sql-command.ts'
 import { addStartCommand } from './start-command.ts'
 import { addTransferCommands } from './transfer/commands.ts'
-import { targetOf, wholeNumber, withExamples } from './verb.ts'
+import { wholeNumber, withExamples } from './verb.ts'
 
 export function buildProgram(): Command {
   const program = new Command('kvorum')
@@ -25,13 +30,16 @@ export function buildProgram(): Command {
     .version(packageVersion(), '-V, --version', 'Print the version.')
     .helpOption('-h, --help', 'Print help.')
     .helpCommand('help [command]', 'Print help for a command.')
+    // Groups of verbs keep that one; the program's own knows the commands of Redis, too.
+    .helpCommand(false)
     .addOption(
       new Option(
         '-u, --url <url>',
-        'Server: redis[s]://[[user]:password@]host[:port][/database]; may be repeated.',
+        'Server: redis[s]://[[user]:password@]host[:port][/database] or http[s]://…; may be repeated.',
       ).argParser(collect),
     )
     .addOption(new Option('-n, --node <name>', 'Node of the local cluster: node2, or 2.'))
+    .option('--user <name>', 'Account; its password comes from the URL or the environment. [KVORUM_PASSWORD]')
     .addOption(
       new Option('--timeout <ms>', 'Longest wait for an answer; 0 = no limit.')
         .argParser(wholeNumber(0))
@@ -41,22 +49,30 @@ export function buildProgram(): Command {
     .option('--cacert <FILE>', 'Authority of the servers (PEM). [KVORUM_CACERT]')
     .option('--cert <FILE>', 'Certificate of this client (PEM). [KVORUM_CERT]')
     .option('--key <FILE>', 'Private key of that certificate (PEM). [KVORUM_KEY]')
+    .option('--json', 'Print JSON; errors too, on standard error.')
     .exitOverride()
     .configureHelp({ sortSubcommands: false })
+    .configureOutput({ outputError: (text) => (speaksJson() ? undefined : note(text.trimEnd())) })
+    .hook('preAction', handDown)
   withExamples(program, [
     'kvorum cluster start            three nodes on this machine, on 6379, 6380 and 6381',
     'kvorum set greeting hello       write through any node',
     'kvorum -n node2 get greeting    read from node2: the same value',
+    'kvorum -- HSET user:1 name Ada  any command of Redis',
+    'kvorum doctor                   what is wrong with the cluster, and how to mend it',
     'kvorum start                    one node in the foreground, no configuration',
   ])
   addStartCommand(program)
   addConfigCommand(program)
   addClusterCommands(program)
   addDataCommands(program)
-  addShellCommand(program)
+  addKeyCommands(program)
+  addRedisCommands(program)
   addSqlCommand(program)
   addTransferCommands(program)
   addNodeCommands(program)
+  addObserveCommands(program)
+  addBenchCommand(program)
   addBackupCommands(program)
   addInspectCommand(program)
   addCertCommands(program)
@@ -64,18 +80,18 @@ export function buildProgram(): Command {
   addRecoverCommand(program)
   addHealthCommand(program)
   addDemoCommand(program)
+  addHelpCommands(program)
   program.addHelpText('after', `\n${exitStatusHelp()}`)
   return inheritSettings(program)
 }
 
-function addShellCommand(program: Command): void {
-  const shell = program
-    .command('shell')
-    .description(
-      'Talk to a node: commands as in redis-cli, with a prompt that shows node, leader (*) and database.',
-    )
-    .action((_options, command: Command) => runShell(targetOf(command)))
-  withExamples(shell, ['kvorum shell', 'kvorum -n node2 shell', 'echo "GET greeting" | kvorum shell'])
+/** The program takes its options wherever they stand; a verb that declares one of them as well gets its value. */
+function handDown(program: Command, verb: Command): void {
+  for (const option of verb.options) {
+    const name = option.attributeName()
+    if (program.getOptionValueSource(name) === 'cli')
+      verb.setOptionValueWithSource(name, program.getOptionValue(name), 'cli')
+  }
 }
 
 function collect(text: string, before: readonly string[] | undefined): readonly string[] {

@@ -13,15 +13,18 @@ import { namedByFolder } from '../server/folder-node.ts'
 import { CliError, exitCodes, note } from './exit.ts'
 import { visibleText } from './sql/text-width.ts'
 import { otherFlags, translated } from './start-flags.ts'
-import { withExamples } from './verb.ts'
+import { withExamples, withJson } from './verb.ts'
+import { tellConsoleOf } from './web-console.ts'
 
 export function addStartCommand(program: Command): void {
   const start = program
     .command('start')
     .description('Run one node in the foreground. Flags win over KVORUM_* variables, those over the file.')
-    .action((flags: Record<string, string | boolean>) => startNode(flags))
+    .action(({ json, ...flags }: Record<string, string | boolean>) =>
+      startNode(json === true ? { logFormat: 'json', ...flags } : flags),
+    )
   addSettingOptions(start)
-  withExamples(start, [
+  withExamples(withJson(start, 'the log, on a terminal too'), [
     'kvorum start',
     'kvorum start --data /var/lib/kvorum --redis-port 7000',
     'kvorum start --node-id n1 --host 10.0.0.1 --cluster n1=10.0.0.1:9090,n2=10.0.0.2:9090,n3=10.0.0.3:9090',
@@ -60,6 +63,7 @@ async function startNode(options: Readonly<Record<string, string | boolean>>): P
   const config = configure(flags)
   const { runNode } = await import('../server/main.ts')
   runNode(config, () => resolve(flags), flags.config ?? process.env.KVORUM_CONFIG ?? '')
+  tellConsoleOf(config)
 }
 
 /** Of the options that commander has read; notes say what VikDB's flags became. */

@@ -14,7 +14,7 @@ export const otherFlags = {
 /** The least that --memtable-bytes takes. */
 const MEMTABLE_BYTES_MIN = 64 * 1024
 /** Options of `kvorum` itself that take the next word as their value. */
-const VALUED = new Set(['-u', '--url', '-n', '--node', '--timeout', '--cacert', '--cert', '--key'])
+const VALUED = new Set(['-u', '--url', '-n', '--node', '--user', '--timeout', '--cacert', '--cert', '--key'])
 
 /** `argv` with the second dash wherever one of `names` was given with one, behind `start` or `config check`. */
 export function withTwoDashes(argv: readonly string[], names: ReadonlySet<string>): string[] {
@@ -27,10 +27,10 @@ export function withTwoDashes(argv: readonly string[], names: ReadonlySet<string
   })
 }
 
-/** The first word behind the program that is neither an option nor its value. */
-function indexOfVerb(argv: readonly string[]): number {
+/** The first word behind the program that is neither an option nor its value; `--` is such a word. */
+export function indexOfVerb(argv: readonly string[]): number {
   let at = 2
-  while (at < argv.length && argv[at]?.startsWith('-') === true) at += VALUED.has(argv[at] as string) ? 2 : 1
+  while (argv[at]?.startsWith('-') === true && argv[at] !== '--') at += VALUED.has(argv[at] as string) ? 2 : 1
   return at
 }
 

@@ -23,6 +23,8 @@ import { CliError, exitCodes, note } from './exit.ts'
 export interface TargetOptions {
   readonly url?: readonly string[]
   readonly node?: string
+  /** In the place of the one that a URL names. */
+  readonly user?: string
   /** Milliseconds. */
   readonly timeout?: number
   /** TLS whatever the URL says. */
@@ -79,13 +81,21 @@ export function connectCandidate(
   more: ConnectOptions = {},
 ): Promise<Connection> {
   const isTls = server.tls === true || options.tls === true
-  return Connection.open(isTls ? { ...server, tls: true } : server, {
+  const named = { ...server, user: options.user ?? server.user }
+  return Connection.open(isTls ? { ...named, tls: true } : named, {
     ...(isTls && { tls: tlsOptions(options, caFile) }),
     clientName: 'kvorum-cli',
     password: clientPassword(),
     ...(options.timeout !== undefined && { commandTimeoutMs: options.timeout }),
     ...more,
   })
+}
+
+/** Where `connection` leads, for further connections there and to the other members: with login and authority. */
+export function candidateOf(connection: Connection, options: TargetOptions): Candidate {
+  const { host, port } = connection.url
+  const found = candidates(options).find(({ server }) => server.host === host && server.port === port)
+  return { server: connection.url, caFile: found?.caFile }
 }
 
 /** The password for servers whose URL carries none: KVORUM_PASSWORD, its _FILE twin, or redis-cli's variable. */
@@ -107,10 +117,18 @@ function passwordIn(path: string): string {
 
 function usableUrl(text: string): ServerUrl {
   try {
-    return parseServerUrl(text.trim())
+    return parseServerUrl(asRedisUrl(text.trim()))
   } catch (error) {
     throw new CliError(exitCodes.usage, error instanceof Error ? error.message : String(error))
   }
+}
+
+/** The HTTP port of a node takes commands as well. */
+function asRedisUrl(text: string): string {
+  if (!/^https?:\/\//i.test(text) || !URL.canParse(text)) return text
+  const { protocol, username, password, hostname, port } = new URL(text)
+  const [scheme, usualPort] = protocol === 'https:' ? ['rediss', 443] : ['redis', 80]
+  return `${scheme}://${username}:${password}@${hostname}:${port || usualPort}`
 }
 
 function localPort(port: number, host = HOST): Candidate {

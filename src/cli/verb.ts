@@ -7,6 +7,16 @@ export function withExamples(command: Command, examples: readonly string[]): Com
   return command.addHelpText('before', `Examples:\n${examples.map((line) => `  ${line}`).join('\n')}\n`)
 }
 
+/** Every verb says what it prints with --json, which may stand before it as well. */
+export function withJson(command: Command, what: string): Command {
+  return command.option('--json', `Print JSON: ${what}.`)
+}
+
+/** Whether --timeout was typed: what waits by its nature has no limit, or one of its own, without. */
+export function isTimeGiven(command: Command): boolean {
+  return command.getOptionValueSourceWithGlobals('timeout') === 'cli'
+}
+
 /** The options that say which server is meant, from wherever on the line they were given. */
 export function targetOf(command: Command): TargetOptions {
   return command.optsWithGlobals()

@@ -1,7 +1,7 @@
 /** `kvorum backup`: takes one; the verbs below it look at those that there are. */
 import { type Command, Option } from 'commander'
 import { CliError, exitCodes } from '../exit.ts'
-import { targetOf, wholeNumber, withExamples } from '../verb.ts'
+import { isTimeGiven, targetOf, wholeNumber, withExamples } from '../verb.ts'
 import { addBackupList } from './list-command.ts'
 import { addBackupRemove } from './remove-command.ts'
 import { addBackupVerify } from './verify-command.ts'
@@ -43,9 +43,8 @@ export function addBackupCommands(program: Command): void {
 async function take(options: Options, command: Command): Promise<void> {
   const { to = '', keyFile = null, keep = null, json = false } = options
   if (to === '') throw new CliError(exitCodes.usage, 'Say where the backup goes', 'kvorum backup --to FOLDER')
-  const isGiven = command.getOptionValueSourceWithGlobals('timeout') === 'cli'
   const target = targetOf(command)
   const { runBackup } = await import('./take.ts')
-  const server = isGiven ? target : { ...target, timeout: ANSWER_MS }
+  const server = isTimeGiven(command) ? target : { ...target, timeout: ANSWER_MS }
   await runBackup(server, { to, keyFile, keep, isJson: json })
 }

@@ -2,7 +2,7 @@
 import type { Command } from 'commander'
 import { usageError } from '../exit.ts'
 import type { TargetOptions } from '../target.ts'
-import { withExamples } from '../verb.ts'
+import { withExamples, withJson } from '../verb.ts'
 import type { PlaceOptions } from './open-place.ts'
 
 interface Options extends PlaceOptions, TargetOptions {
@@ -27,5 +27,7 @@ export function addBackupRemove(backup: Command): void {
       const { removeFormer } = await import('./remove-former.ts')
       await removeFormer({ place, keyFile, former: cluster, isSure: yes, server })
     })
-  withExamples(remove, ['kvorum -u redis://10.0.0.1 backup remove /backups/orders --cluster 0123abcd'])
+  withExamples(withJson(remove, 'cluster, and the backups that were removed'), [
+    'kvorum -u redis://10.0.0.1 backup remove /backups/orders --cluster 0123abcd',
+  ])
 }

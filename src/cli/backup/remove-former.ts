@@ -8,7 +8,7 @@ import { clusterDigits, compareIds, parseBackupId } from '../../storage/backup/n
 import { called } from '../called.ts'
 import { type StatusReport, statusOf } from '../cluster/probe.ts'
 import { confirm } from '../confirm.ts'
-import { CliError, exitCodes, note, print, usageError } from '../exit.ts'
+import { CliError, exitCodes, note, printResult, usageError } from '../exit.ts'
 import { exactTime } from '../moment.ts'
 import { counted } from '../progress.ts'
 import { visibleText } from '../sql/text-width.ts'
@@ -53,7 +53,10 @@ export async function removeFormer({ place, keyFile, former, isSure, server }: R
   const clock = placeClock(list)
   const options = { target, clock, random: new RealRandom(), clusterId: clusterId ?? former, keep: 0 }
   const { backups } = await cleanUp(options)
-  print(`Removed ${counted(backups.length, 'backup')} of the cluster ${former}`)
+  printResult(
+    { cluster: former, removed: backups },
+    `Removed ${counted(backups.length, 'backup')} of the cluster ${former}`,
+  )
 }
 
 function whatGoes(former: string, ids: readonly string[]): string {

@@ -2,7 +2,7 @@
 import { existsSync, readdirSync, rmdirSync, rmSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { confirm } from '../confirm.ts'
-import { CliError, exitCodes, note, print } from '../exit.ts'
+import { CliError, exitCodes, note, print, printResult } from '../exit.ts'
 import { roleWord } from './launch.ts'
 import {
   type ClusterLayout,
@@ -23,12 +23,13 @@ export async function stopCluster(folder: string): Promise<void> {
   const layout = requireLayout(folder)
   const running = layout.nodes.filter((node) => findProcess(layout, node) !== null)
   if (running.length === 0) {
-    print('Cluster is not running.')
+    printResult({ stopped: [] }, 'Cluster is not running.')
     return
   }
   const killed = await stopNodes(layout, running)
   for (const node of killed) note(`${node.name} did not stop in time and was killed`)
-  print(`Cluster stopped (${running.map((node) => node.name).join(', ')}). Its data is kept.`)
+  const stopped = running.map((node) => node.name)
+  printResult({ stopped }, `Cluster stopped (${stopped.join(', ')}). Its data is kept.`)
 }
 
 /** Prints one line per node. Throws with the status of "no quorum" when there is no leader. */
@@ -71,14 +72,17 @@ export async function killOne(folder: string, wanted: string): Promise<void> {
   const node = findNode(layout, wanted)
   const pid = await killNode(layout, node)
   if (pid === null) throw new CliError(exitCodes.failed, `${node.name} is not running`)
-  print(`Killed ${node.name} (process ${pid}). Bring it back: kvorum cluster start`)
+  printResult(
+    { killed: node.name, pid },
+    `Killed ${node.name} (process ${pid}). Bring it back: kvorum cluster start`,
+  )
 }
 
 /** Removes everything of a stopped cluster, after `yes` or a confirmation on the terminal. */
 export async function cleanCluster(folder: string, yes: boolean): Promise<void> {
   const layout = loadLayout(folder)
   if (layout === null) {
-    print(`There is nothing to clean in ${resolve(folder)}.`)
+    printResult({ folder: resolve(folder), removed: [] }, `There is nothing to clean in ${resolve(folder)}.`)
     return
   }
   const running = layout.nodes.filter((node) => findProcess(layout, node) !== null)
@@ -96,7 +100,11 @@ export async function cleanCluster(folder: string, yes: boolean): Promise<void> 
     rmSync(path, { recursive: true, force: true })
   rmSync(tlsFolder(layout.folder), { recursive: true, force: true })
   rmSync(layoutFile(layout), { force: true })
-  print(`Removed the data of ${layout.nodes.length} nodes in ${layout.folder}.`)
+  const removed = layout.nodes.map((node) => node.name)
+  printResult(
+    { folder: layout.folder, removed },
+    `Removed the data of ${layout.nodes.length} nodes in ${layout.folder}.`,
+  )
 }
 
 /** Removes the cluster's folder when nothing else is in it. Call without the lock. */

@@ -4,7 +4,7 @@
  * Nodes that ran before belong to another command: they are never stopped, and beside them it does not stay.
  */
 import { setTimeout as pause } from 'node:timers/promises'
-import { exitCodes, note, print } from '../exit.ts'
+import { exitCodes, narrate, note, printResult } from '../exit.ts'
 import { type ClusterLayout, type LocalNode, loadLayout } from './layout.ts'
 import { viewCluster } from './probe.ts'
 import { findProcess, stopNodes } from './processes.ts'
@@ -20,7 +20,7 @@ export async function runInForeground(folder: string, launch: () => Promise<Clus
   const interrupted = interruption()
   const layout = await Promise.race([launch(), aborted(interrupted)])
   if (layout !== undefined) {
-    print(`\n${hints(layout, others.size === 0 ? 'Ctrl-C' : 'kvorum cluster stop')}\n`)
+    narrate(`\n${hints(layout, others.size === 0 ? 'Ctrl-C' : 'kvorum cluster stop')}\n`)
     if (others.size > 0) return
     await watch(layout, interrupted)
     if (!interrupted.aborted) return
@@ -50,10 +50,10 @@ function runningNodes(layout: ClusterLayout | null): ReadonlySet<string> {
 async function stopOwn(layout: ClusterLayout | null, others: ReadonlySet<string>): Promise<void> {
   const own = layout?.nodes.filter(({ name }) => !others.has(name)) ?? []
   if (layout === null || own.length === 0) return
-  print('Stopping the cluster...')
+  narrate('Stopping the cluster...')
   const killed = await stopNodes(layout, own)
   for (const node of killed) note(`${node.name} did not stop in time and was killed`)
-  print('Cluster stopped. Its data is kept.')
+  printResult({ event: 'stopped' }, 'Cluster stopped. Its data is kept.')
 }
 
 function hints(layout: ClusterLayout, stop: string): string {
@@ -75,12 +75,15 @@ async function watch(layout: ClusterLayout, interrupted: AbortSignal): Promise<v
     if (interrupted.aborted) return
     tellChanges(layout, up)
     if (![...up.values()].includes(true)) {
-      print('All nodes are stopped.')
+      printResult({ event: 'stopped' }, 'All nodes are stopped.')
       return
     }
     const now = (await viewCluster(layout.nodes)).leader
     if (now !== leader && !interrupted.aborted)
-      print(now === '' ? 'There is no leader.' : `${now} is PRIMARY now.`)
+      printResult(
+        { event: 'leader', node: now || null },
+        now === '' ? 'There is no leader.' : `${now} is PRIMARY now.`,
+      )
     leader = now
   }
 }
@@ -90,7 +93,10 @@ function tellChanges(layout: ClusterLayout, up: Map<LocalNode, boolean>): void {
     const runs = findProcess(layout, node) !== null
     if (runs === up.get(node)) continue
     up.set(node, runs)
-    print(runs ? `${node.name} is back.` : `${node.name} is down. Bring it back: kvorum cluster start`)
+    printResult(
+      { event: runs ? 'up' : 'down', node: node.name },
+      runs ? `${node.name} is back.` : `${node.name} is down. Bring it back: kvorum cluster start`,
+    )
   }
 }
 

@@ -6,9 +6,11 @@ import type { ChildProcess } from 'node:child_process'
 import { Connection } from '../../client/connection.ts'
 import { must } from '../../lib/assert.ts'
 import { prettyLine } from '../../lib/pretty-log.ts'
-import { CliError, exitCodes, note, print } from '../exit.ts'
+import { CliError, exitCodes, narrate, note, printResult } from '../exit.ts'
+import { speaksJson } from '../output/json.ts'
 import { poll } from '../poll.ts'
 import { clientPassword, localNode, tlsOptions } from '../target.ts'
+import { consoleUrl } from '../web-console.ts'
 import { makeCertificates } from './certificates.ts'
 import type { ClusterLayout, LocalNode } from './layout.ts'
 import {
@@ -54,8 +56,14 @@ export async function launchCluster(
   const children = down.map((node) => ({ node, child: startNode(layout, node, given) }))
   await waitUntilReady(layout, children, (node) => lines.tick(node.name))
   if (isWhole) await leadWith(layout, first, passwordIn(nodeArguments) ?? clientPassword())
-  await requireLeader(layout, leader)
-  print(down.length > 0 ? 'Cluster started successfully!' : 'Cluster is already running.')
+  const elected = await requireLeader(layout, leader)
+  const console = consoleUrl(`${HOST}:${first.httpPort}`, first.caFile !== undefined)
+  const nodes = layout.nodes.map((node) => ({ ...node, started: down.includes(node) }))
+  if (!speaksJson()) note(`Web console: ${console}`)
+  printResult(
+    { leader: elected, console, folder: layout.folder, nodes },
+    down.length > 0 ? 'Cluster started successfully!' : 'Cluster is already running.',
+  )
   return layout
 }
 
@@ -70,7 +78,7 @@ export function roleWord(node: LocalNode, leader: string): string {
 
 /** One line a node; without its role while nobody leads the nodes that run. */
 function showNodes(layout: ClusterLayout, down: readonly LocalNode[], leader: string): StartLines {
-  const lines = new StartLines(process.stdout)
+  const lines = new StartLines(speaksJson() ? { write: () => {} } : process.stdout)
   for (const node of layout.nodes) {
     const state = `on port ${node.redisPort}${leader === '' ? '' : ` (${roleWord(node, leader)})`}`
     const isDown = down.includes(node)
@@ -83,7 +91,7 @@ function showNodes(layout: ClusterLayout, down: readonly LocalNode[], leader: st
 }
 
 /** Waits for a leader, and names it when it is another than the one that was shown. */
-async function requireLeader(layout: ClusterLayout, shown: string): Promise<void> {
+async function requireLeader(layout: ClusterLayout, shown: string): Promise<string> {
   const leader = await poll({ timeoutMs: ROLE_LIMIT_MS, intervalMs: POLL_MS }, async () => {
     const view = await viewCluster(layout.nodes)
     return view.leader === '' ? null : view.leader
@@ -95,7 +103,8 @@ async function requireLeader(layout: ClusterLayout, shown: string): Promise<void
       'kvorum cluster status, kvorum cluster logs',
     )
   }
-  if (leader !== shown) print(`${leader} is PRIMARY.`)
+  if (leader !== shown) narrate(`${leader} is PRIMARY.`)
+  return leader
 }
 
 /** Running nodes keep what they were started with until they are stopped. */

@@ -1,6 +1,10 @@
 /** `kvorum cluster logs`: the last lines of one node's log or of all of them in order of time, and what follows. */
 import { type FSWatcher, openSync, readFileSync, readSync, statSync, watch } from 'node:fs'
+import { parseJsonObject } from '../../lib/json.ts'
 import { prettyLine } from '../../lib/pretty-log.ts'
+import { printResult } from '../exit.ts'
+import { speaksJson } from '../output/json.ts'
+import { terminalText } from '../output/terminal.ts'
 import { type ClusterLayout, type LocalNode, logFile } from './layout.ts'
 
 export interface LogRequest {
@@ -21,7 +25,15 @@ export async function showLogs(layout: ClusterLayout, request: LogRequest): Prom
 }
 
 function show(line: string): void {
-  process.stdout.write(process.stdout.isTTY ? prettyLine(line, true) : `${line}\n`)
+  if (speaksJson()) printResult(parseJsonObject(line) ?? { message: line })
+  else process.stdout.write(process.stdout.isTTY ? prettyLine(harmless(line), true) : `${line}\n`)
+}
+
+/** Records hold what clients have sent. */
+function harmless(line: string): string {
+  const record = parseJsonObject(line)
+  if (record === null) return terminalText(line)
+  return JSON.stringify(record, (_name, value) => (typeof value === 'string' ? terminalText(value) : value))
 }
 
 interface StampedLine {

@@ -19,6 +19,8 @@ export interface StatusReport {
   readonly leader: string
   readonly ready: boolean
   readonly reasons: readonly string[]
+  /** What readiness is made of. */
+  readonly checks: readonly { readonly name: string; readonly failure: string | null }[]
   readonly quorum: boolean
   readonly clusterId: string
   readonly version: string
@@ -41,6 +43,7 @@ export interface PeerReport {
   /** null when never heard. */
   readonly lastHeardMs: number | null
   readonly redisAddress: string
+  readonly httpAddress: string
 }
 
 /** '' when the node is ready, else why not. */

@@ -2,7 +2,8 @@
 import { createInterface } from 'node:readline'
 import type { JsonValue, KVStoreClient } from '../../client/compat/kv-store-client.ts'
 import { readJson, writeJson } from '../../lib/exact-json.ts'
-import { print } from '../exit.ts'
+import { narrate, printResult } from '../exit.ts'
+import { speaksJson } from '../output/json.ts'
 import { promptedLines } from '../prompted-lines.ts'
 import type { Stage } from './stage.ts'
 
@@ -24,12 +25,17 @@ const verbs: Readonly<Record<string, Verb>> = {
 export async function runInteractive(stage: Stage): Promise<void> {
   const client = stage.client()
   await client.connect()
-  print(HELP)
-  const lines = createInterface({ input: process.stdin, output: process.stdout })
+  narrate(HELP)
+  const lines = createInterface({
+    input: process.stdin,
+    output: speaksJson() ? process.stderr : process.stdout,
+  })
   try {
     for await (const line of promptedLines(lines, () => '> ')) {
       if (line.trim() === 'quit') break
-      if (line.trim() !== '') print(await answer(client, line.trim()))
+      if (line.trim() === '') continue
+      const text = await answer(client, line.trim())
+      printResult({ answer: text }, text)
     }
   } finally {
     client.disconnect()

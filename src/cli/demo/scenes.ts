@@ -2,7 +2,7 @@
 import type { JsonValue, KVStoreClient } from '../../client/compat/kv-store-client.ts'
 import { Connection } from '../../client/connection.ts'
 import { parseServerUrl } from '../../client/url.ts'
-import { print } from '../exit.ts'
+import { narrate } from '../exit.ts'
 import { clientPassword } from '../target.ts'
 import type { Stage } from './stage.ts'
 
@@ -20,7 +20,7 @@ export async function runScenes(stage: Stage, wanted: string): Promise<void> {
   try {
     for (const [name, scene] of Object.entries(scenes)) {
       if (wanted !== 'all' && wanted !== name) continue
-      print(`\n=== ${name} ===`)
+      narrate(`\n=== ${name} ===`)
       await scene(stage, client)
     }
   } finally {

@@ -15,7 +15,7 @@ import { launchCluster } from '../cluster/launch.ts'
 import { type ClusterLayout, HOST, loadLayout } from '../cluster/layout.ts'
 import { portHolder } from '../cluster/ports.ts'
 import { stopNodes } from '../cluster/processes.ts'
-import { CliError, exitCodes, print } from '../exit.ts'
+import { CliError, exitCodes, narrate, printResult } from '../exit.ts'
 import { clientPassword } from '../target.ts'
 
 const PROBE_MS = 1_000
@@ -72,9 +72,11 @@ export class Stage {
   /** Prints what was done and whether its result is the wanted one. */
   check(what: string, result: unknown, wanted: unknown): void {
     const shown = JSON.stringify(result)
-    if (shown === JSON.stringify(wanted)) return print(`  ✓ ${what} -> ${shown}`)
+    const ok = shown === JSON.stringify(wanted)
+    const json = { check: what, ok, result, wanted }
+    if (ok) return printResult(json, `  ✓ ${what} -> ${shown}`)
     this.#failures++
-    print(`  ✗ ${what} -> ${shown}, wanted ${JSON.stringify(wanted)}`)
+    printResult(json, `  ✗ ${what} -> ${shown}, wanted ${JSON.stringify(wanted)}`)
   }
 }
 
@@ -101,7 +103,7 @@ export async function onTemporaryCluster(
   scenes: (stage: Stage, layout: ClusterLayout) => Promise<void>,
 ): Promise<Stage> {
   const folder = await mkdtemp(join(tmpdir(), 'kvorum-demo-'))
-  print('Starting a temporary cluster, which is removed at the end.')
+  narrate('Starting a temporary cluster, which is removed at the end.')
   const play = async (): Promise<Stage> => {
     const base = await freeBlock()
     const wishes = {
@@ -123,7 +125,7 @@ export async function onTemporaryCluster(
     const layout = loadLayout(folder)
     if (layout !== null) await stopNodes(layout, layout.nodes)
     await rm(folder, { recursive: true, force: true })
-    print('The temporary cluster and its data are removed.')
+    narrate('The temporary cluster and its data are removed.')
   }
   // What was interrupted would go on.
   return stage ?? process.exit(exitCodes.interrupted)

@@ -8,7 +8,7 @@ import { launchCluster } from '../cluster/launch.ts'
 import type { ClusterLayout, LocalNode } from '../cluster/layout.ts'
 import { nodeRole } from '../cluster/probe.ts'
 import { killNode } from '../cluster/processes.ts'
-import { CliError, exitCodes, print } from '../exit.ts'
+import { CliError, exitCodes, narrate } from '../exit.ts'
 import { poll } from '../poll.ts'
 import { clientPassword, localNode } from '../target.ts'
 import { KeyWatch } from './key-watch.ts'
@@ -30,8 +30,8 @@ export async function tour(stage: Stage, layout: ClusterLayout): Promise<void> {
   const [leader, writer, watcher] = layout.nodes
   if (leader === undefined || writer === undefined || watcher === undefined)
     throw new Error('needs three nodes')
-  print('\n=== tour ===')
-  print('Any node takes a write, every node has it at once:')
+  narrate('\n=== tour ===')
+  narrate('Any node takes a write, every node has it at once:')
   stage.check(
     `SET tour/greeting hello on ${writer.name}`,
     await ask(writer, 'SET', 'tour/greeting', 'hello'),
@@ -41,18 +41,18 @@ export async function tour(stage: Stage, layout: ClusterLayout): Promise<void> {
     stage.check(`GET tour/greeting on ${node.name}`, await ask(node, 'GET', 'tour/greeting'), 'hello')
   }
 
-  print(
+  narrate(
     `${writer.name} counts visits, ${watcher.name} watches them, and ${leader.name}, the leader, is killed:`,
   )
   const watch = await KeyWatch.open(watcher, COUNTER)
   const count = await countWhileLeaderDies(layout, leader, writer)
   const visits = count.answers.length
-  print(`  ${count.leader} leads now; the longest answer took ${Math.round(count.longestMs)} ms`)
+  narrate(`  ${count.leader} leads now; the longest answer took ${Math.round(count.longestMs)} ms`)
   stage.check('visits answered, each counted once', countedUp(count.answers), visits)
   stage.check('visits seen by the watch, none missed', countedUp(await watch.values(visits)), visits)
   watch.close()
 
-  print(`${leader.name} comes back and has what it missed:`)
+  narrate(`${leader.name} comes back and has what it missed:`)
   await launchCluster(layout.folder, {}, [])
   stage.check(`GET ${COUNTER} on ${leader.name}`, Number(await ask(leader, 'GET', COUNTER)), visits)
 }

@@ -2,7 +2,7 @@
 import { resolve } from 'node:path'
 import type { Command } from 'commander'
 import { CliError, exitCodes } from '../exit.ts'
-import { withExamples } from '../verb.ts'
+import { withExamples, withJson } from '../verb.ts'
 
 interface Options {
   readonly data?: string
@@ -24,7 +24,7 @@ export function addRecoverCommand(program: Command): void {
       const { recoverNode } = await import('./recover-node.ts')
       await recoverNode(resolve(data), yes)
     })
-  withExamples(recover, [
+  withExamples(withJson(recover, 'the new cluster, and what it holds'), [
     'kvorum recover --data /var/lib/kvorum/data',
     'kvorum inspect /var/lib/kvorum/data     which of several has most: the highest term of the last entry, then its number',
   ])

@@ -6,7 +6,7 @@ import type { Role, Survey } from '../../cluster/rebirth/survey.ts'
 import { errorCode } from '../../lib/coded-error.ts'
 import { folderFailure } from '../../server/start-failure.ts'
 import { confirm } from '../confirm.ts'
-import { CliError, exitCodes, note, print } from '../exit.ts'
+import { CliError, exitCodes, narrate, note, printResult } from '../exit.ts'
 import { exactTime } from '../moment.ts'
 import { entriesText, ProgressBar } from '../progress.ts'
 import { shellWord } from '../shell-word.ts'
@@ -73,14 +73,18 @@ function tell(
   others: readonly string[],
 ): void {
   const other = visibleText(others[0] ?? 'NAME')
-  print(`${self.name} is the new cluster ${clusterId}, with all up to entry ${index} (revision ${revision}).`)
+  const json = { node: self.name, cluster_id: clusterId, folder, entry: index, revision, others, damage }
+  printResult(
+    json,
+    `${self.name} is the new cluster ${clusterId}, with all up to entry ${index} (revision ${revision}).`,
+  )
   if (filesIn !== '')
-    print(`Files of flushed tables are in ${visibleText(filesIn)}; FLUSH TABLE writes new ones.`)
+    narrate(`Files of flushed tables are in ${visibleText(filesIn)}; FLUSH TABLE writes new ones.`)
   for (const place of damage.slice(0, DAMAGE_SHOWN)) note(`warning: damaged: ${visibleText(place)}`)
   if (damage.length > 0) note(`warning: kvorum inspect ${shellWord(folder)} says what that means`)
-  print('Start it:           kvorum start, with the flags as before')
-  print('Never start the others again with their old folders. Empty these, then for each:')
-  print(`Bring in the other: start it, then kvorum node add ${other} HOST:PORT`)
+  narrate('Start it:           kvorum start, with the flags as before')
+  narrate('Never start the others again with their old folders. Empty these, then for each:')
+  narrate(`Bring in the other: start it, then kvorum node add ${other} HOST:PORT`)
 }
 
 /** In words, and what can be done. */

@@ -19,12 +19,12 @@ import {
 } from '../cluster/layout.ts'
 import { withLock } from '../cluster/lock.ts'
 import { portHolder } from '../cluster/ports.ts'
-import { CliError, exitCodes, print } from '../exit.ts'
+import { CliError, exitCodes, narrate } from '../exit.ts'
 import { shellWord } from '../shell-word.ts'
 import { visibleText } from '../sql/text-width.ts'
 import { requireOwner } from './folder-owner.ts'
 import type { BackupWish } from './restore-backup.ts'
-import { restoreFolders, summary } from './restore-node.ts'
+import { printRestored, restoreFolders } from './restore-node.ts'
 
 /** From one row of peer ports to the next, when some are taken. */
 const PORTS_APART = 100
@@ -37,7 +37,7 @@ export async function restoreCluster(wish: BackupWish, data: string, wishes: Lay
   await withLock(folder, () => restoreNodes(wish, folder, wishes)).finally(() => {
     if (isNew && readdirSync(folder).length === 0) rmdirSync(folder)
   })
-  print(`Start it: kvorum cluster start --data ${shellWord(folder)}`)
+  narrate(`Start it: kvorum cluster start --data ${shellWord(folder)}`)
 }
 
 async function restoreNodes(wish: BackupWish, folder: string, wishes: LayoutWishes): Promise<void> {
@@ -54,7 +54,7 @@ async function restoreNodes(wish: BackupWish, folder: string, wishes: LayoutWish
   try {
     // Folders that hold anything but an unfinished restore are refused there.
     const restored = await restoreFolders(wish, folder, founders)
-    print(summary(restored, `${visibleText(folder)}, for ${founders.length} nodes`))
+    printRestored(restored, folder, `${founders.length} nodes`)
   } catch (error) {
     if (saved === null) rmSync(layoutFile(layout), { force: true })
     throw error

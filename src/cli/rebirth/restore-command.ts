@@ -4,7 +4,7 @@ import { nodeName } from '../../server/config-values.ts'
 import { usageError } from '../exit.ts'
 import { parseMoment, wantedMoment } from '../moment.ts'
 import { addMissingOptions, type MissingOptions, missingWishesOf } from '../restore-missing/options.ts'
-import { PORT_MAX, targetOf, wholeNumber, withExamples } from '../verb.ts'
+import { PORT_MAX, targetOf, wholeNumber, withExamples, withJson } from '../verb.ts'
 
 const NODES_MAX = 9
 
@@ -39,7 +39,7 @@ export function addRestoreCommand(program: Command): void {
     )
     .action((backup: string, options: Options, command: Command) => restoreBackup(backup, options, command))
   addMissingOptions(restore)
-  withExamples(restore, [
+  withExamples(withJson(restore, 'what was restored'), [
     'kvorum restore /backups/orders --data /var/lib/kvorum/data',
     "kvorum restore /backups/orders --data /var/lib/kvorum/data --until '2026-12-24 14:03'",
     'kvorum restore /backups/orders --missing      after a mistaken FLUSHALL: brings back what is gone',

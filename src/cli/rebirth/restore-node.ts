@@ -8,7 +8,7 @@ import { errorCode } from '../../lib/coded-error.ts'
 import { folderFailure } from '../../server/start-failure.ts'
 import { parsePieceName } from '../../storage/backup/log-format.ts'
 import { CorruptError } from '../../storage/store/errors.ts'
-import { CliError, exitCodes, note, print } from '../exit.ts'
+import { CliError, exitCodes, narrate, note, printResult } from '../exit.ts'
 import { endInterrupted } from '../interrupted.ts'
 import { exactTime } from '../moment.ts'
 import { entriesText, ProgressBar } from '../progress.ts'
@@ -25,9 +25,9 @@ const SYSTEM_ERRORS = new Set(['EACCES', 'EPERM', 'EROFS', 'ENOTDIR', 'EEXIST', 
 export async function restoreNode(wish: BackupWish, data: string, name: string): Promise<void> {
   const folder = resolve(data)
   const restored = await restoreFolders(wish, folder, [{ name, folder, peerAddress: '' }])
-  print(summary(restored, `${visibleText(folder)}, for the node ${restored.names.join()}`))
-  print(`Start it:            kvorum start --data ${shellWord(folder)}`)
-  print('Bring in each other: start it with an empty folder, then kvorum node add NAME HOST:PORT')
+  printRestored(restored, folder, `the node ${restored.names.join()}`)
+  narrate(`Start it:            kvorum start --data ${shellWord(folder)}`)
+  narrate('Bring in each other: start it with an empty folder, then kvorum node add NAME HOST:PORT')
 }
 
 /** `data` is what was typed, in which all folders lie. */
@@ -96,7 +96,16 @@ async function restoreChosen(
   }
 }
 
-export function summary({ index, timeMs, revision, keys, rows, clusterId }: Restored, where: string): string {
+export function printRestored(restored: Restored, folder: string, forWhom: string): void {
+  const { names, clusterId, keys, rows, index, revision, timeMs } = restored
+  const time = Number.isNaN(timeMs) ? null : new Date(timeMs).toISOString()
+  printResult(
+    { folder, nodes: names, cluster_id: clusterId, keys, rows, entry: index, revision, time },
+    summary(restored, `${visibleText(folder)}, for ${forWhom}`),
+  )
+}
+
+function summary({ index, timeMs, revision, keys, rows, clusterId }: Restored, where: string): string {
   const moment = Number.isNaN(timeMs)
     ? ', chosen by an earlier restore that is finished now,'
     : ` as of ${exactTime(timeMs)}`

@@ -18,6 +18,12 @@ export class Counts {
     return this.brought + this.present + this.expired + this.failed
   }
 
+  get json(): object {
+    const { brought, present, expired, failed } = this
+    const reasons = [...this.reasons].map(([reason, facts]) => ({ reason, ...facts }))
+    return { brought, present, expired, failed, reasons }
+  }
+
   fail(reason: string, example: string, count = 1): void {
     this.failed += count
     const known = this.reasons.get(reason)

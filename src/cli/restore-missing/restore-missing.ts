@@ -9,7 +9,7 @@ import { errorCode } from '../../lib/coded-error.ts'
 import { parseBackupName } from '../../server/backup-place.ts'
 import { RealClock } from '../../server/seams/real-clock.ts'
 import { statusOf } from '../cluster/probe.ts'
-import { CliError, exitCodes, note, print } from '../exit.ts'
+import { CliError, exitCodes, narrate, note, printResult } from '../exit.ts'
 import { exactTime } from '../moment.ts'
 import { ProgressBar } from '../progress.ts'
 import { type BackupWish, type ChosenBackup, withBackup } from '../rebirth/restore-backup.ts'
@@ -90,9 +90,10 @@ async function makeFolder(
 }
 
 function tell({ keys, rows, made, notes }: BroughtBack, isDryRun: boolean): void {
-  for (const what of made) print(`${isDryRun ? 'Would make' : 'Made'} again: ${visibleText(what)}`)
-  for (const line of keys?.lines('Keys', isDryRun) ?? []) print(line)
-  for (const line of rows?.lines('Rows', isDryRun) ?? []) print(line)
+  printResult({ dry_run: isDryRun, made, keys: keys?.json ?? null, rows: rows?.json ?? null })
+  for (const what of made) narrate(`${isDryRun ? 'Would make' : 'Made'} again: ${visibleText(what)}`)
+  for (const line of keys?.lines('Keys', isDryRun) ?? []) narrate(line)
+  for (const line of rows?.lines('Rows', isDryRun) ?? []) narrate(line)
   for (const text of notes) note(visibleText(text))
   const brought = (keys?.brought ?? 0) + (rows?.brought ?? 0) + made.length
   const failed = (keys?.failed ?? 0) + (rows?.failed ?? 0)

@@ -36,11 +36,9 @@ export async function runSql(
     throw new CliError(exitCodes.usage, 'Give a statement or --file, not both')
   }
   const isShell = options.command === undefined && options.file === undefined && process.stdin.isTTY === true
-  const session = new SqlSession(
-    await sqlServers(placeOf(options, target), await accountOf(options)),
-    patience,
-    tell,
-  )
+  // An account for SQL alone cannot log in where the HTTP ports are asked for.
+  const { user: _user, ...place } = placeOf(options, target)
+  const session = new SqlSession(await sqlServers(place, await accountOf(options)), patience, tell)
   const output = new Output(formatOf(options), isDetailed || isShell)
   const console = new SqlConsole(session, output, new Progress(options.spinner !== false, progressAfterMs))
   try {

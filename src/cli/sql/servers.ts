@@ -3,11 +3,14 @@
  * the local cluster, nothing at all) its HTTP addresses are asked for there.
  */
 
+import type { Connection } from '../../client/connection.ts'
+import { ReplyError } from '../../client/reply.ts'
 import type { TlsOptions } from '../../client/socket.ts'
 import { formatHostPort } from '../../lib/host-port.ts'
 import { fetchStatus } from '../cluster/probe.ts'
 import { CliError, exitCodes } from '../exit.ts'
-import { candidates, clientPassword, connectTarget, type TargetOptions, tlsOptions } from '../target.ts'
+import { fetchOver } from '../fetch-over.ts'
+import { candidateOf, clientPassword, connectTarget, type TargetOptions, tlsOptions } from '../target.ts'
 
 export interface Account {
   readonly user?: string
@@ -30,26 +33,42 @@ export async function sqlServers(target: TargetOptions, account: Account): Promi
   const { password } = account
   const connection = await connectTarget(target, password === undefined ? {} : { password })
   try {
-    const { port, host, tls, ...login } = connection.url
-    const status = await fetchStatus(connection)
-    const others = (status.peers as readonly { readonly httpAddress?: string }[]).map(
-      (peer) => peer.httpAddress ?? '',
-    )
-    const addresses = new Set([status.httpAddress, ...others].filter((address) => address !== ''))
-    if (addresses.size === 0) addresses.add(formatHostPort(host, DEFAULT_PORT))
-    const caFile = candidates(target).find(({ server }) => server.port === port)?.caFile
-    const scheme = tls === true ? 'https' : 'http'
-    return [...addresses].map((address) => {
+    const { server, caFile } = candidateOf(connection, target)
+    const scheme = server.tls === true ? 'https' : 'http'
+    const at = (address: string): SqlServer => {
       const url = new URL(`${scheme}://${address}`)
-      url.username = encodeURIComponent(login.user)
-      url.password = encodeURIComponent(login.password)
+      url.username = encodeURIComponent(server.user)
+      url.password = encodeURIComponent(server.password)
       return serverAt(url, target, account, caFile)
+    }
+    const addresses = await httpAddresses(connection).catch((error: unknown) => {
+      if (!(error instanceof ReplyError && error.code === 'NOPERM')) throw error
+      return publicAddresses(at(formatHostPort(server.host, server.port)))
     })
+    return addresses.map(at)
   } finally {
     connection.close()
   }
 }
 
+/** That of the node which was asked comes first. */
+async function httpAddresses(connection: Connection): Promise<readonly string[]> {
+  const { httpAddress, peers } = await fetchStatus(connection)
+  const addresses = new Set([httpAddress, ...peers.map((peer) => peer.httpAddress)].filter(Boolean))
+  return addresses.size > 0 ? [...addresses] : [formatHostPort(connection.url.host, DEFAULT_PORT)]
+}
+
+/** For a user who may not ask for the status: /health, which the Redis port serves to all, names the other members. */
+async function publicAddresses({ url, tls }: SqlServer): Promise<readonly string[]> {
+  const response = await fetchOver(tls, `${url.origin}/health`, { signal: AbortSignal.timeout(HEALTH_MS) })
+  const health = (await response.json()) as { cluster?: { nodes?: readonly { url: string }[] } }
+  const others = (health.cluster?.nodes ?? []).filter((node) => URL.canParse(node.url))
+  if (others.length > 0) return others.map((node) => new URL(node.url).host)
+  const message = 'This needs the HTTP port of the node, and this user may not ask which that is'
+  throw new CliError(exitCodes.forbidden, message, 'kvorum -u http://host:port')
+}
+
+const HEALTH_MS = 5_000
 const DEFAULT_PORT = 8080
 
 function httpUrl(text: string): URL {
@@ -65,7 +84,10 @@ function serverAt(url: URL, target: TargetOptions, account: Account, caFile?: st
   return {
     url,
     tls: isSecure ? tlsOptions(target, caFile) : {},
-    authorization: authorizationOf(url, account),
+    authorization: authorizationOf(
+      url,
+      target.user === undefined ? account : { user: target.user, ...account },
+    ),
   }
 }
 

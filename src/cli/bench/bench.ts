@@ -1,0 +1,127 @@
+/** `kvorum bench`: prepares keys, runs the clients, tells what they saw, and removes the keys whatever has happened. */
+import { randomBytes } from 'node:crypto'
+import type { Connection } from '../../client/connection.ts'
+import { parseHostPort } from '../../lib/host-port.ts'
+import { interruption } from '../cluster/foreground.ts'
+import { fetchStatus } from '../cluster/probe.ts'
+import { CliError, exitCodes, note, printResult, usageError } from '../exit.ts'
+import { speaksJson } from '../output/json.ts'
+import { bytesText, counted, ProgressBar } from '../progress.ts'
+import { type Route, routeTo, Wire } from '../redis/wire.ts'
+import { formatTable } from '../table.ts'
+import { type Candidate, candidateOf, candidates, connectTarget, type TargetOptions } from '../target.ts'
+import { type Load, type Request, runClient } from './load.ts'
+import { OwnKeys } from './own-keys.ts'
+import { Tally } from './tally.ts'
+
+export interface BenchOptions {
+  readonly clients: number
+  readonly pipeline: number
+  readonly valueSize: number
+  /** In percent. */
+  readonly reads: number
+  readonly keys: number
+  /** In seconds; it does not count beside `requests`. */
+  readonly duration: number
+  readonly requests?: number
+  readonly prefix: string
+}
+
+/** Of values that all clients together have under way. */
+const UNDER_WAY_BYTES = 1024 * 1024 * 1024
+const PROGRESS_MS = 200
+
+export async function runBench(target: TargetOptions, options: BenchOptions): Promise<void> {
+  if (options.clients * options.pipeline * options.valueSize > UNDER_WAY_BYTES)
+    throw usageError(
+      `More than ${bytesText(UNDER_WAY_BYTES)} would be under way`,
+      'fewer --clients, or a shorter --pipeline',
+    )
+  const connection = await connectTarget(target)
+  const nodes = await nodesAround(connection, target)
+  const keys = new OwnKeys(options.prefix, options.keys)
+  const value = randomBytes(options.valueSize)
+  const tally = new Tally()
+  const interrupted = interruption()
+  if (!speaksJson()) note(`Its keys begin with ${keys.prefix} and are removed at the end`)
+  try {
+    if (options.reads > 0) await keys.fill(connection, value, interrupted)
+    const routes = nodes.map((node) => routeTo(node, target, { protocol: 2 }))
+    const seconds = await measure({ routes, value, tally, timeoutMs: target.timeout ?? 0 }, options, {
+      keys,
+      interrupted,
+    })
+    report(options, tally, seconds)
+  } finally {
+    connection.close()
+    await keys.remove(nodes, target)
+  }
+  if (interrupted.aborted) process.exitCode = exitCodes.interrupted
+  else if (tally.errors > 0)
+    throw new CliError(exitCodes.failed, `${tally.errors} of ${tally.ended} requests have failed`)
+}
+
+/** The node that is measured, then the other members, for when that one is lost. */
+async function nodesAround(connection: Connection, target: TargetOptions): Promise<readonly Candidate[]> {
+  const first = candidateOf(connection, target)
+  const status = await fetchStatus(connection).catch(() => null)
+  // Who may not ask for the members has those that he has named; what else runs on this machine may be another cluster.
+  if (status === null) return target.url === undefined ? [first] : [first, ...candidates(target)]
+  const others = status.peers.filter(({ member, voter }) => voter && member.name !== status.name)
+  const places = others.flatMap(({ redisAddress }) => parseHostPort(redisAddress) ?? [])
+  return [first, ...places.map((place) => ({ ...first, server: { ...first.server, ...place } }))]
+}
+
+/** The time that it took, in seconds. All clients are connected before that begins. */
+async function measure(
+  load: Omit<Load, 'next'>,
+  { clients, pipeline, reads, duration, requests }: BenchOptions,
+  { keys, interrupted }: { readonly keys: OwnKeys; readonly interrupted: AbortSignal },
+): Promise<number> {
+  const wires = await openWires(load.routes[0] as Route, clients)
+  const sinceMs = performance.now()
+  const seconds = (): number => (performance.now() - sinceMs) / 1000
+  let left = requests ?? Number.POSITIVE_INFINITY
+  const next = (): readonly Request[] => {
+    const isOver = interrupted.aborted || (requests === undefined && seconds() >= duration)
+    const length = isOver ? 0 : Math.min(pipeline, left)
+    left -= length
+    return Array.from({ length }, () => ({ isRead: Math.random() * 100 < reads, key: keys.any() }))
+  }
+  const bar = new ProgressBar('Measuring', process.stderr, (count) => `${Math.round(count)} requests`)
+  const expected = (): number => requests ?? (load.tally.ended * duration) / seconds()
+  const timer = setInterval(() => bar.show(load.tally.ended, expected()), PROGRESS_MS)
+  await Promise.all(wires.map((wire) => runClient(wire, { ...load, next })))
+  clearInterval(timer)
+  bar.clear()
+  return seconds()
+}
+
+async function openWires(route: Route, count: number): Promise<readonly Wire[]> {
+  const wires: Wire[] = []
+  try {
+    while (wires.length < count) wires.push(await Wire.open(route))
+    return wires
+  } catch (error) {
+    for (const wire of wires) wire.socket.destroy()
+    throw error
+  }
+}
+
+function report({ clients, pipeline, valueSize, keys }: BenchOptions, tally: Tally, seconds: number): void {
+  const figures = tally.figures(seconds)
+  const reasons = [...tally.reasons].map(([message, count]) => ({ message, count }))
+  const rows = Object.entries(figures).map(([name, { requests, per_second, p50_ms, p99_ms, max_ms }]) => [
+    name,
+    ...[requests, per_second].map(String),
+    ...[p50_ms, p99_ms, max_ms].map((ms) => ms?.toFixed(2) ?? '-'),
+  ])
+  const run = { clients, pipeline, value_bytes: valueSize, keys, seconds: Number(seconds.toFixed(3)) }
+  printResult(
+    { ...run, ...figures, errors: tally.errors, error_messages: reasons },
+    `${counted(clients, 'client')}, pipeline ${pipeline}, ${counted(keys, 'key')} of ${bytesText(valueSize)}, ${seconds.toFixed(1)} s`,
+    formatTable(['', 'REQUESTS', 'PER SECOND', 'P50 MS', 'P99 MS', 'MAX MS'], rows),
+    counted(tally.errors, 'error'),
+    ...reasons.map(({ message, count }) => `  ${count}: ${message}`),
+  )
+}

@@ -1,0 +1,80 @@
+/**
+ * The clients of a run. Each sends its pipeline in one write and waits for all replies, as those of redis-benchmark do.
+ * One that loses its node counts what was under way as failed, repeats nothing, and goes on at the next node.
+ */
+import { setTimeout as pause } from 'node:timers/promises'
+import { type Route, Wire } from '../redis/wire.ts'
+import type { Tally } from './tally.ts'
+
+export interface Request {
+  readonly isRead: boolean
+  readonly key: string
+}
+
+export interface Load {
+  /** The first is used while it answers. */
+  readonly routes: readonly Route[]
+  readonly value: Buffer
+  /** For a pipeline; 0 = no limit. */
+  readonly timeoutMs: number
+  readonly tally: Tally
+  /** The next pipeline of a client; none ends it. */
+  readonly next: () => readonly Request[]
+}
+
+const AGAIN_MS = 100
+const LINE_END = Buffer.from('\r\n')
+
+/** Ends when every request that was sent has its reply or has failed. */
+export async function runClient(first: Wire, load: Load): Promise<void> {
+  const tail = Buffer.concat([Buffer.from(`$${load.value.length}\r\n`), load.value, LINE_END])
+  await drive(first, load, tail, load.next())
+  for (let requests = load.next(), turn = 1; requests.length > 0; requests = load.next(), turn++) {
+    const wire = await Wire.open(load.routes[turn % load.routes.length] as Route).catch(
+      (error: Error) => error,
+    )
+    if (wire instanceof Wire) await drive(wire, load, tail, requests)
+    else {
+      load.tally.fail(wire.message, requests.length)
+      await pause(AGAIN_MS)
+    }
+  }
+}
+
+/** Until there is nothing more to send, or the connection is lost. No promise is made for a request: they would count. */
+async function drive(
+  wire: Wire,
+  { tally, next, timeoutMs }: Load,
+  tail: Buffer,
+  first: readonly Request[],
+): Promise<void> {
+  let requests = first
+  let answered = 0
+  let sentMs = 0
+  const send = (): void => {
+    answered = 0
+    if (requests.length === 0) return void wire.socket.destroy()
+    const parts = requests.flatMap((request) =>
+      request.isRead ? head('*2\r\n$3\r\nGET', request) : [head('*3\r\n$3\r\nSET', request), tail],
+    )
+    sentMs = performance.now()
+    wire.socket.write(Buffer.concat(parts))
+  }
+  wire.onReply = (reply) => {
+    const request = requests[answered++]
+    if (request === undefined) return void wire.socket.destroy()
+    if (reply.kind === 'error') tally.fail(reply.text)
+    else tally.succeed(request.isRead, performance.now() - sentMs)
+    if (answered < requests.length) return
+    requests = next()
+    send()
+  }
+  wire.socket.setTimeout(timeoutMs)
+  send()
+  const { message } = await wire.ended
+  if (answered < requests.length) tally.fail(`Lost the connection: ${message}`, requests.length - answered)
+}
+
+function head(command: string, { key }: Request): Buffer {
+  return Buffer.from(`${command}\r\n$${Buffer.byteLength(key)}\r\n${key}\r\n`)
+}

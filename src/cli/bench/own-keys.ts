@@ -1,0 +1,82 @@
+/** The keys of one run. They are removed by their names, never by a pattern, so no other key can be among them. */
+import { randomBytes } from 'node:crypto'
+import { setTimeout as pause } from 'node:timers/promises'
+import type { Connection } from '../../client/connection.ts'
+import { CliError, exitCodeOf, exitCodes } from '../exit.ts'
+import { ProgressBar } from '../progress.ts'
+import { shellWord } from '../shell-word.ts'
+import { type Candidate, connectCandidate, type TargetOptions } from '../target.ts'
+
+const KEYS_AT_ONCE = 1_000
+const BYTES_AT_ONCE = 1024 * 1024
+/** Removing outlasts an outage of so long. */
+const OUTAGE_MS = 20_000
+const AGAIN_MS = 200
+
+const keysText = (count: number): string => `${Math.round(count)} keys`
+
+export class OwnKeys {
+  readonly prefix: string
+  readonly #count: number
+  /** None from this number on has been written. */
+  #used = 0
+
+  constructor(beginning: string, count: number) {
+    this.prefix = `${beginning}${randomBytes(8).toString('hex')}:`
+    this.#count = count
+  }
+
+  any(): string {
+    this.#used = this.#count
+    return this.prefix + Math.floor(Math.random() * this.#count)
+  }
+
+  /** Writes each once: to read keys that are not there would measure less than the work. */
+  async fill(connection: Connection, value: Buffer, signal: AbortSignal): Promise<void> {
+    const bar = new ProgressBar('Writing', process.stderr, keysText)
+    const step = Math.min(KEYS_AT_ONCE, Math.ceil(BYTES_AT_ONCE / (value.length + 1)))
+    try {
+      while (this.#used < this.#count && !signal.aborted) {
+        const names = this.#names(this.#used, Math.min(this.#count, this.#used + step))
+        this.#used += names.length
+        await connection.command('MSET', ...names.flatMap((name) => [name, value]))
+        bar.show(this.#used, this.#count)
+      }
+    } finally {
+      bar.clear()
+    }
+  }
+
+  /** Through whichever of `nodes` answers. Throws CliError, which says what is left. */
+  async remove(nodes: readonly Candidate[], target: TargetOptions): Promise<void> {
+    const bar = new ProgressBar('Removing', process.stderr, keysText)
+    let endMs = performance.now() + OUTAGE_MS
+    for (let done = 0, turn = 0; done < this.#used; turn++) {
+      let connection: Connection | null = null
+      try {
+        connection = await connectCandidate(nodes[turn % nodes.length] as Candidate, target)
+        for (; done < this.#used; done += KEYS_AT_ONCE) {
+          await connection.command('DEL', ...this.#names(done, Math.min(this.#used, done + KEYS_AT_ONCE)))
+          endMs = performance.now() + OUTAGE_MS
+          bar.show(done, this.#used)
+        }
+      } catch (error) {
+        if (performance.now() > endMs || exitCodeOf(error) === exitCodes.forbidden)
+          throw this.#leftOver(error as Error)
+        await pause(AGAIN_MS)
+      } finally {
+        connection?.close()
+        bar.clear()
+      }
+    }
+  }
+
+  #names(from: number, to: number): string[] {
+    return Array.from({ length: to - from }, (_, at) => this.prefix + (from + at))
+  }
+
+  #leftOver(error: Error): CliError {
+    const remedy = `kvorum scan ${shellWord(this.prefix)} | xargs -r kvorum del`
+    return new CliError(exitCodeOf(error), `Keys of this run may be left: ${error.message}`, remedy)
+  }
+}

@@ -1,0 +1,62 @@
+/** What became of the requests of a run. Only those that succeeded count for rates and latencies. */
+import { createHistogram, type RecordableHistogram } from 'node:perf_hooks'
+
+export interface Figures {
+  readonly requests: number
+  readonly per_second: number
+  /** Null without requests. */
+  readonly p50_ms: number | null
+  readonly p99_ms: number | null
+  readonly max_ms: number | null
+}
+
+/** Messages that are told apart. */
+const REASONS_MAX = 20
+
+export class Tally {
+  /** In microseconds. */
+  readonly #reads = createHistogram()
+  readonly #writes = createHistogram()
+  /** How many have failed, by message. */
+  readonly reasons = new Map<string, number>()
+  errors = 0
+  /** With those that have failed. */
+  ended = 0
+
+  succeed(isRead: boolean, ms: number): void {
+    this.ended++
+    const histogram = isRead ? this.#reads : this.#writes
+    histogram.record(Math.max(1, Math.round(ms * 1000)))
+  }
+
+  fail(message: string, count = 1): void {
+    const reason = this.reasons.has(message) || this.reasons.size < REASONS_MAX ? message : 'others'
+    this.reasons.set(reason, (this.reasons.get(reason) ?? 0) + count)
+    this.errors += count
+    this.ended += count
+  }
+
+  figures(seconds: number): Readonly<Record<'reads' | 'writes' | 'all', Figures>> {
+    const all = createHistogram()
+    all.add(this.#reads)
+    all.add(this.#writes)
+    return {
+      reads: figuresOf(this.#reads, seconds),
+      writes: figuresOf(this.#writes, seconds),
+      all: figuresOf(all, seconds),
+    }
+  }
+}
+
+function figuresOf(histogram: RecordableHistogram, seconds: number): Figures {
+  const requests = histogram.count
+  const ms = (percent: number): number | null =>
+    requests === 0 ? null : histogram.percentile(percent) / 1000
+  return {
+    requests,
+    per_second: requests === 0 ? 0 : Math.round(requests / seconds),
+    p50_ms: ms(50),
+    p99_ms: ms(99),
+    max_ms: ms(100),
+  }
+}

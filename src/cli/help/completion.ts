@@ -1,0 +1,166 @@
+/**
+ * Scripts that complete verbs, flags and their choices in bash, zsh and fish. Each follows the words of the line to a
+ * place in the tree ('kvorum cluster start'), and offers what is there. Every name is quoted, and no shell expands it.
+ */
+import type { Flag, Verb } from './verb-tree.ts'
+
+interface Place {
+  readonly path: string
+  readonly verb: Verb
+}
+
+type Offer = readonly [name: string, description: string]
+
+export const completions = { bash: bashScript, zsh: zshScript, fish: fishScript } as const
+
+function placesOf(verb: Verb, path = verb.name): Place[] {
+  return [{ path, verb }, ...verb.verbs.flatMap((child) => placesOf(child, `${path} ${child.name}`))]
+}
+
+function wordsOf({ verbs, choices }: Verb): Offer[] {
+  return [...verbs.map(({ name, description }): Offer => [name, brief(description)]), ...choicesOf(choices)]
+}
+
+function choicesOf(choices: readonly string[]): Offer[] {
+  return choices.map((choice) => [choice, ''])
+}
+
+function flagOffers(flags: readonly Flag[]): Offer[] {
+  return flags.flatMap(({ names, description }) => names.map((name): Offer => [name, brief(description)]))
+}
+
+/** Its first sentence. */
+function brief(description: string): string {
+  return description.replace(/\s+/g, ' ').replace(/[.;](?: .*)?$/, '')
+}
+
+/** How a shell is told what there is at a place. */
+interface Dialect {
+  readonly quote: (text: string) => string
+  readonly offer: (offer: Offer) => string
+  readonly branch: (key: string, lists: readonly (readonly [name: string, words: string])[]) => string
+}
+
+/** For each place its verbs, offers, flags and flags with values; for 'PLACE --flag' the choices of that value. */
+function branches(root: Verb, { quote, offer, branch }: Dialect): string {
+  const list = (words: readonly string[]): string => words.map(quote).join(' ')
+  const all = placesOf(root).flatMap(({ path, verb }) => [
+    branch(path, [
+      ['verbs', list(verb.verbs.map(({ name }) => name))],
+      ['offers', list(wordsOf(verb).map(offer))],
+      ['flags', list(flagOffers(verb.flags).map(offer))],
+      ['valued', list(verb.flags.flatMap(({ names, takes_value }) => (takes_value ? names : [])))],
+    ]),
+    ...verb.flags
+      .filter(({ choices }) => choices.length > 0)
+      .flatMap(({ names, choices }) =>
+        names.map((name) => branch(`${path} ${name}`, [['offers', list(choicesOf(choices).map(offer))]])),
+      ),
+  ])
+  return all.join('\n')
+}
+
+function posixQuote(text: string): string {
+  return `'${text.replaceAll("'", `'\\''`)}'`
+}
+
+/** The function that sets the lists, which bash and zsh read alike. */
+function posixTable(root: Verb, offer: Dialect['offer']): string {
+  const branch: Dialect['branch'] = (key, lists) =>
+    `    ${posixQuote(key)}) ${lists.map(([name, words]) => `${name}=(${words})`).join('; ')} ;;`
+  return `_kvorum_at() {
+  offers=() flags=()
+  case $1 in
+${branches(root, { quote: posixQuote, offer, branch })}
+  esac
+}
+
+# Follows the words before the cursor; fails behind --.
+_kvorum_follow() {
+  local place=${posixQuote(root.name)} flag='' word one
+  local -a verbs valued
+  _kvorum_at "$place"
+  for word in "$@"; do
+    if [[ -n $flag ]]; then
+      [[ $word == '=' ]] || flag=''
+      continue
+    fi
+    [[ $word != -- ]] || return 1
+    for one in "\${valued[@]}"; do [[ $word != "$one" ]] || flag=$word; done
+    for one in "\${verbs[@]}"; do [[ $word != "$one" ]] || place="$place $word"; done
+    _kvorum_at "$place"
+  done
+  [[ -z $flag ]] || _kvorum_at "$place $flag"
+}`
+}
+
+function bashScript(root: Verb): string {
+  return `# Completion of kvorum for bash. In ~/.bashrc: source <(kvorum completion bash)
+${posixTable(root, ([name]) => name)}
+
+_kvorum() {
+  local typed=\${COMP_WORDS[COMP_CWORD]} one
+  local -a offers flags
+  COMPREPLY=()
+  _kvorum_follow "\${COMP_WORDS[@]:1:COMP_CWORD-1}" || return 0
+  [[ $typed != -* ]] || offers=("\${flags[@]}")
+  for one in "\${offers[@]}"; do
+    [[ $one == "$typed"* ]] || continue
+    printf -v one %q "$one"
+    COMPREPLY+=("$one")
+  done
+}
+
+complete -o default -F _kvorum kvorum`
+}
+
+function zshScript(root: Verb): string {
+  const offer = ([name, description]: Offer): string =>
+    name.replace(/[\\:]/g, '\\$&') + (description === '' ? '' : `:${description}`)
+  return `#compdef kvorum
+# Completion of kvorum for zsh. In ~/.zshrc, behind compinit: source <(kvorum completion zsh)
+${posixTable(root, offer)}
+
+_kvorum() {
+  local -a offers flags
+  _kvorum_follow "\${(@)words[2,CURRENT-1]}" || return 1
+  [[ $PREFIX != -* ]] || offers=("\${flags[@]}")
+  _describe kvorum offers || _files
+}
+
+if [[ \${funcstack[1]} == _kvorum ]]; then _kvorum "$@"; else compdef _kvorum kvorum; fi`
+}
+
+function fishScript(root: Verb): string {
+  const quote = (text: string): string => `'${text.replace(/[\\']/g, '\\$&')}'`
+  const branch: Dialect['branch'] = (key, lists) =>
+    `    if test $argv[1] = ${quote(key)}; ${lists.map(([name, words]) => `set ${name} ${words}; `).join('')}end`
+  return `# Completion of kvorum for fish: kvorum completion fish > ~/.config/fish/completions/kvorum.fish
+function __kvorum_at --no-scope-shadowing
+    set offers; set flags
+${branches(root, { quote, offer: (offer) => offer.join('\t'), branch })}
+end
+
+function __kvorum_offers
+    set -l place ${quote(root.name)}
+    set -l flag; set -l verbs; set -l valued; set -l offers; set -l flags
+    __kvorum_at $place
+    for word in (commandline -opc)[2..-1]
+        if set -q flag[1]
+            set flag
+        else if test "$word" = --
+            return 1
+        else if contains -- $word $valued
+            set flag $word
+        else if contains -- $word $verbs
+            set place "$place $word"
+            __kvorum_at $place
+        end
+    end
+    set -q flag[1]; and __kvorum_at "$place $flag"
+    string match -q -- '-*' (commandline -ct); and set offers $flags
+    set -q offers[1]; and printf '%s\\n' $offers
+end
+
+complete -c kvorum -n '__kvorum_offers >/dev/null' -f -a '(__kvorum_offers)'`
+}

@@ -1,0 +1,47 @@
+/** The verbs of a program as plain data: what completions are made of, and what `help --json` prints. */
+import type { Command } from 'commander'
+
+export interface Flag {
+  /** '-u', '--url' */
+  readonly names: readonly string[]
+  readonly description: string
+  /** The next word is its value. */
+  readonly takes_value: boolean
+  readonly choices: readonly string[]
+}
+
+export interface Verb {
+  readonly name: string
+  readonly description: string
+  readonly usage: string
+  /** Of its arguments, where they are few. */
+  readonly choices: readonly string[]
+  /** With those of the verbs above it, which hold for it as well. */
+  readonly flags: readonly Flag[]
+  readonly verbs: readonly Verb[]
+}
+
+export function verbTree(command: Command): Verb {
+  return {
+    name: command.name(),
+    description: command.description(),
+    usage: command.usage(),
+    choices: command.registeredArguments.flatMap(({ argChoices = [] }) => argChoices),
+    flags: flagsOf(command),
+    verbs: command.createHelp().visibleCommands(command).map(verbTree),
+  }
+}
+
+function flagsOf(command: Command): readonly Flag[] {
+  const own = command
+    .createHelp()
+    .visibleOptions(command)
+    .map(({ short, long, description, required, argChoices = [] }) => ({
+      names: [short, long].filter((name) => name !== undefined),
+      description,
+      takes_value: required,
+      choices: argChoices,
+    }))
+  const isOwn = ({ names }: Flag): boolean => own.some((flag) => flag.names.at(-1) === names.at(-1))
+  return [...own, ...(command.parent === null ? [] : flagsOf(command.parent).filter((flag) => !isOwn(flag)))]
+}

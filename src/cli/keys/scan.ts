@@ -1,0 +1,77 @@
+/** `kvorum scan`: prints keys as their pages come, so that it holds one page however many there are. */
+import { globMatches } from '../../engine/commands/glob.ts'
+import { note, print, printBytes } from '../exit.ts'
+import { speaksJson } from '../output/json.ts'
+import { drained } from '../output/lines.ts'
+import { field } from '../output/terminal.ts'
+import { ProgressBar } from '../progress.ts'
+import { shellWord } from '../shell-word.ts'
+import type { TargetOptions } from '../target.ts'
+import { contentOf, type Item, keyOf, PAGE_KEYS, pagesOf, typeOf } from './items.ts'
+import { openLink } from './open-link.ts'
+
+export interface ScanOptions {
+  readonly prefix: string
+  readonly pattern?: string
+  readonly type?: string
+  readonly limit?: number
+  readonly values?: boolean
+  readonly raw?: boolean
+}
+
+const TAB = Buffer.from('\t')
+
+export async function runScan(target: TargetOptions, options: ScanOptions): Promise<void> {
+  const { prefix, pattern, type, limit = Number.POSITIVE_INFINITY } = options
+  const glob = pattern === undefined ? null : Buffer.from(pattern)
+  const isWanted = (item: Item): boolean =>
+    (type === undefined || typeOf(item) === type) && (glob === null || globMatches(glob, keyOf(item)))
+  const keys = (pattern ?? type) === undefined ? Math.min(limit, PAGE_KEYS) : PAGE_KEYS
+  const listing = { range: { prefix: narrowest(options) }, hasValues: options.values === true, keys }
+  const bar = new ProgressBar('Scanning', process.stderr, (count) => `${count} keys`)
+  const count = { seen: 0, shown: 0 }
+  let revision: number | undefined
+  try {
+    for await (const page of pagesOf(await openLink(target), listing)) {
+      const items = page.items.filter(isWanted).slice(0, limit - count.shown)
+      const isLater = revision !== undefined && page.revision !== revision
+      if (isLater || (items.length > 0 && process.stdout.isTTY)) bar.clear()
+      if (isLater)
+        note(`warning: the listing was cut, and goes on at revision ${page.revision}, not ${revision}`)
+      revision = page.revision
+      show(items, options)
+      count.seen += page.items.length
+      count.shown += items.length
+      if (count.shown === limit || page.next_cursor === null) break
+      bar.show(count.seen, 0)
+      await drained()
+    }
+  } finally {
+    bar.clear()
+  }
+  if (count.shown === 0 && /[*?]/.test(prefix))
+    note(`No key begins with ${shellWord(prefix)}. As a pattern it goes behind --pattern`)
+}
+
+/** What a pattern begins with is a prefix, too: other keys need not be fetched. */
+function narrowest({ prefix, pattern = '' }: ScanOptions): string {
+  const head = pattern.replace(/[*?[\\].*/s, '')
+  return head.startsWith(prefix) ? head : prefix
+}
+
+function show(items: readonly Item[], { values, raw }: ScanOptions): void {
+  const fieldsOf = (item: Item): Buffer[] =>
+    values === true ? [keyOf(item), contentOf(item)] : [keyOf(item)]
+  if (items.length === 0) return
+  if (speaksJson()) print(items.map((item) => JSON.stringify(item)).join('\n'))
+  else if (raw !== true) print(items.map((item) => fieldsOf(item).map(field).join('\t')).join('\n'))
+  else
+    for (const item of items)
+      printBytes(
+        Buffer.concat(
+          fieldsOf(item)
+            .flatMap((one) => [TAB, one])
+            .slice(1),
+        ),
+      )
+}

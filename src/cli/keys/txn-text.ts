@@ -1,0 +1,166 @@
+/**
+ * A transaction as people write it, into the body of /v1/txn. The form of etcdctl is three parts, each ended by an empty
+ * line: compares, what runs when they hold, what runs when not. Every mistake names its line.
+ */
+import { splitInline } from '../../frontends/resp/inline.ts'
+import { type CliError, usageError } from '../exit.ts'
+import { bytesJson } from '../output/json.ts'
+
+export interface TransactionText {
+  readonly body: string
+  /** Neither list changes anything. */
+  readonly isRead: boolean
+  /** The line of each element, by the name that a node gives it: 'then[0]'. */
+  readonly lines: ReadonlyMap<string, number>
+}
+
+const PARTS = ['compare', 'then', 'else'] as const
+export type Part = (typeof PARTS)[number]
+
+/** etcdctl's names of what is compared. */
+const TARGETS = new Map([
+  ...['value', 'val'].map((name) => [name, 'value'] as const),
+  ...['version', 'ver'].map((name) => [name, 'version'] as const),
+  ...['mod', 'm'].map((name) => [name, 'revision'] as const),
+  ...['create', 'c'].map((name) => [name, 'create_revision'] as const),
+])
+const COMPARE = /^\s*(\w+)\(\s*("(?:[^"\\]|\\.)*"|[^"()\s]+)\s*\)\s*(!=|==?|<|>)\s*(.*)$/s
+const JSON_TOKEN = /"(?:[^"\\]+|\\.)*"|[{}[\]\n]/g
+
+/** Takes the form of etcdctl line by line. A line that it refuses changes nothing, and may be given anew. */
+export class TransactionForm {
+  readonly #parts: Record<Part, object[]> = { compare: [], then: [], else: [] }
+  readonly #lines = new Map<string, number>()
+  #at = 0
+  #line = 0
+
+  /** Which the next line belongs to; null behind the last. */
+  get part(): Part | null {
+    return PARTS[this.#at] ?? null
+  }
+
+  get text(): TransactionText {
+    return { body: JSON.stringify(this.#parts), isRead: onlyReads(this.#parts), lines: this.#lines }
+  }
+
+  add(line: Buffer): void {
+    const { part } = this
+    this.#line++
+    if (line.toString().trim() === '') return void this.#at++
+    if (part === null) throw this.#mistake('the transaction has ended with the third empty line')
+    const element = part === 'compare' ? this.#compare(line) : this.#operation(line)
+    this.#lines.set(`${part}[${this.#parts[part].push(element) - 1}]`, this.#line)
+  }
+
+  #compare(line: Buffer): object {
+    const [, name = '', keyText = '', sign = '', rest = ''] = COMPARE.exec(line.toString('latin1')) ?? []
+    const target = TARGETS.get(name)
+    if (target === undefined) {
+      const remedy = 'value("key") = "text"; an empty line ends the compares, also when there are none'
+      throw this.#mistake('wanted a compare of value, version, mod or create', remedy)
+    }
+    const [key, wanted, ...more] = this.#words(Buffer.from(`${keyText} ${rest}`, 'latin1'))
+    if (key === undefined || wanted === undefined || more.length > 0)
+      throw this.#mistake(`wanted one value behind ${sign}`)
+    const compare = { ...bytesJson('key', key), operator: sign === '==' ? '=' : sign }
+    if (target === 'value') return { ...compare, ...bytesJson('value', wanted) }
+    if (!/^\d{1,15}$/.test(wanted.toString())) throw this.#mistake(`${name} is compared with a whole number`)
+    return { ...compare, [target]: Number(wanted.toString()) }
+  }
+
+  #operation(line: Buffer): object {
+    const [name, ...words] = this.#words(line)
+    const verb = String(name).toLowerCase()
+    const dashes = words.findIndex((word) => word.toString() === '--')
+    const isOption = (word: Buffer, at: number): boolean =>
+      (dashes < 0 || at <= dashes) && word.toString().startsWith('--')
+    const options = words.filter((word, at) => isOption(word, at) && at !== dashes).map(String)
+    const [key, value, ...more] = words.filter((word, at) => !isOption(word, at))
+    const isPut = verb === 'put' || verb === 'set'
+    const unknown = options.find((option) => !isPut || !option.startsWith('--ttl='))
+    if (unknown !== undefined) throw this.#mistake(`there is no ${unknown} here; put takes --ttl=SECONDS`)
+    if (key !== undefined && value !== undefined && isPut && more.length === 0) {
+      const ttl = options.at(-1)?.slice('--ttl='.length)
+      return { op: 'set', ...bytesJson('key', key), ...bytesJson('value', value), ttl }
+    }
+    if (key !== undefined && value === undefined && ['get', 'del', 'delete'].includes(verb))
+      return { op: verb === 'get' ? 'get' : 'delete', ...bytesJson('key', key) }
+    throw this.#mistake('wanted get KEY, put KEY VALUE or del KEY')
+  }
+
+  #words(line: Buffer): Buffer[] {
+    const words = splitInline(line)
+    if (words === null) throw this.#mistake('a quote is not closed')
+    return words
+  }
+
+  #mistake(what: string, remedy = ''): CliError {
+    return usageError(`line ${this.#line}: ${what}`, remedy)
+  }
+}
+
+/** All of a file or a pipe, in either form. */
+export function parseTransaction(input: Buffer): TransactionText {
+  const text = input.toString('latin1')
+  if (text.trim() === '') throw usageError('There is no transaction on standard input', 'kvorum help txn')
+  if (text.trimStart().startsWith('{')) return parseJson(input)
+  const form = new TransactionForm()
+  for (const line of text.split(/\r?\n/)) form.add(Buffer.from(line, 'latin1'))
+  return form.text
+}
+
+/** It goes to the node as it is: that judges its members. */
+function parseJson(input: Buffer): TransactionText {
+  const body = input.toString()
+  if (!Buffer.from(body).equals(input)) throw usageError('JSON must be UTF-8', 'key_base64, value_base64')
+  try {
+    return { body, isRead: onlyReads(JSON.parse(body)), lines: linesOfElements(body) }
+  } catch (error) {
+    if (!(error instanceof SyntaxError)) throw error
+    throw usageError(`line ${lineOfMistake(body)}: this is not JSON`)
+  }
+}
+
+/** JSON.parse() tells no place for some mistakes, so this looks for the fewest lines that cannot be continued. */
+function lineOfMistake(text: string): number {
+  const lines = text.trimEnd().split('\n')
+  let [least, most] = [1, lines.length]
+  while (least < most) {
+    const middle = Math.floor((least + most) / 2)
+    if (canGoOn(`${lines.slice(0, middle).join('\n')}\n`)) least = middle + 1
+    else most = middle
+  }
+  return least
+}
+
+function canGoOn(beginning: string): boolean {
+  try {
+    JSON.parse(beginning)
+    return true
+  } catch (error) {
+    const { message } = error as SyntaxError
+    const position = /at position (\d+)( \(.*\))?$/.exec(message)?.[1]
+    return position === undefined
+      ? message.startsWith('Unexpected end')
+      : Number(position) >= beginning.length
+  }
+}
+
+function linesOfElements(json: string): Map<string, number> {
+  const lines = new Map<string, number>()
+  let [line, depth, index, part] = [1, 0, 0, '']
+  for (const [token] of json.matchAll(JSON_TOKEN)) {
+    if (token === '\n') line++
+    else if (token === '}' || token === ']') depth--
+    else if (token === '{' || token === '[') {
+      if (depth++ === 2) lines.set(`${part}[${index++}]`, line)
+    } else if (depth === 1) [part, index] = [token.slice(1, -1), 0]
+  }
+  return lines
+}
+
+function onlyReads(parts: Partial<Record<Part, unknown>>): boolean {
+  return [parts.then ?? [], parts.else ?? []]
+    .flat()
+    .every((one) => (one as { op?: unknown } | null)?.op === 'get')
+}

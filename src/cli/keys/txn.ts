@@ -1,0 +1,103 @@
+/** `kvorum txn`: reads a transaction, has it run once whatever node fails meanwhile, and prints as etcdctl does. */
+import { createInterface } from 'node:readline'
+import type { ItemJson } from '../../client/keys/entry.ts'
+import type { KeyJson } from '../../client/keys/key.ts'
+import { queryOf } from '../../client/link/bytes.ts'
+import { hasCode } from '../../client/link/error.ts'
+import type { Link } from '../../client/link/link.ts'
+import { CliError, exitCodes, note, print, printBytes, printError, printResult, usageError } from '../exit.ts'
+import { speaksJson } from '../output/json.ts'
+import { bytesText } from '../progress.ts'
+import type { TargetOptions } from '../target.ts'
+import { contentOf, keyOf } from './items.ts'
+import { openLink } from './open-link.ts'
+import { type Part, parseTransaction, TransactionForm, type TransactionText } from './txn-text.ts'
+
+interface Answer {
+  readonly succeeded: boolean
+  readonly failed_compare: number | null
+  readonly results: readonly (KeyJson & { op: string; found: boolean; item?: ItemJson | null })[]
+}
+
+/** No node takes a larger body. */
+const INPUT_BYTES = 32 * 1024 * 1024
+
+const PROMPTS: Readonly<Record<Part, string>> = {
+  compare: 'compares, like value("key") = "text"; an empty line ends each part:',
+  then: 'success requests (get, put, del):',
+  else: 'failure requests (get, put, del):',
+}
+
+export async function runTransaction(target: TargetOptions, isInteractive: boolean): Promise<void> {
+  // Before anybody types it all for a server that is not there.
+  const link = await openLink(target)
+  const text = isInteractive ? await askFor() : parseTransaction(await readInput())
+  const answer = await send(link, text)
+  if (speaksJson()) printResult(answer)
+  else show(answer)
+  if (answer.succeeded) return
+  const line = text.lines.get(`compare[${answer.failed_compare}]`)
+  throw new CliError(exitCodes.precondition, `The compare in line ${line} does not hold`)
+}
+
+async function send(link: Link, { body, isRead, lines }: TransactionText): Promise<Answer> {
+  const path = `/v1/txn?${queryOf({ db: link.settings.database })}`
+  try {
+    return await link.ask<Answer>({ path, body, kind: isRead ? 'read' : 'once' })
+  } catch (error) {
+    if (!hasCode(error, 'BAD_REQUEST')) throw error
+    const { message } = error as Error
+    const line = lines.get(/\w+\[\d+\]/.exec(message)?.[0] ?? '')
+    throw line === undefined ? error : usageError(`line ${line}: ${message}`)
+  }
+}
+
+function show({ succeeded, results }: Answer): void {
+  print(succeeded ? 'SUCCESS' : 'FAILURE')
+  for (const result of results) {
+    print('')
+    if (result.op === 'set') print('OK')
+    else if (result.op === 'delete') print(result.found ? '1' : '0')
+    else if (result.item) for (const bytes of [keyOf(result), contentOf(result.item)]) printBytes(bytes)
+  }
+}
+
+async function readInput(): Promise<Buffer> {
+  const chunks: Buffer[] = []
+  let size = 0
+  for await (const chunk of process.stdin) {
+    size += chunk.length
+    if (size > INPUT_BYTES) throw usageError(`A transaction has room for ${bytesText(INPUT_BYTES)}`)
+    chunks.push(chunk)
+  }
+  return Buffer.concat(chunks)
+}
+
+/** On a terminal a wrong line is typed again, and nothing runs unless all three parts were ended. */
+async function askFor(): Promise<TransactionText> {
+  const form = new TransactionForm()
+  const isTyped = process.stdin.isTTY === true
+  note(PROMPTS.compare)
+  const lines = createInterface({
+    input: process.stdin,
+    ...(isTyped && { output: process.stderr }),
+    prompt: '',
+  })
+  try {
+    for await (const line of lines) {
+      const before = form.part
+      try {
+        form.add(Buffer.from(line))
+      } catch (error) {
+        if (!isTyped) throw error
+        printError(error)
+      }
+      if (form.part === null) return form.text
+      if (form.part !== before) note(PROMPTS[form.part])
+    }
+  } finally {
+    lines.close()
+  }
+  if (isTyped) throw new CliError(exitCodes.interrupted, 'Nothing was done')
+  return form.text
+}

@@ -1,0 +1,197 @@
+/** The checks of `doctor` that are about the members together. Limits are those of deploy/prometheus/alerts.yml. */
+import { ReplyError } from '../../client/reply.ts'
+import { errors } from '../../protocol/errors.ts'
+import { exitCodeOf, exitCodes } from '../exit.ts'
+import { counted } from '../progress.ts'
+import { shellWord } from '../shell-word.ts'
+import {
+  type Check,
+  fail,
+  isMeasured,
+  namesOf,
+  type Patient,
+  pass,
+  unchecked,
+  type Verdict,
+  warn,
+} from './findings.ts'
+import { lagOf, leaderOf } from './observer.ts'
+
+const LAG_ENTRIES = 10_000
+const DAY_SECONDS = 86_400
+/** Of a cluster whose backups are made by hand. */
+const BACKUP_AGE_SECONDS = 2 * DAY_SECONDS
+const LOG_AGE_SECONDS = 600
+
+const members: Check = ({ nodes }) => {
+  const verdicts = nodes.flatMap((node) => troubleOf(node, nodes) ?? [])
+  return verdicts.length > 0
+    ? verdicts
+    : [pass(`${nodes.length} of ${nodes.length} answer: ${namesOf(nodes)}`)]
+}
+
+function troubleOf(
+  { name, peer, status, failure, deadAddresses }: Patient,
+  nodes: readonly Patient[],
+): Verdict | null {
+  const views = nodes.flatMap((other) => (other.name === name ? [] : (other.status?.peers ?? [])))
+  const own = views.filter(({ member }) => member.name === name)
+  const isHeard = own.some(({ reachable }) => reachable)
+  const advertise =
+    'Open the way from here, or start it with --advertise-redis and --advertise-http as clients reach it'
+  if (status === null && isHeard)
+    return warn(`${name} runs, but cannot be asked from here: ${failure}`, advertise)
+  if (status === null) {
+    const remedy = `Start it with its data folder. If it is not to come back: kvorum node remove ${shellWord(name)}`
+    return fail(`${name} is down: ${failure}`, remedy, 'KvorumDown')
+  }
+  if (own.length > 0 && !isHeard) {
+    const remedy = `Look at the network between the peer ports (its own: ${peer.member.peerAddress}), and at its log`
+    return fail(`${name} runs, but no other member hears it`, remedy, 'KvorumMemberUnreachable')
+  }
+  if (deadAddresses.length === 0) return null
+  return warn(
+    `${name} tells clients ${deadAddresses.join(' and ')}, which cannot be reached from here`,
+    advertise,
+  )
+}
+
+const leader: Check = ({ nodes }) => {
+  const found = leaderOf(nodes)?.status
+  const following = nodes.find(({ status }) => status?.quorum && status.leader !== '')?.status
+  const told = found?.quorum ? found : following
+  if (told) return [pass(`${told.leader} leads in term ${told.term}, with a majority`)]
+  const voters = nodes.filter(({ peer }) => peer.voter)
+  const up = voters.filter(({ status }) => status !== null)
+  const needed = Math.floor(voters.length / 2) + 1
+  if (voters.length === 0)
+    return [fail('the cluster is not formed', 'Start all nodes with the same --cluster', 'KvorumNotReady')]
+  if (up.length >= needed) {
+    const remedy =
+      'Ask again, for an election may be under way; then look at the network between the peer ports'
+    return [
+      fail(`there is none, though ${up.length} of ${voters.length} voters run`, remedy, 'KvorumNoLeader'),
+    ]
+  }
+  const missing = namesOf(voters.filter(({ status }) => status === null))
+  const remedy = `Start ${missing} with the old data folders, never with empty ones. Only if these are lost: kvorum recover`
+  return [
+    fail(
+      `no majority: ${up.length} of ${voters.length} voters answer, ${needed} are needed`,
+      remedy,
+      'KvorumInsufficientMembers',
+    ),
+  ]
+}
+
+const commit: Check = ({ commitMs }) => {
+  if (typeof commitMs === 'number')
+    return [pass(`a write that changes nothing took ${commitMs.toFixed(1)} ms`)]
+  if (exitCodeOf(commitMs) === exitCodes.forbidden) return [unchecked(commitMs.message)]
+  return [
+    fail(`a write was not committed: ${commitMs.message}`, 'Mend what else fails here, the leader first'),
+  ]
+}
+
+const voters: Check = ({ nodes }) => {
+  const count = nodes.filter(({ peer }) => peer.voter).length
+  const spare = Math.floor((count - 1) / 2)
+  const learners = nodes
+    .filter(({ peer }) => peer.learner)
+    .map(({ name }) => {
+      const remedy = `While it catches up that is as it should be. If it is left over: kvorum node remove ${shellWord(name)}`
+      return warn(`${name} is a learner, and has no vote`, remedy)
+    })
+  if (count === 0) return [unchecked('there are none yet')]
+  if (count % 2 === 0) {
+    const message = `${count} voters outlast the loss of ${spare}, no more than ${count - 1} do`
+    return [warn(message, 'Make their number odd: kvorum node add, or kvorum node remove'), ...learners]
+  }
+  return learners.length > 0 ? learners : [pass(`${counted(count, 'voter')}, of which ${spare} may fail`)]
+}
+
+const lag: Check = ({ nodes }) => {
+  const first = leaderOf(nodes)
+  if (!first?.metrics) return [unchecked('only the leader knows')]
+  const verdicts = nodes.flatMap((node) => {
+    const entries = lagOf(node, first) ?? 0
+    const unapplied = (node.status?.commitIndex ?? 0) - (node.status?.appliedIndex ?? 0)
+    const remedy = 'Unless it is catching up, give it the disk, processor or network that it lacks'
+    if (entries > LAG_ENTRIES)
+      return warn(`${node.name} is ${entries} entries behind the leader`, remedy, 'KvorumFollowerLag')
+    return unapplied > LAG_ENTRIES
+      ? warn(`${node.name} has ${unapplied} entries to apply`, remedy, 'KvorumApplyLag')
+      : []
+  })
+  const most = Math.max(...nodes.map((node) => lagOf(node, first) ?? 0))
+  return verdicts.length > 0 ? verdicts : [pass(`entries behind the leader: ${most} at most`)]
+}
+
+const versions: Check = ({ nodes }) => {
+  const seen = nodes.filter(({ status }) => status !== null)
+  const all = new Set(seen.map(({ status }) => status?.version))
+  const each = seen.map(({ name, status }) => `${name} ${status?.version}`).join(', ')
+  if (all.size > 1)
+    return [warn(`they differ: ${each}`, 'Finish the upgrade, one node at a time: docs/upgrade.md')]
+  if (seen.length === nodes.length) return [pass(`all run ${[...all].join()}`)]
+  return [
+    unchecked(
+      `not on ${namesOf(nodes.filter(({ status }) => status === null))}; on the others: ${[...all].join()}`,
+    ),
+  ]
+}
+
+const level: Check = ({ level }) => {
+  if (typeof level === 'number') return [pass(`commands of level ${level} are executed`)]
+  const isHeld = level instanceof ReplyError && /^ERR unknown command/.test(level.message)
+  if (!isHeld && level.message !== errors.UPGRADING.resp) return [unchecked(level.message)]
+  const remedy =
+    'It rises when all members are up and of the new version: upgrade, start or remove the others'
+  return [warn('it is held back, and newer commands are refused', remedy)]
+}
+
+const backups: Check = ({ nodes, nowMs }) => {
+  const seen = nodes.filter(isMeasured)
+  const most = (name: string): number =>
+    Math.max(...seen.map(({ metrics }) => metrics.value(`kvorum_backup_${name}`) ?? 0))
+  if (seen.length === 0) return [unchecked('no figures')]
+  const [every, last, log] = [
+    most('interval_seconds'),
+    most('last_success_timestamp_seconds'),
+    most('log_timestamp_seconds'),
+  ]
+  const age = nowMs / 1000 - last
+  const remedy =
+    every > 0
+      ? "The leader's log says why; one now: kvorum backup --to PLACE"
+      : 'Start every node with --backup-to PLACE; one now: kvorum backup --to PLACE'
+  if (most('damaged_files') > 0)
+    return [warn('files of them are damaged', 'kvorum backup verify PLACE', 'KvorumBackupDamaged')]
+  if (last === 0) return [warn('no node knows of a backup', remedy, 'KvorumBackupOld')]
+  if (age > (2 * every || BACKUP_AGE_SECONDS))
+    return [warn(`the newest is ${ageText(age)} old`, remedy, 'KvorumBackupOld')]
+  if (log > 0 && nowMs / 1000 - log > LOG_AGE_SECONDS)
+    return [
+      warn(`the archive of the log ends ${ageText(nowMs / 1000 - log)} ago`, remedy, 'KvorumBackupLogOld'),
+    ]
+  return [pass(`the newest is ${ageText(age)} old`)]
+}
+
+function ageText(seconds: number): string {
+  if (seconds < 7_200) return counted(Math.max(0, Math.floor(seconds / 60)), 'minute')
+  return seconds < 2 * DAY_SECONDS
+    ? counted(Math.floor(seconds / 3_600), 'hour')
+    : counted(Math.floor(seconds / DAY_SECONDS), 'day')
+}
+
+/** By name, in the order in which they are told. */
+export const clusterChecks: Readonly<Record<string, Check>> = {
+  members,
+  leader,
+  commit,
+  voters,
+  lag,
+  versions,
+  'engine level': level,
+  backups,
+}

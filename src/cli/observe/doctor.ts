@@ -1,0 +1,58 @@
+/** `kvorum doctor`: gathers evidence, has every check judge it, and tells the findings with their remedies. */
+import { ConnectionError } from '../../client/connection.ts'
+import { CliError, exitCodes, printResult } from '../exit.ts'
+import { counted } from '../progress.ts'
+import { visibleText } from '../sql/text-width.ts'
+import type { TargetOptions } from '../target.ts'
+import { clusterChecks } from './cluster-checks.ts'
+import { gatherEvidence } from './evidence.ts'
+import { type Evidence, type Finding, fail, unchecked } from './findings.ts'
+import { nodeChecks } from './node-checks.ts'
+import { Observer } from './observer.ts'
+
+const CHECKS = Object.entries({ ...clusterChecks, ...nodeChecks })
+const RESULT_WIDTH = 'unchecked'.length + 2
+const NAME_WIDTH = Math.max(...CHECKS.map(([name]) => name.length)) + 2
+
+export async function runDoctor(target: TargetOptions): Promise<void> {
+  const findings = await examine(target)
+  const count = (result: Finding['result']): number => findings.filter((one) => one.result === result).length
+  const sum = `${count('pass')} passed, ${counted(count('warn'), 'warning')}, ${count('fail')} failed, ${count('unchecked')} not checked`
+  printResult({ ok: count('fail') === 0, findings }, ...findings.flatMap(linesOf), '', sum)
+  const failed = new Set(findings.filter(({ result }) => result === 'fail').map(({ check }) => check))
+  if (failed.size > 0) throw new CliError(exitCodes.noQuorum, `Checks have failed: ${[...failed].join(', ')}`)
+}
+
+/** Throws only when the node that answers does not let this user ask. */
+export async function examine(target: TargetOptions): Promise<readonly Finding[]> {
+  let observer: Observer
+  try {
+    observer = await Observer.open(target)
+  } catch (error) {
+    if (!(error instanceof ConnectionError)) throw error
+    const remedy =
+      'Start the nodes, or name one that runs: kvorum -u redis://host:port; with TLS --tls and --cacert'
+    return [
+      { check: 'members', ...fail(`no node answers: ${error.message}`, remedy, 'KvorumDown') },
+      ...CHECKS.slice(1).map(([check]) => ({ check, ...unchecked('no node answers') })),
+    ]
+  }
+  try {
+    return judge(await gatherEvidence(observer))
+  } finally {
+    observer.close()
+  }
+}
+
+export function judge(evidence: Evidence): readonly Finding[] {
+  return CHECKS.flatMap(([check, run]) => run(evidence).map((verdict) => ({ check, ...verdict })))
+}
+
+function linesOf({ check, result, message, remedy, runbook }: Finding): string[] {
+  const word = result === 'fail' || result === 'warn' ? result.toUpperCase() : result
+  const below = [remedy && `mend: ${remedy}`, runbook && `more: docs/runbooks/${runbook}.md`]
+  return [
+    word.padEnd(RESULT_WIDTH) + check.padEnd(NAME_WIDTH) + message,
+    ...below.flatMap((line) => (line ? ' '.repeat(RESULT_WIDTH + NAME_WIDTH) + line : [])),
+  ].map(visibleText)
+}

@@ -1,0 +1,70 @@
+/** One scrape of /metrics, in the text format of Prometheus, and what a histogram of it says. */
+
+type Labels = Readonly<Record<string, string>>
+
+interface Series {
+  readonly labels: Labels
+  readonly value: number
+}
+
+/** Upper bounds in seconds, the last one infinite, each with the number of all observations up to it. */
+export type Buckets = readonly (readonly [bound: number, count: number])[]
+
+const SERIES = /^(\w+)(?:\{(.*)\})? (\S+)$/gm
+const LABEL = /(\w+)="((?:[^"\\]|\\.)*)"/g
+
+export class Metrics {
+  readonly #series = new Map<string, Series[]>()
+
+  constructor(text: string) {
+    for (const [, name = '', labels = '', value] of text.matchAll(SERIES)) {
+      const named = Object.fromEntries(Array.from(labels.matchAll(LABEL), ([, label, said]) => [label, said]))
+      const known = this.#series.get(name) ?? []
+      known.push({ labels: named, value: Number(value) })
+      this.#series.set(name, known)
+    }
+  }
+
+  /** Those that have all of `labels`. */
+  series(name: string, labels: Labels = {}): readonly Series[] {
+    const wanted = Object.entries(labels)
+    return (this.#series.get(name) ?? []).filter((one) =>
+      wanted.every(([label, said]) => one.labels[label] === said),
+    )
+  }
+
+  /** Their sum; null when there are none. */
+  value(name: string, labels: Labels = {}): number | null {
+    const found = this.series(name, labels)
+    return found.length === 0 ? null : found.reduce((sum, { value }) => sum + value, 0)
+  }
+
+  /** What was observed since `before`, or since the node started. */
+  buckets(name: string, labels: Labels = {}, before: Metrics | null = null): Buckets {
+    return this.series(`${name}_bucket`, labels).map(({ labels: own, value }) => [
+      own.le === '+Inf' ? Number.POSITIVE_INFINITY : Number(own.le),
+      value - (before?.value(`${name}_bucket`, own) ?? 0),
+    ])
+  }
+}
+
+export function observations(buckets: Buckets): number {
+  return buckets.at(-1)?.[1] ?? 0
+}
+
+/** How many took longer than `seconds`, which is one of the bounds. */
+export function slowerThan(buckets: Buckets, seconds: number): number {
+  return observations(buckets) - (buckets.find(([bound]) => bound >= seconds)?.[1] ?? 0)
+}
+
+/** In milliseconds, estimated within its bucket as Prometheus does; null without observations. */
+export function quantileMs(buckets: Buckets, share: number): number | null {
+  const rank = share * observations(buckets)
+  const at = buckets.findIndex(([, count]) => count >= rank)
+  const [upper, count] = buckets[at] ?? [0, 0]
+  const [lower, below] = buckets[at - 1] ?? [0, 0]
+  if (rank <= 0) return null
+  return (
+    1000 * (Number.isFinite(upper) ? lower + ((upper - lower) * (rank - below)) / (count - below) : lower)
+  )
+}

@@ -1,0 +1,199 @@
+/** The checks of `doctor` that are about each node by itself. Limits are those of deploy/prometheus/alerts.yml. */
+import { isLoopbackHost } from '../../lib/host-port.ts'
+import { bytesText, counted } from '../progress.ts'
+import { shellWord } from '../shell-word.ts'
+import { type Check, fail, type Measured, ofEachNode, unchecked, warn } from './findings.ts'
+import { observations, quantileMs, slowerThan } from './metrics.ts'
+
+const SYNCS = 'kvorum_log_sync_duration_seconds'
+const DELAYS = 'kvorum_event_loop_delay_seconds'
+const EXPIRY = 'kvorum_tls_certificate_expiry_timestamp_seconds'
+const SYNC_SECONDS = { slow: 0.5, verySlow: 1 }
+const DELAY_SECONDS = 0.1
+/** Fewer slow ones than this say nothing: every start has some. */
+const SLOW_COUNT = 5
+const SKEW_SECONDS = 1
+const NEARLY_ALL = 0.9
+/** Earlier than the alert, which is heard every day: this is asked now and then. */
+const CERTIFICATE_DAYS = 30
+const DAY_MS = 86_400_000
+/** Told by checks of their own. */
+const TOLD_ELSEWHERE = new Set(['leader', 'quorum', 'term', 'session', 'data', 'disk', 'clock', 'applied'])
+
+const readiness = ofEachNode(
+  ({ name, peer, status, metrics }) => {
+    if ((metrics.value('kvorum_damaged_places') ?? 0) > 0) {
+      const replace = ['kvorum node replace', ...[name, name, peer.member.peerAddress].map(shellWord)].join(
+        ' ',
+      )
+      return fail(
+        'files are damaged',
+        `Start it with an empty folder, then ${replace}; without others restore a backup`,
+        'KvorumDataDamaged',
+      )
+    }
+    const failed = status.checks.filter(({ name, failure }) => failure !== null && !TOLD_ELSEWHERE.has(name))
+    const why = failed.map(({ name, failure }) => `${name}: ${failure}`).join('; ')
+    return why === ''
+      ? null
+      : fail(why, 'Its log says more, and the runbook what each of these means', 'KvorumNotReady')
+  },
+  () => 'no damage is known, and the logs can be written',
+)
+
+const disk = ofEachNode(
+  ({ status, metrics }) => {
+    const free = metrics.value('kvorum_disk_free_bytes')
+    const remedy = 'Grow the filesystem or delete keys; never remove files of the data folder'
+    const message = `it is ${status.space}, with ${bytesText(free ?? 0)} free: writes that grow data are refused`
+    if (status.space === 'ok') return free === null ? unchecked('its free space is not known') : null
+    return status.space === 'low'
+      ? warn(message, remedy, 'KvorumDiskLow')
+      : fail(message, remedy, 'KvorumDiskFull')
+  },
+  (nodes) => `${bytesText(Math.min(...gauges(nodes, 'kvorum_disk_free_bytes')))} free at least`,
+)
+
+const fsync = ofEachNode(
+  (node) => {
+    const remedy = 'Move what competes for its disk, or the data folder to a faster one'
+    const hanging = node.metrics.value('kvorum_log_sync_age_seconds') ?? 0
+    if (hanging > SYNC_SECONDS.verySlow)
+      return fail(`a sync has been under way for ${hanging.toFixed(1)} s`, remedy, 'KvorumVerySlowLogSync')
+    const verySlow = slowness(node, SYNCS, SYNC_SECONDS.verySlow)
+    if (verySlow !== null) return fail(`of the syncs of its log ${verySlow}`, remedy, 'KvorumVerySlowLogSync')
+    const slow = slowness(node, SYNCS, SYNC_SECONDS.slow)
+    return slow === null ? null : warn(`of the syncs of its log ${slow}`, remedy, 'KvorumSlowLogSync')
+  },
+  (nodes) => worstText(nodes, SYNCS),
+)
+
+const eventLoop = ofEachNode(
+  (node) => {
+    const slow = slowness(node, DELAYS, DELAY_SECONDS)
+    const remedy = 'Give it a processor of its own; kvorum -- SLOWLOG GET names slow commands'
+    return slow === null ? null : warn(`of its turns ${slow}`, remedy, 'KvorumEventLoopSlow')
+  },
+  (nodes) => worstText(nodes, DELAYS),
+)
+
+/** More than one in a hundred since the node started, or most of them while it was looked at. */
+function slowness({ metrics, earlier }: Measured, name: string, seconds: number): string | null {
+  const spans = [
+    { buckets: metrics.buckets(name), share: 0.01, least: SLOW_COUNT, when: 'since it started' },
+    { buckets: metrics.buckets(name, {}, earlier ?? metrics), share: 0.5, least: 1, when: 'just now' },
+  ]
+  for (const { buckets, share, least, when } of spans) {
+    const [slow, all] = [slowerThan(buckets, seconds), observations(buckets)]
+    if (slow >= least && slow > share * all)
+      return `${slow} in ${all} took more than ${seconds * 1000} ms ${when}`
+  }
+  return null
+}
+
+function worstText(nodes: readonly Measured[], name: string): string {
+  const worst = (share: number): string =>
+    Math.max(...nodes.map(({ metrics }) => quantileMs(metrics.buckets(name), share) ?? 0)).toFixed(1)
+  return `p50 ${worst(0.5)} ms, p99 ${worst(0.99)} ms at most`
+}
+
+const clocks = ofEachNode(
+  ({ metrics, clockOffsetMs }) => {
+    const skew = metrics.value('kvorum_clock_skew_seconds') ?? 0
+    const off = (seconds: number): string =>
+      `${Math.abs(seconds).toFixed(1)} s ${seconds > 0 ? 'ahead of' : 'behind'}`
+    const remedy = 'Repair the time synchronization (timedatectl, chronyc tracking); nothing needs a restart'
+    if (Math.abs(skew) > SKEW_SECONDS)
+      return warn(`it is ${off(skew)} the cluster`, remedy, 'KvorumClockSkew')
+    if (clockOffsetMs instanceof Error) return unchecked(clockOffsetMs.message)
+    if (Math.abs(clockOffsetMs) <= SKEW_SECONDS * 1000) return null
+    return warn(
+      `it is ${off(clockOffsetMs / 1000)} this machine: one of the two is wrong`,
+      remedy,
+      'KvorumClockSkew',
+    )
+  },
+  () => `within ${SKEW_SECONDS} s of the cluster and of this machine`,
+)
+
+/** Of something that a node has only so much of. */
+function usage(
+  what: string,
+  [used, limit]: readonly [string, string],
+  remedy: string,
+  runbook: string,
+): Check {
+  const shareOf = ({ metrics }: Measured): number =>
+    (metrics.value(used) ?? Number.NaN) / (metrics.value(limit) ?? Number.NaN)
+  const text = (share: number): string => `${Math.ceil(share * 100)} % of ${what} in use`
+  return ofEachNode(
+    (node) => {
+      if (Number.isNaN(shareOf(node))) return unchecked('its system does not tell')
+      return shareOf(node) > NEARLY_ALL ? warn(text(shareOf(node)), remedy, runbook) : null
+    },
+    (nodes) => `${text(Math.max(...nodes.map(shareOf)))} at most`,
+  )
+}
+
+const certificates = ofEachNode(
+  ({ name, metrics }, { nowMs }) => {
+    const days = ((metrics.value(EXPIRY) ?? Number.POSITIVE_INFINITY) * 1000 - nowMs) / DAY_MS
+    const remedy = `kvorum cert node ${shellWord(name)} --renew, put it in the place of the old one, and kill -HUP the node`
+    if (days <= 0) return fail('it has expired', remedy, 'KvorumCertificateExpires')
+    return days > CERTIFICATE_DAYS
+      ? null
+      : warn(`it expires within ${counted(Math.ceil(days), 'day')}`, remedy, 'KvorumCertificateExpires')
+  },
+  (nodes) => {
+    const ends = gauges(nodes, EXPIRY)
+    return ends.length === 0
+      ? 'none is in use'
+      : `valid until ${new Date(Math.min(...ends) * 1000).toISOString().slice(0, 10)}`
+  },
+)
+
+const password = ofEachNode(
+  ({ access }) => {
+    if (access instanceof Error) return unchecked(access.message)
+    if (access.hasPassword || access.refusesStrangers || isLoopbackHost(access.bind)) return null
+    const message = `it listens at ${access.bind} without one: whoever can connect may do everything`
+    return fail(message, 'Start every node with --password and --cluster-secret, and without --insecure')
+  },
+  (nodes) =>
+    nodes.every(({ access }) => !(access instanceof Error) && access.hasPassword)
+      ? 'one is set'
+      : 'none is set, and only programs on the same machine are served',
+)
+
+function gauges(nodes: readonly Measured[], name: string): number[] {
+  return nodes.flatMap(({ metrics }) => metrics.value(name) ?? [])
+}
+
+/** By name, in the order in which they are told. */
+export const nodeChecks: Readonly<Record<string, Check>> = {
+  nodes: readiness,
+  'disk space': disk,
+  fsync,
+  'event loop': eventLoop,
+  clocks,
+  memory: usage(
+    "the machine's memory",
+    ['process_resident_memory_bytes', 'redis_total_system_memory_bytes'],
+    'Set --memory to three quarters of it, or less',
+    'KvorumMemoryHigh',
+  ),
+  'open files': usage(
+    'the limit',
+    ['process_open_fds', 'process_max_fds'],
+    'Raise it above --max-clients and some thousands: ulimit -n, LimitNOFILE=',
+    'KvorumOpenFilesHigh',
+  ),
+  connections: usage(
+    '--max-clients',
+    ['redis_connected_clients', 'redis_config_maxclients'],
+    'Spread clients over the nodes, use pools, or raise it',
+    'KvorumConnectionsHigh',
+  ),
+  certificates,
+  password,
+}

@@ -1,0 +1,38 @@
+/** `kvorum top` and `kvorum doctor`, which look at all members at once: their arguments. */
+import { type Command, Option } from 'commander'
+import type { TargetOptions } from '../target.ts'
+import { isTimeGiven, targetOf, wholeNumber, withExamples, withJson } from '../verb.ts'
+
+/** One member that is frozen holds up the look at all of them for so long, unless --timeout says otherwise. */
+const PATIENCE_MS = { top: 1_500, doctor: 5_000 }
+
+export function addObserveCommands(program: Command): void {
+  const top = program
+    .command('top')
+    .description('All nodes, live: role, lag, rates, latencies, memory, clients, disk. In a pipe one sample.')
+    .addOption(
+      new Option('--interval <ms>', 'Time of one sample.').argParser(wholeNumber(100)).default(1_000),
+    )
+    .action(async ({ interval }: { interval: number }, command: Command) => {
+      const { runTop } = await import('./top.ts')
+      await runTop(patient(command, PATIENCE_MS.top), interval)
+    })
+  withExamples(withJson(top, 'one sample'), ['kvorum top', 'kvorum top --interval 5000 --json'])
+  const doctor = program
+    .command('doctor')
+    .description(
+      'Check the cluster: what is wrong, and how to mend it. Changes no data. Exit status 7 when a check fails.',
+    )
+    .action(async (_options: object, command: Command) => {
+      const { runDoctor } = await import('./doctor.ts')
+      await runDoctor(patient(command, PATIENCE_MS.doctor))
+    })
+  withExamples(withJson(doctor, 'ok, and the findings'), [
+    'kvorum doctor',
+    'kvorum -u redis://10.0.0.1 doctor --json',
+  ])
+}
+
+function patient(command: Command, timeout: number): TargetOptions {
+  return isTimeGiven(command) ? targetOf(command) : { ...targetOf(command), timeout }
+}

@@ -1,0 +1,182 @@
+/**
+ * Looks at every member of a cluster, again and again. The options lead to one; who the others are and where it learns
+ * from all that answer, and remembers, so that it goes on when the first one dies.
+ */
+import { type Connection, ConnectionError } from '../../client/connection.ts'
+import { ReplyError } from '../../client/reply.ts'
+import { formatHostPort, parseHostPort } from '../../lib/host-port.ts'
+import { fetchStatus, type PeerReport, type StatusReport } from '../cluster/probe.ts'
+import { fetchOver } from '../fetch-over.ts'
+import { basicAuthorization } from '../sql/servers.ts'
+import {
+  type Candidate,
+  candidateOf,
+  candidates,
+  clientPassword,
+  connectCandidate,
+  type TargetOptions,
+  tlsOptions,
+} from '../target.ts'
+import { Metrics } from './metrics.ts'
+
+/** One member at one moment. */
+export interface Sighting {
+  readonly name: string
+  /** What the best informed node says of it. */
+  readonly peer: PeerReport
+  /** Null when it has not answered. */
+  readonly status: StatusReport | null
+  readonly metrics: Metrics | null
+  /** Why one of the two is missing. */
+  readonly failure: string
+  /** By performance.now(). */
+  readonly atMs: number
+}
+
+export class Observer {
+  readonly #target: TargetOptions
+  /** The way that the options have led: others are reached with its login and authority. */
+  readonly #first: Candidate
+  readonly #firstStatus: StatusReport
+  readonly #connections = new Map<string, Connection>()
+  #peers: readonly PeerReport[]
+
+  /** Throws when no node that the options name answers, or lets this user ask. */
+  static async open(target: TargetOptions): Promise<Observer> {
+    let failure: unknown = null
+    for (const candidate of candidates(target)) {
+      let connection: Connection | null = null
+      try {
+        connection = await connectCandidate(candidate, target)
+        return new Observer(target, connection, await fetchStatus(connection))
+      } catch (error) {
+        connection?.close()
+        if (!(error instanceof ConnectionError)) throw error
+        failure ??= new ConnectionError('connect', error.message, false)
+      }
+    }
+    throw failure
+  }
+
+  private constructor(target: TargetOptions, connection: Connection, status: StatusReport) {
+    this.#target = target
+    this.#first = candidateOf(connection, target)
+    this.#firstStatus = status
+    this.#peers = membersOf(status)
+    this.#connections.set(status.name, connection)
+  }
+
+  get clusterId(): string {
+    return this.#firstStatus.clusterId
+  }
+
+  /** By name. Never throws. */
+  async look(): Promise<readonly Sighting[]> {
+    const seen = await Promise.all(this.#peers.map((peer) => this.#sight(peer)))
+    const [best] = seen.flatMap(({ status }) => status ?? []).sort(betterInformed)
+    if (best !== undefined) this.#peers = membersOf(best).map((peer) => this.#withKnownAddresses(peer))
+    const all = this.#peers.map(async (peer) => {
+      const known = seen.find(({ name }) => name === peer.member.name)
+      const isSame =
+        known !== undefined && (known.status !== null || known.peer.redisAddress === peer.redisAddress)
+      return isSame ? { ...known, peer } : this.#sight(peer)
+    })
+    return (await Promise.all(all)).sort((a, b) => a.name.localeCompare(b.name, 'en', { numeric: true }))
+  }
+
+  /** To a member that has answered at the last look. */
+  connection(name: string): Connection | undefined {
+    return this.#connections.get(name)
+  }
+
+  close(): void {
+    for (const connection of this.#connections.values()) connection.close()
+  }
+
+  /** A node that has started since a member went down has never heard where that one serves. */
+  #withKnownAddresses(peer: PeerReport): PeerReport {
+    const known = this.#peers.find(({ member }) => member.name === peer.member.name)
+    if (peer.redisAddress !== '' || known === undefined) return peer
+    return { ...peer, redisAddress: known.redisAddress, httpAddress: known.httpAddress }
+  }
+
+  async #sight(peer: PeerReport): Promise<Sighting> {
+    const { name } = peer.member
+    let status: StatusReport | null = null
+    try {
+      const connection = await this.#connect(peer)
+      const said = await fetchStatus(connection)
+      if (
+        said.name !== name ||
+        (said.clusterId !== this.clusterId && this.clusterId !== '' && said.clusterId !== '')
+      )
+        throw new Error(`${said.name} of the cluster ${said.clusterId} answers at ${peer.redisAddress}`)
+      status = said
+      return {
+        name,
+        peer,
+        status,
+        metrics: await this.#scrape(connection),
+        failure: '',
+        atMs: performance.now(),
+      }
+    } catch (error) {
+      if (status === null && !(error instanceof ReplyError)) this.#connections.get(name)?.close()
+      return { name, peer, status, metrics: null, failure: (error as Error).message, atMs: performance.now() }
+    }
+  }
+
+  async #connect({ member, redisAddress }: PeerReport): Promise<Connection> {
+    const open = this.#connections.get(member.name)
+    if (open?.closed === false) return open
+    const { server, caFile } = this.#first
+    const place = member.name === this.#firstStatus.name ? server : parseHostPort(redisAddress)
+    if (place === null) throw new Error('no node knows where it serves clients')
+    const connection = await connectCandidate({ server: { ...server, ...place }, caFile }, this.#target)
+    this.#connections.set(member.name, connection)
+    return connection
+  }
+
+  /** At the port of the connection: both serve metrics, and this one is known to be reached. */
+  async #scrape({ url }: Connection): Promise<Metrics> {
+    const password = url.password || clientPassword()
+    const tls = url.tls === true ? tlsOptions(this.#target, this.#first.caFile) : {}
+    const origin = `${url.tls === true ? 'https' : 'http'}://${formatHostPort(url.host, url.port)}`
+    const response = await fetchOver(tls, `${origin}/metrics`, {
+      headers: password === '' ? {} : { authorization: basicAuthorization(url.user || 'default', password) },
+      signal: this.#target.timeout ? AbortSignal.timeout(this.#target.timeout) : null,
+    })
+    const text = await response.text()
+    if (!response.ok) throw new Error(`${origin}/metrics answers with status ${response.status}`)
+    return new Metrics(text)
+  }
+}
+
+/** Of those who claim to lead the one with the newest term. */
+export function leaderOf(sightings: readonly Sighting[]): Sighting | undefined {
+  const leaders = sightings.filter(({ status }) => status?.role === 'leader')
+  return leaders.sort((a, b) => (b.status?.term ?? 0) - (a.status?.term ?? 0))[0]
+}
+
+/** Entries of the leader's log that the member is not known to have; null when no leader tells. */
+export function lagOf({ name }: Sighting, leader: Sighting | undefined): number | null {
+  return leader?.name === name
+    ? 0
+    : (leader?.metrics?.value('kvorum_peer_lag_entries', { peer: name }) ?? null)
+}
+
+function betterInformed(a: StatusReport, b: StatusReport): number {
+  return (
+    Number(b.role === 'leader') - Number(a.role === 'leader') ||
+    b.term - a.term ||
+    b.appliedIndex - a.appliedIndex
+  )
+}
+
+/** The node that tells is among them even when it is no member: it has answered, and may have something to say. */
+function membersOf({ name, peers, redisAddress, httpAddress }: StatusReport): readonly PeerReport[] {
+  const members = peers.filter((peer) => peer.voter || peer.learner || peer.member.name === name)
+  if (members.some(({ member }) => member.name === name)) return members
+  const unknown = { voter: false, learner: false, reachable: true, matchIndex: 0, lastHeardMs: 0 }
+  return [{ ...unknown, member: { name, peerAddress: '' }, redisAddress, httpAddress }, ...members]
+}

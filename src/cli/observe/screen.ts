@@ -1,0 +1,38 @@
+/** The whole terminal for the rest of this process: q or Ctrl-C ends that, and however it ends all is as it was. */
+import { exitCodes } from '../exit.ts'
+import { cutText } from '../sql/text-width.ts'
+
+/** The second screen, without a cursor. */
+const ENTER = '\x1b[?1049h\x1b[?25l'
+const LEAVE = '\x1b[?25h\x1b[?1049l'
+const HOME = '\x1b[H'
+const REST_OF_LINE = '\x1b[K'
+const REST_OF_SCREEN = '\x1b[J'
+const CTRL_C = '\x03'
+
+/** Gives the function that draws lines, which must be visible text. */
+export function openScreen(): (lines: readonly string[]) => void {
+  const { stdin, stdout } = process
+  let shown: readonly string[] = []
+  const draw = (lines: readonly string[]): void => {
+    shown = lines
+    const fitting = lines
+      .slice(0, stdout.rows || undefined)
+      .map((line) => cutText(line, (stdout.columns || 80) - 1))
+    stdout.write(`${HOME}${fitting.join(`${REST_OF_LINE}\r\n`)}${REST_OF_SCREEN}`)
+  }
+  const leave = (): void => void stdout.write(LEAVE)
+  stdout.write(ENTER)
+  stdout.on('resize', () => draw(shown))
+  // Node.js takes back the raw mode by itself.
+  process.once('exit', leave)
+  for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'])
+    process.on(signal, () => process.exit(exitCodes.interrupted))
+  if (stdin.isTTY) {
+    stdin.setRawMode(true).on('data', (keys) => {
+      if (keys.includes(CTRL_C)) process.exit(exitCodes.interrupted)
+      if (keys.includes('q')) process.exit(exitCodes.ok)
+    })
+  }
+  return draw
+}

@@ -1,0 +1,56 @@
+/** `kvorum shell` and `kvorum call`, whose short form is `kvorum -- CMD …`: their arguments. */
+import type { Command } from 'commander'
+import { indexOfVerb } from '../start-flags.ts'
+import { isTimeGiven, targetOf, withExamples, withJson } from '../verb.ts'
+
+/** Behind `--` these names are those of Redis' commands, never of the verbs. */
+const REDIS_FIRST = new Set(['scan', 'watch'])
+
+export function addRedisCommands(program: Command): void {
+  const call = program
+    .command('call <words...>')
+    .description('Send one command of Redis, and print its reply as redis-cli does. Short: kvorum -- CMD …')
+    .action(async (words: string[], _options: object, command: Command) => {
+      const { runCall } = await import('./call.ts')
+      await runCall(targetOf(command), words, isTimeGiven(command))
+    })
+  withExamples(withJson(call, 'type and result, as /v1/command tells them'), [
+    'kvorum -- HSET user:1 name Ada',
+    'kvorum -n node2 -- LRANGE queue 0 -1',
+    'kvorum -- SUBSCRIBE news',
+  ])
+  const shell = program
+    .command('shell')
+    .description(
+      'Talk to a node: commands as in redis-cli, with a prompt that shows node, leader (*) and database.',
+    )
+    .action(async (_options: object, command: Command) => {
+      const { runShell } = await import('./shell.ts')
+      await runShell(targetOf(command))
+    })
+  withExamples(withJson(shell, 'one reply a line, with type and result'), [
+    'kvorum shell',
+    'kvorum -n node2 shell',
+    'echo "GET greeting" | kvorum shell',
+  ])
+}
+
+/**
+ * `argv` with `call` before a `--` that stands where the verb would. Words that are a verb with its arguments stay that
+ * verb, as `--` ends the options of any program: `-- get x` is the verb, `-- GET x` and `-- set x 1 EX 9` are Redis'.
+ */
+export function withCallVerb(argv: readonly string[], program: Command): readonly string[] {
+  const at = indexOfVerb(argv)
+  const words = argv.slice(at + 1)
+  if (argv[at] !== '--' || words.length === 0) return argv
+  const isVerb = !REDIS_FIRST.has(words[0] ?? '') && takes(program, words)
+  return isVerb ? argv : argv.toSpliced(at, 0, 'call')
+}
+
+function takes(command: Command, words: readonly string[]): boolean {
+  const child = command.commands.find((one) => one.name() === words[0])
+  if (child !== undefined) return takes(child, words.slice(1))
+  const wanted = command.registeredArguments
+  const most = wanted.some(({ variadic }) => variadic) ? Number.POSITIVE_INFINITY : wanted.length
+  return words.length >= wanted.filter(({ required }) => required).length && words.length <= most
+}

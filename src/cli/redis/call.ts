@@ -1,0 +1,28 @@
+/** `kvorum -- CMD …`: one command, its reply, and an exit status that tells what kind of error it was. */
+import { withConnection } from '../data-commands.ts'
+import { note } from '../exit.ts'
+import { speaksJson } from '../output/json.ts'
+import { candidateOf, type TargetOptions } from '../target.ts'
+import { showReply } from './show-reply.ts'
+import { awaitReplies, blocks, streams } from './waiting.ts'
+import { routeTo } from './wire.ts'
+
+export async function runCall(
+  target: TargetOptions,
+  words: readonly string[],
+  isTimeGiven: boolean,
+): Promise<void> {
+  const [name = '', ...args] = words
+  // redis-cli speaks RESP2; JSON is better off with the types of RESP3, where UNSUBSCRIBE has no reply.
+  const protocol = speaksJson() && !/unsubscribe$/i.test(name) ? 3 : 2
+  const isEndless = streams(words) || (blocks(words) && !isTimeGiven)
+  const found = await withConnection(target, async (connection) => {
+    if (isEndless) return candidateOf(connection, target)
+    if (protocol === 2) await connection.command('HELLO', protocol)
+    showReply(await connection.command(name, ...args), words)
+    return null
+  })
+  if (found === null) return
+  if (streams(words) && process.stdout.isTTY) note('Reading messages; Ctrl-C ends it')
+  await awaitReplies(routeTo(found, target, { protocol }), words)
+}

@@ -1,0 +1,185 @@
+/**
+ * `kvorum shell`: one line, one command, one reply. On a terminal with prompt, history and completion; on a pipe bare
+ * replies, and exit status 1 when one of them was an error.
+ */
+import { homedir } from 'node:os'
+import { join } from 'node:path'
+import { createInterface } from 'node:readline'
+import { type Connection, ConnectionError } from '../../client/connection.ts'
+import type { Reply } from '../../client/reply.ts'
+import { splitInline } from '../../frontends/resp/inline.ts'
+import { fetchStatus } from '../cluster/probe.ts'
+import { exitCodes, note, print, printError, printResult, usageError } from '../exit.ts'
+import { bareReply, formatReply } from '../format-reply.ts'
+import { speaksJson } from '../output/json.ts'
+import { promptedLines } from '../prompted-lines.ts'
+import { loadHistory, saveHistory } from '../shell-history.ts'
+import { visibleText } from '../sql/text-width.ts'
+import { candidateOf, connectTarget, type TargetOptions } from '../target.ts'
+import { replyJson, showReply } from './show-reply.ts'
+import { awaitReplies, blocks, streams } from './waiting.ts'
+import { routeTo } from './wire.ts'
+
+const QUIT_WORDS = new Set(['quit', 'exit'])
+const HELP = `Type a command as in redis-cli, e.g. SET greeting "hello, world"
+  STATUS          the node you are talking to        KVORUM STATUS   everything it knows, as JSON
+  SELECT 2        use another database               quit            leave
+  help HSET       syntax and summary of a command    help @hash      of all commands of a group
+Tab completes commands; Ctrl-C ends SUBSCRIBE and what blocks; the * in the prompt marks the leader.`
+
+export async function runShell(target: TargetOptions): Promise<void> {
+  const shell = new Shell(target)
+  await shell.connect()
+  if (process.stdin.isTTY === true) await shell.interact()
+  else await shell.obeyPipe()
+  shell.close()
+}
+
+class Shell {
+  readonly #target: TargetOptions
+  #connection: Connection | null = null
+  /** The last AUTH that was accepted. */
+  #login: readonly Buffer[] | undefined
+  /** Ends the command that is waited for on a connection of its own. */
+  #waiting: AbortController | null = null
+  #node = ''
+  #isLeader = false
+  #database = 0
+  #inTransaction = false
+
+  constructor(target: TargetOptions) {
+    this.#target = target
+  }
+
+  async connect(): Promise<void> {
+    this.#connection = await connectTarget(this.#target, {
+      onPush: (reply) => printResult(replyJson(reply), formatReply(reply)),
+    })
+    this.#database = this.#connection.url.database
+    this.#inTransaction = false
+    this.#login = undefined
+  }
+
+  close(): void {
+    this.#connection?.close()
+  }
+
+  async interact(): Promise<void> {
+    const { completeCommand, printCommandHelp } = await import('./command-help.ts')
+    const historyFile = join(homedir(), '.kvorum_history')
+    const lines = createInterface({
+      input: process.stdin,
+      output: process.stdout,
+      history: loadHistory(historyFile),
+      historySize: 500,
+      removeHistoryDuplicates: true,
+      completer: completeCommand,
+    })
+    lines.on('history', (history) => saveHistory(historyFile, history))
+    lines.on('SIGINT', () => (this.#waiting === null ? lines.close() : this.#waiting.abort()))
+    for await (const line of promptedLines(lines, () => this.#prompt())) {
+      if (QUIT_WORDS.has(line.trim().toLowerCase())) break
+      const words = wordsOf(line)
+      const [name, ...topic] = words.map(String)
+      try {
+        if (name?.toLowerCase() !== 'help') await this.#obeyPerson(words)
+        else if (topic.length === 0) print(HELP)
+        else printCommandHelp(topic)
+      } catch (error) {
+        printError(error)
+      }
+    }
+  }
+
+  async obeyPipe(): Promise<void> {
+    for await (const line of createInterface({ input: process.stdin })) {
+      if (QUIT_WORDS.has(line.trim().toLowerCase())) return
+      const words = wordsOf(line)
+      if (words.length === 0) continue
+      const reply = await this.#send(words)
+      printResult(speaksJson() ? replyJson(reply) : {}, bareReply(reply))
+      if (reply.kind === 'error') process.exitCode = exitCodes.failed
+    }
+  }
+
+  /** What waits gets a connection of its own, which Ctrl-C ends without harm to this one. */
+  async #obeyPerson(words: readonly Buffer[]): Promise<void> {
+    if (words.length === 0) return
+    if (this.#inTransaction || !(streams(words) || blocks(words))) {
+      const reply = await this.#send(words)
+      return process.stdout.isTTY
+        ? showReply(reply, words)
+        : printResult(replyJson(reply), formatReply(reply))
+    }
+    const { server, caFile } = candidateOf(await this.#connected(), this.#target)
+    const place = { server: { ...server, database: this.#database }, caFile }
+    if (streams(words)) note('Reading messages; Ctrl-C ends it')
+    this.#waiting = new AbortController()
+    try {
+      await awaitReplies(
+        routeTo(place, this.#target, { protocol: 3, login: this.#login }),
+        words,
+        this.#waiting.signal,
+      )
+    } finally {
+      this.#waiting = null
+    }
+  }
+
+  async #send(words: readonly Buffer[]): Promise<Reply> {
+    const reply = await (await this.#connected()).send(words)
+    this.#follow(words, reply)
+    return reply
+  }
+
+  /** Behind a connection that has failed the next line gets a new one. */
+  async #connected(): Promise<Connection> {
+    if (this.#connection === null || this.#connection.closed) {
+      await this.connect()
+      note('connected again')
+    }
+    if (this.#connection === null) throw new ConnectionError('closed', 'not connected', false)
+    return this.#connection
+  }
+
+  /** Keeps what the prompt shows in step with the connection's state. */
+  #follow(words: readonly Buffer[], reply: Reply): void {
+    if (reply.kind === 'error') return
+    const name = words[0]?.toString().toLowerCase() ?? ''
+    if (name === 'auth') this.#login = words
+    if (name === 'select') this.#database = Number(words[1]?.toString())
+    if (name === 'multi') this.#inTransaction = true
+    if (name === 'exec' || name === 'discard' || name === 'reset') this.#inTransaction = false
+    if (name === 'reset') [this.#database, this.#login] = [0, undefined]
+  }
+
+  async #prompt(): Promise<string> {
+    // Inside MULTI a question of ours would be queued with the user's commands.
+    if (!this.#inTransaction) await this.#refresh()
+    const port = this.#connection?.url.port ?? ''
+    const leader = this.#isLeader ? '*' : ''
+    const transaction = this.#inTransaction ? '(TX)' : ''
+    const state = this.#connection?.closed === false ? '' : ' (not connected)'
+    return `${visibleText(this.#node)}${leader}:${port}[${this.#database}]${transaction}${state}> `
+  }
+
+  async #refresh(): Promise<void> {
+    if (this.#connection === null || this.#connection.closed) return
+    try {
+      const status = await fetchStatus(this.#connection)
+      if (this.#isLeader && status.role !== 'leader' && status.leader !== '')
+        note(`leader moved to ${status.leader}`)
+      this.#node = status.name
+      this.#isLeader = status.role === 'leader'
+    } catch {
+      this.#node = this.#node || this.#connection.url.host
+    }
+  }
+}
+
+/** None of a line that is empty, or of which it has told that it cannot be read. */
+function wordsOf(line: string): Buffer[] {
+  const words = splitInline(Buffer.from(line))
+  if (words === null) printError(usageError('a quote is not closed'))
+  return words ?? []
+}

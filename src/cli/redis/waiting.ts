@@ -1,0 +1,58 @@
+/** Commands whose replies take as long as they like: those that block, and those that go on until Ctrl-C. */
+import { type Argument, ConnectionError, encodeWords } from '../../client/connection.ts'
+import { ReplyError } from '../../client/reply.ts'
+import { formatServerUrl } from '../../client/url.ts'
+import { drained } from '../output/lines.ts'
+import { showReply } from './show-reply.ts'
+import { type Route, Wire } from './wire.ts'
+
+const STREAMS = /^([ps]?subscribe|monitor)$/i
+const BLOCKS = /^(b[lr]pop|brpoplpush|blmove|b[lz]mpop|bzpop(min|max)|xread(group)?)$/i
+
+export function streams([name]: readonly Argument[]): boolean {
+  return STREAMS.test(String(name))
+}
+
+export function blocks([name]: readonly Argument[]): boolean {
+  return BLOCKS.test(String(name))
+}
+
+/**
+ * Prints the replies to one command on a connection of its own, until `signal` aborts; of one that blocks the only one.
+ * Throws when that one may have taken something which was not printed.
+ */
+export async function awaitReplies(
+  route: Route,
+  words: readonly Argument[],
+  signal?: AbortSignal,
+): Promise<void> {
+  const wire = await Wire.open(route)
+  const { socket } = wire
+  const isStream = streams(words)
+  const done = new Promise<Error | null>((resolve) => {
+    const stop = (): void =>
+      resolve(
+        isStream
+          ? null
+          : new ConnectionError('closed', 'Stopped waiting; the command may have had its effect', true),
+      )
+    if (signal?.aborted) return resolve(null)
+    signal?.addEventListener('abort', stop, { once: true })
+    wire.onReply = (reply) => {
+      if (reply.kind === 'error') return resolve(new ReplyError(reply.text))
+      showReply(reply, words)
+      if (!isStream) return resolve(null)
+      if (!process.stdout.writableNeedDrain || socket.isPaused()) return
+      socket.pause()
+      drained().then(() => socket.resume(), resolve)
+    }
+    socket.write(encodeWords(words))
+  })
+  const lost = wire.ended.then(
+    ({ message }) =>
+      new ConnectionError('lost', `Lost ${formatServerUrl(route.server)}: ${message}`, !isStream),
+  )
+  const failure = await Promise.race([done, lost])
+  socket.destroy()
+  if (failure !== null) throw failure
+}

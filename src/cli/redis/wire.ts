@@ -1,0 +1,81 @@
+/**
+ * A connection without questions and answers: bytes go out as they are, and every reply goes to one listener. It is for
+ * what a Connection cannot do: replies that nobody has asked for, and many requests in one write.
+ */
+import type { Socket } from 'node:net'
+import { type Argument, ConnectionError, encodeWords } from '../../client/connection.ts'
+import { type Reply, ReplyError, ReplyParser } from '../../client/reply.ts'
+import { beginConnection, type TlsOptions, whyNot } from '../../client/socket.ts'
+import { formatServerUrl, type ServerUrl } from '../../client/url.ts'
+import { type Candidate, clientPassword, type TargetOptions, tlsOptions } from '../target.ts'
+
+/** Where to, and what is said there first; each command of the greeting has one reply. */
+export interface Route {
+  readonly server: ServerUrl
+  readonly tls: TlsOptions
+  readonly greeting: readonly (readonly Argument[])[]
+}
+
+const GREETING_MS = 10_000
+
+/** `login`: the command that somebody has logged in with, in the place of what the target says. */
+export function routeTo(
+  { server, caFile }: Candidate,
+  target: TargetOptions,
+  { protocol, login }: { readonly protocol: 2 | 3; readonly login?: readonly Argument[] | undefined },
+): Route {
+  const password = server.password || clientPassword()
+  const greeting = [
+    login ?? (password === '' ? [] : ['AUTH', server.user || 'default', password]),
+    ['HELLO', protocol, 'SETNAME', 'kvorum-cli'],
+    server.database === 0 ? [] : ['SELECT', server.database],
+  ]
+  const tls = server.tls === true ? tlsOptions(target, caFile) : {}
+  return { server, tls, greeting: greeting.filter((words) => words.length > 0) }
+}
+
+export class Wire {
+  onReply: (reply: Reply) => void = () => {}
+  /** Never rejects: says why it has ended. */
+  readonly ended: Promise<Error>
+  readonly socket: Socket
+
+  /** Throws ConnectionError or ReplyError. */
+  static async open({ server, tls, greeting }: Route): Promise<Wire> {
+    const wire = new Wire(beginConnection(server, tls).socket)
+    let left = greeting.length
+    const greeted = new Promise<Error | null>((resolve) => {
+      wire.onReply = (reply) => {
+        if (reply.kind === 'error') resolve(new ReplyError(reply.text))
+        else if (--left === 0) resolve(null)
+      }
+    })
+    wire.socket.setTimeout(GREETING_MS).write(Buffer.concat(greeting.map(encodeWords)))
+    const failure = await Promise.race([greeted, wire.ended])
+    wire.socket.setTimeout(0)
+    if (failure === null) return wire
+    wire.socket.destroy()
+    if (failure instanceof ReplyError) throw failure
+    throw new ConnectionError(
+      'connect',
+      `Cannot connect to ${formatServerUrl(server)}: ${whyNot(failure)}`,
+      false,
+    )
+  }
+
+  private constructor(socket: Socket) {
+    const parser = new ReplyParser()
+    this.socket = socket.setNoDelay(true).setKeepAlive(true, GREETING_MS)
+    this.ended = new Promise((resolve) => {
+      socket.on('error', resolve).on('close', () => resolve(new Error('it has closed the connection')))
+    })
+    socket.on('timeout', () => socket.destroy(new Error('no answer in time')))
+    socket.on('data', (chunk) => {
+      try {
+        parser.push(chunk, (reply) => this.onReply(reply))
+      } catch (error) {
+        socket.destroy(error as Error)
+      }
+    })
+  }
+}
