@@ -8,6 +8,7 @@ import { CliError, exitCodes, note, printResult, usageError } from '../exit.ts'
 import { speaksJson } from '../output/json.ts'
 import { bytesText, counted, ProgressBar } from '../progress.ts'
 import { type Route, routeTo, Wire } from '../redis/wire.ts'
+import { shellWord } from '../shell-word.ts'
 import { formatTable } from '../table.ts'
 import { type Candidate, candidateOf, candidates, connectTarget, type TargetOptions } from '../target.ts'
 import { type Load, type Request, runClient } from './load.ts'
@@ -58,7 +59,11 @@ export async function runBench(target: TargetOptions, options: BenchOptions): Pr
   }
   if (interrupted.aborted) process.exitCode = exitCodes.interrupted
   else if (tally.errors > 0)
-    throw new CliError(exitCodes.failed, `${tally.errors} of ${tally.ended} requests have failed`)
+    throw new CliError(
+      exitCodes.failed,
+      `${tally.errors} of ${tally.ended} requests have failed`,
+      `a write without an answer may come late and leave its key: kvorum scan ${shellWord(keys.prefix)}`,
+    )
 }
 
 /** The node that is measured, then the other members, for when that one is lost. */

@@ -16,12 +16,13 @@ export interface CliOptions {
 }
 
 const PROGRAM = new URL('../../program/main.js', import.meta.url).href
-const ENTRY = `import { runCli } from '${PROGRAM}'; await runCli(process.argv)`
+/** No module: the threads of the program would inherit --input-type, and refuse it. */
+const ENTRY = `import('${PROGRAM}').then(({ runCli }) => runCli(process.argv))`
 
 /** Starts `kvorum` with the arguments; its standard streams are pipes. */
 export function startCli(args: readonly string[], options: CliOptions): ChildProcess {
   const env = { ...withoutSettings(process.env), ...options.env }
-  return spawn(process.execPath, ['--input-type=module', '-e', ENTRY, options.program ?? 'kvorum', ...args], {
+  return spawn(process.execPath, ['-e', ENTRY, options.program ?? 'kvorum', ...args], {
     cwd: options.cwd,
     env,
   })

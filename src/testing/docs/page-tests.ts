@@ -37,6 +37,7 @@ export const TOGETHER: readonly (readonly string[])[] = [
     'docs/scripts.md',
     'docs/queues.md',
     'docs/client.md',
+    'docs/cli.md',
     'docs/deploy.md',
     'docs/sql.md',
     'docs/live.md',

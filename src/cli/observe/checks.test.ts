@@ -1,0 +1,127 @@
+/** What `doctor` makes of troubles that take too long to bring about in a test; ../verbs.test.ts has real ones. */
+import assert from 'node:assert/strict'
+import { existsSync } from 'node:fs'
+import { join } from 'node:path'
+import { test } from 'node:test'
+import { ReplyError } from '../../client/reply.ts'
+import { errors } from '../../protocol/errors.ts'
+import type { StatusReport } from '../cluster/probe.ts'
+import { projectRoot } from '../project-root.ts'
+import { judge } from './doctor.ts'
+import type { Evidence, Patient } from './findings.ts'
+import { Metrics, quantileMs } from './metrics.ts'
+
+const NOW = 1_800_000_000
+const SYNCS = 'kvorum_log_sync_duration_seconds'
+const WELL = {
+  kvorum_disk_free_bytes: 1e9,
+  kvorum_backup_interval_seconds: 3_600,
+  kvorum_backup_last_success_timestamp_seconds: NOW - 60,
+  process_resident_memory_bytes: 1,
+  redis_total_system_memory_bytes: 100,
+  process_open_fds: 1,
+  process_max_fds: 100,
+  redis_connected_clients: 1,
+  redis_config_maxclients: 100,
+}
+
+interface Trouble {
+  readonly metrics?: Readonly<Record<string, number>>
+  readonly status?: Partial<StatusReport>
+  readonly node?: Partial<Patient>
+  readonly cluster?: Partial<Evidence>
+}
+
+const scrape = (series: object): Metrics =>
+  new Metrics(
+    Object.entries(series)
+      .map((pair) => pair.join(' '))
+      .join('\n'),
+  )
+const histogram = (name: string, counts: object): Record<string, number> =>
+  Object.fromEntries(Object.entries(counts).map(([bound, count]) => [`${name}_bucket{le="${bound}"}`, count]))
+const peerOf = (name: string) => {
+  const facts = { voter: true, learner: false, reachable: true, matchIndex: 0, lastHeardMs: 0 }
+  return { ...facts, member: { name, peerAddress: `${name}:1` }, redisAddress: '', httpAddress: '' }
+}
+
+/** Figures are those of all three nodes; the rest of the trouble is that of n3. */
+function findingsOf(trouble: Trouble) {
+  const peers = ['n1', 'n2', 'n3'].map(peerOf)
+  const nodes = peers.map((peer): Patient => {
+    const { name } = peer.member
+    const own = name === 'n3' ? trouble : {}
+    const role = name === 'n1' ? 'leader' : 'follower'
+    const status = {
+      name,
+      role,
+      leader: 'n1',
+      quorum: true,
+      version: '1',
+      space: 'ok',
+      checks: [],
+      peers,
+      ...own.status,
+    }
+    return {
+      ...{ name, peer, failure: '', atMs: 0, earlier: null, deadAddresses: [], clockOffsetMs: 0 },
+      status: status as StatusReport,
+      metrics: scrape({ ...WELL, ...trouble.metrics }),
+      access: { hasPassword: true, bind: '0.0.0.0', refusesStrangers: false },
+      ...own.node,
+    }
+  })
+  return judge({ nodes, commitMs: 1, level: 8, nowMs: NOW * 1000, ...trouble.cluster }).filter(
+    ({ result }) => result !== 'pass',
+  )
+}
+
+test('each trouble is found by its check and no other, with a remedy', () => {
+  assert.deepEqual(findingsOf({}), [])
+  const troubles: readonly (readonly [string, Trouble])[] = [
+    ['warn members', { node: { deadAddresses: ['10.0.0.3:6379'] } }],
+    ['warn voters', { node: { peer: { ...peerOf('n3'), voter: false, learner: true } } }],
+    ['warn lag', { metrics: { 'kvorum_peer_lag_entries{peer="n3"}': 20_000 } }],
+    ['warn versions', { status: { version: '2' } }],
+    ['warn engine level', { cluster: { level: new ReplyError(errors.UPGRADING.resp) } }],
+    ['warn backups', { metrics: { kvorum_backup_last_success_timestamp_seconds: NOW - 8_000 } }],
+    ['warn backups', { metrics: { kvorum_backup_log_timestamp_seconds: NOW - 700 } }],
+    ['fail nodes', { metrics: { kvorum_damaged_places: 1 } }],
+    ['fail disk space', { status: { space: 'full' } }],
+    ['warn fsync', { metrics: histogram(SYNCS, { '0.5': 90, '1.0': 100, '+Inf': 100 }) }],
+    ['fail fsync', { metrics: { kvorum_log_sync_age_seconds: 3 } }],
+    [
+      'warn event loop',
+      { metrics: histogram('kvorum_event_loop_delay_seconds', { '0.1': 90, '+Inf': 100 }) },
+    ],
+    ['warn clocks', { metrics: { kvorum_clock_skew_seconds: -2 } }],
+    ['warn clocks', { node: { clockOffsetMs: 5_000 } }],
+    ['warn open files', { metrics: { process_open_fds: 95 } }],
+    ['warn certificates', { metrics: { kvorum_tls_certificate_expiry_timestamp_seconds: NOW + 86_400 } }],
+    ['fail password', { node: { access: { hasPassword: false, bind: '0.0.0.0', refusesStrangers: false } } }],
+  ]
+  for (const [wanted, trouble] of troubles) {
+    const found = findingsOf(trouble)
+    assert.deepEqual([...new Set(found.map(({ result, check }) => `${result} ${check}`))], [wanted])
+    for (const { remedy, runbook = 'README' } of found)
+      assert.ok(remedy && existsSync(join(projectRoot(), `docs/runbooks/${runbook}.md`)), wanted)
+  }
+})
+
+test('what could not be asked is not passed', () => {
+  const found = findingsOf({
+    node: { access: new Error('NOPERM') },
+    cluster: { commitMs: new ReplyError('NOPERM no') },
+  })
+  assert.deepEqual(
+    found.map(({ result, check }) => `${result} ${check}`),
+    ['unchecked commit', 'unchecked password'],
+  )
+})
+
+test('a quantile is of what was observed between two scrapes', () => {
+  const before = scrape(histogram(SYNCS, { '0.001': 1_000, '0.003': 1_000, '+Inf': 1_000 }))
+  const now = scrape(histogram(SYNCS, { '0.001': 1_000, '0.003': 1_010, '+Inf': 1_010 }))
+  assert.equal(quantileMs(now.buckets(SYNCS, {}, before), 0.5), 2)
+  assert.equal(quantileMs(now.buckets(SYNCS, {}, now), 0.5), null)
+})
