@@ -44,6 +44,8 @@ function problemOf(text: string): string | null {
     const isOfFlag = isValue
     isValue = command.options.some(({ long, required }) => required && long === word)
     if (isOfFlag) continue
+    // Behind it stands a command of Redis.
+    if (word === '--' && command === program) return null
     const flag = /^--([\w-]+)/.exec(word)?.[1]
     if (flag !== undefined && !flagsFor(command).includes(flag)) return `${text}: no --${flag}`
     if (flag !== undefined || !isVerb || isGlobalValue(word)) continue

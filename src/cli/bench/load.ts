@@ -41,7 +41,7 @@ export async function runClient(first: Wire, load: Load): Promise<void> {
   }
 }
 
-/** Until there is nothing more to send, or the connection is lost. No promise is made for a request: they would count. */
+/** Until all is sent and answered, or the connection is lost. Without promises: their cost would be measured. */
 async function drive(
   wire: Wire,
   { tally, next, timeoutMs }: Load,

@@ -1,6 +1,6 @@
 /**
- * A transaction as people write it, into the body of /v1/txn. The form of etcdctl is three parts, each ended by an empty
- * line: compares, what runs when they hold, what runs when not. Every mistake names its line.
+ * A transaction as people write it, into the body of /v1/txn. The form of etcdctl is three parts, each ended by
+ * an empty line: compares, what runs when they hold, what runs when not. Every mistake names its line.
  */
 import { splitInline } from '../../frontends/resp/inline.ts'
 import { type CliError, usageError } from '../exit.ts'

@@ -1,4 +1,4 @@
-/** A watch whose node is lost amid the listing of the initial state: a moment that real nodes cannot be made to meet. */
+/** A watch whose node is lost amid the listing of the initial state, which is too short a time for a real one. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { Link } from '../../client/link/link.ts'

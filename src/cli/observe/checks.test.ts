@@ -80,6 +80,7 @@ test('each trouble is found by its check and no other, with a remedy', () => {
   assert.deepEqual(findingsOf({}), [])
   const troubles: readonly (readonly [string, Trouble])[] = [
     ['warn members', { node: { deadAddresses: ['10.0.0.3:6379'] } }],
+    ['fail members', { node: { status: null, refuses: true, failure: 'ERR max number of clients reached' } }],
     ['warn voters', { node: { peer: { ...peerOf('n3'), voter: false, learner: true } } }],
     ['warn lag', { metrics: { 'kvorum_peer_lag_entries{peer="n3"}': 20_000 } }],
     ['warn versions', { status: { version: '2' } }],
@@ -101,7 +102,7 @@ test('each trouble is found by its check and no other, with a remedy', () => {
     ['fail password', { node: { access: { hasPassword: false, bind: '0.0.0.0', refusesStrangers: false } } }],
   ]
   for (const [wanted, trouble] of troubles) {
-    const found = findingsOf(trouble)
+    const found = findingsOf(trouble).filter(({ result }) => result !== 'unchecked')
     assert.deepEqual([...new Set(found.map(({ result, check }) => `${result} ${check}`))], [wanted])
     for (const { remedy, runbook = 'README' } of found)
       assert.ok(remedy && existsSync(join(projectRoot(), `docs/runbooks/${runbook}.md`)), wanted)

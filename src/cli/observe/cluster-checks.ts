@@ -15,7 +15,7 @@ import {
   type Verdict,
   warn,
 } from './findings.ts'
-import { lagOf, leaderOf } from './observer.ts'
+import { isFull, lagOf, leaderOf } from './observer.ts'
 
 const LAG_ENTRIES = 10_000
 const DAY_SECONDS = 86_400
@@ -31,7 +31,7 @@ const members: Check = ({ nodes }) => {
 }
 
 function troubleOf(
-  { name, peer, status, failure, deadAddresses }: Patient,
+  { name, peer, status, failure, refuses, deadAddresses }: Patient,
   nodes: readonly Patient[],
 ): Verdict | null {
   const views = nodes.flatMap((other) => (other.name === name ? [] : (other.status?.peers ?? [])))
@@ -39,10 +39,11 @@ function troubleOf(
   const isHeard = own.some(({ reachable }) => reachable)
   const advertise =
     'Open the way from here, or start it with --advertise-redis and --advertise-http as clients reach it'
+  if (status === null && refuses) return refusalOf(name, failure)
   if (status === null && isHeard)
     return warn(`${name} runs, but cannot be asked from here: ${failure}`, advertise)
   if (status === null) {
-    const remedy = `Start it with its data folder. If it is not to come back: kvorum node remove ${shellWord(name)}`
+    const remedy = `Start it with its data folder; end it first if it hangs. If it is lost: ${removal(name)}`
     return fail(`${name} is down: ${failure}`, remedy, 'KvorumDown')
   }
   if (own.length > 0 && !isHeard) {
@@ -54,6 +55,14 @@ function troubleOf(
     `${name} tells clients ${deadAddresses.join(' and ')}, which cannot be reached from here`,
     advertise,
   )
+}
+
+/** Of a node that runs, and does not serve this program. */
+export function refusalOf(who: string, refusal: string): Verdict {
+  const message = `${who} refuses: ${refusal}`
+  if (!isFull(refusal)) return warn(message, 'Give all nodes the same --password; its log says more')
+  const remedy = 'Spread clients over the nodes, or raise --max-clients and the limit of open files'
+  return fail(message, remedy, 'KvorumRejectedConnections')
 }
 
 const leader: Check = ({ nodes }) => {
@@ -74,7 +83,7 @@ const leader: Check = ({ nodes }) => {
     ]
   }
   const missing = namesOf(voters.filter(({ status }) => status === null))
-  const remedy = `Start ${missing} with the old data folders, never with empty ones. Only if these are lost: kvorum recover`
+  const remedy = `Start ${missing} with the old data folders, not with empty ones. If these are lost: kvorum recover`
   return [
     fail(
       `no majority: ${up.length} of ${voters.length} voters answer, ${needed} are needed`,
@@ -89,7 +98,7 @@ const commit: Check = ({ commitMs }) => {
     return [pass(`a write that changes nothing took ${commitMs.toFixed(1)} ms`)]
   if (exitCodeOf(commitMs) === exitCodes.forbidden) return [unchecked(commitMs.message)]
   return [
-    fail(`a write was not committed: ${commitMs.message}`, 'Mend what else fails here, the leader first'),
+    fail(`a write was not confirmed: ${commitMs.message}`, 'Mend what else fails here, the leader first'),
   ]
 }
 
@@ -99,7 +108,7 @@ const voters: Check = ({ nodes }) => {
   const learners = nodes
     .filter(({ peer }) => peer.learner)
     .map(({ name }) => {
-      const remedy = `While it catches up that is as it should be. If it is left over: kvorum node remove ${shellWord(name)}`
+      const remedy = `While it catches up that is as it should be. If it is left over: ${removal(name)}`
       return warn(`${name} is a learner, and has no vote`, remedy)
     })
   if (count === 0) return [unchecked('there are none yet')]
@@ -175,6 +184,10 @@ const backups: Check = ({ nodes, nowMs }) => {
       warn(`the archive of the log ends ${ageText(nowMs / 1000 - log)} ago`, remedy, 'KvorumBackupLogOld'),
     ]
   return [pass(`the newest is ${ageText(age)} old`)]
+}
+
+function removal(name: string): string {
+  return `kvorum node remove ${shellWord(name)}`
 }
 
 function ageText(seconds: number): string {

@@ -4,11 +4,11 @@ import { CliError, exitCodes, printResult } from '../exit.ts'
 import { counted } from '../progress.ts'
 import { visibleText } from '../sql/text-width.ts'
 import type { TargetOptions } from '../target.ts'
-import { clusterChecks } from './cluster-checks.ts'
+import { clusterChecks, refusalOf } from './cluster-checks.ts'
 import { gatherEvidence } from './evidence.ts'
 import { type Evidence, type Finding, fail, unchecked } from './findings.ts'
 import { nodeChecks } from './node-checks.ts'
-import { Observer } from './observer.ts'
+import { isFull, Observer } from './observer.ts'
 
 const CHECKS = Object.entries({ ...clusterChecks, ...nodeChecks })
 const RESULT_WIDTH = 'unchecked'.length + 2
@@ -17,7 +17,8 @@ const NAME_WIDTH = Math.max(...CHECKS.map(([name]) => name.length)) + 2
 export async function runDoctor(target: TargetOptions): Promise<void> {
   const findings = await examine(target)
   const count = (result: Finding['result']): number => findings.filter((one) => one.result === result).length
-  const sum = `${count('pass')} passed, ${counted(count('warn'), 'warning')}, ${count('fail')} failed, ${count('unchecked')} not checked`
+  const well = `${count('pass')} passed, ${counted(count('warn'), 'warning')}`
+  const sum = `${well}, ${count('fail')} failed, ${count('unchecked')} not checked`
   printResult({ ok: count('fail') === 0, findings }, ...findings.flatMap(linesOf), '', sum)
   const failed = new Set(findings.filter(({ result }) => result === 'fail').map(({ check }) => check))
   if (failed.size > 0) throw new CliError(exitCodes.noQuorum, `Checks have failed: ${[...failed].join(', ')}`)
@@ -29,11 +30,15 @@ export async function examine(target: TargetOptions): Promise<readonly Finding[]
   try {
     observer = await Observer.open(target)
   } catch (error) {
-    if (!(error instanceof ConnectionError)) throw error
+    const { message } = error as Error
+    if (!(error instanceof ConnectionError) && !isFull(message)) throw error
     const remedy =
       'Start the nodes, or name one that runs: kvorum -u redis://host:port; with TLS --tls and --cacert'
+    const verdict = isFull(message)
+      ? refusalOf('the node', message)
+      : fail(`no node answers: ${message}`, remedy, 'KvorumDown')
     return [
-      { check: 'members', ...fail(`no node answers: ${error.message}`, remedy, 'KvorumDown') },
+      { check: 'members', ...verdict },
       ...CHECKS.slice(1).map(([check]) => ({ check, ...unchecked('no node answers') })),
     ]
   }

@@ -138,7 +138,7 @@ function usage(
 const certificates = ofEachNode(
   ({ name, metrics }, { nowMs }) => {
     const days = ((metrics.value(EXPIRY) ?? Number.POSITIVE_INFINITY) * 1000 - nowMs) / DAY_MS
-    const remedy = `kvorum cert node ${shellWord(name)} --renew, put it in the place of the old one, and kill -HUP the node`
+    const remedy = `kvorum cert node ${shellWord(name)} --renew, replace the old file, and kill -HUP the node`
     if (days <= 0) return fail('it has expired', remedy, 'KvorumCertificateExpires')
     return days > CERTIFICATE_DAYS
       ? null

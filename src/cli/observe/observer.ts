@@ -29,6 +29,8 @@ export interface Sighting {
   readonly metrics: Metrics | null
   /** Why one of the two is missing. */
   readonly failure: string
+  /** It runs, and has answered with an error. */
+  readonly refuses?: boolean
   /** By performance.now(). */
   readonly atMs: number
 }
@@ -51,8 +53,9 @@ export class Observer {
         return new Observer(target, connection, await fetchStatus(connection))
       } catch (error) {
         connection?.close()
-        if (!(error instanceof ConnectionError)) throw error
-        failure ??= new ConnectionError('connect', error.message, false)
+        if (error instanceof ConnectionError) failure ??= new ConnectionError('connect', error.message, false)
+        else if (error instanceof ReplyError && isFull(error.message)) failure ??= error
+        else throw error
       }
     }
     throw failure
@@ -121,8 +124,17 @@ export class Observer {
         atMs: performance.now(),
       }
     } catch (error) {
-      if (status === null && !(error instanceof ReplyError)) this.#connections.get(name)?.close()
-      return { name, peer, status, metrics: null, failure: (error as Error).message, atMs: performance.now() }
+      const refuses = error instanceof ReplyError
+      if (status === null && !refuses) this.#connections.get(name)?.close()
+      return {
+        name,
+        peer,
+        status,
+        metrics: null,
+        failure: (error as Error).message,
+        refuses,
+        atMs: performance.now(),
+      }
     }
   }
 
@@ -150,6 +162,11 @@ export class Observer {
     if (!response.ok) throw new Error(`${origin}/metrics answers with status ${response.status}`)
     return new Metrics(text)
   }
+}
+
+/** Whether a node has refused because it takes no more clients. */
+export function isFull(refusal: string): boolean {
+  return refusal.startsWith('ERR max number of clients')
 }
 
 /** Of those who claim to lead the one with the newest term. */

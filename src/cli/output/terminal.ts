@@ -1,4 +1,4 @@
-/** What keys, values, names and errors become on their way to a terminal: text stays text, and nothing of it is obeyed. */
+/** What keys, values, names and errors become on a terminal: text stays text, and nothing of it is obeyed. */
 import { isUtf8 } from 'node:buffer'
 import { visibleText } from '../sql/text-width.ts'
 
