@@ -5,7 +5,7 @@ import { lagOf, leaderOf, type Sighting } from './observer.ts'
 export interface NodeFigures {
   readonly name: string
   readonly address: string
-  /** `down` when it does not answer here. */
+  /** `down` when it does not answer here, `refuses` when it answers with an error. */
   readonly role: string
   readonly problem: string | null
   readonly lag_entries: number | null
@@ -51,7 +51,9 @@ export function sampleOf(before: readonly Sighting[], now: readonly Sighting[]):
   const spans = now.map((sighting) => spanOf(before, sighting))
   return {
     time: new Date().toISOString(),
-    leader: leader?.name ?? null,
+    // The leader may be one that does not answer here.
+    leader:
+      leader?.name ?? now.find((one) => one.status?.quorum && one.status.leader)?.status?.leader ?? null,
     term: status?.term ?? null,
     keys: status?.keyspace.reduce((sum, { keys }) => sum + keys, 0) ?? null,
     nodes: now.map((sighting, at) => ({ ...stateOf(sighting, leader), ...ratesOf(spans[at] ?? null) })),
@@ -68,13 +70,13 @@ function spanOf(earlier: readonly Sighting[], { name, metrics: now, atMs }: Sigh
 }
 
 function stateOf(sighting: Sighting, leader: Sighting | undefined) {
-  const { name, peer, status, metrics, failure } = sighting
+  const { name, peer, status, metrics, failure, refuses } = sighting
   const gauge = (metric: string): number | null => metrics?.value(metric) ?? null
   const stored = ['kvorum_log_bytes', 'kvorum_store_table_bytes'].map(gauge)
   return {
     name,
     address: peer.redisAddress,
-    role: status?.role ?? 'down',
+    role: status?.role ?? (refuses ? 'refuses' : 'down'),
     problem: failure || status?.reasons.join('; ') || null,
     lag_entries: lagOf(sighting, leader),
     memory_bytes: gauge('process_resident_memory_bytes'),

@@ -1,6 +1,7 @@
 /** Runs SQL as the flags of a command line want it: a shell, one request, or a file. */
+import { ReplyError } from '../../client/reply.ts'
 import { formatHostPort } from '../../lib/host-port.ts'
-import { CliError, exitCodes } from '../exit.ts'
+import { CliError, exitCodeOf, exitCodes } from '../exit.ts'
 import type { TargetOptions } from '../target.ts'
 import { SqlConsole } from './console.ts'
 import type { Format } from './formats.ts'
@@ -8,7 +9,7 @@ import { followAsKalam, type KalamSubscription } from './kalam-live.ts'
 import { Output } from './output.ts'
 import { askPassword } from './password.ts'
 import { Progress } from './progress.ts'
-import { type Account, basicAuthorization, sqlServers } from './servers.ts'
+import { type Account, basicAuthorization, type SqlServer, sqlServers } from './servers.ts'
 import { type Patience, SqlSession } from './session.ts'
 import { runSqlShell } from './shell.ts'
 import type { SqlOptions } from './sql-command.ts'
@@ -36,9 +37,11 @@ export async function runSql(
     throw new CliError(exitCodes.usage, 'Give a statement or --file, not both')
   }
   const isShell = options.command === undefined && options.file === undefined && process.stdin.isTTY === true
-  // An account for SQL alone cannot log in where the HTTP ports are asked for.
-  const { user: _user, ...place } = placeOf(options, target)
-  const session = new SqlSession(await sqlServers(place, await accountOf(options)), patience, tell)
+  const session = new SqlSession(
+    await serversFor(placeOf(options, target), await accountOf(options)),
+    patience,
+    tell,
+  )
   const output = new Output(formatOf(options), isDetailed || isShell)
   const console = new SqlConsole(session, output, new Progress(options.spinner !== false, progressAfterMs))
   try {
@@ -49,6 +52,18 @@ export async function runSql(
     else process.exitCode = await console.runFile(options.file ?? '-')
   } finally {
     session.close()
+  }
+}
+
+/** Where the account may not ask for the HTTP ports, that is done as root, who may need no password. */
+async function serversFor(target: TargetOptions, account: Account): Promise<readonly SqlServer[]> {
+  const { user, ...place } = target
+  try {
+    return await sqlServers(target, account)
+  } catch (error) {
+    const isWrong = error instanceof ReplyError && error.code === 'WRONGPASS'
+    if (user === undefined || isWrong || exitCodeOf(error) !== exitCodes.forbidden) throw error
+    return sqlServers(place, account)
   }
 }
 
