@@ -108,6 +108,8 @@ export interface NodeStatus {
   readonly lastIndex: number
   readonly firstIndex: number
   readonly revision: number
+  /** R7: at which the cluster executes, as far as this node has applied; 0 while it is not formed. */
+  readonly engineLevel: number
   readonly confState: ConfState
   /** This node first. */
   readonly peers: readonly PeerStatus[]

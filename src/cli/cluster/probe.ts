@@ -29,6 +29,8 @@ export interface StatusReport {
   readonly commitIndex: number
   readonly appliedIndex: number
   readonly revision: number
+  /** Programs of the levels below 9 do not tell it. */
+  readonly engineLevel?: number
   readonly space: string
   readonly keyspace: readonly { readonly database: number; readonly keys: number; readonly expires: number }[]
   readonly peers: readonly PeerReport[]

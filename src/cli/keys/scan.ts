@@ -1,4 +1,6 @@
 /** `kvorum scan`: prints keys as their pages come, so that it holds one page however many there are. */
+
+import { type Item, pagesOf } from '../../client/keys/list.ts'
 import { globMatches } from '../../engine/commands/glob.ts'
 import { note, print, printBytes } from '../exit.ts'
 import { speaksJson } from '../output/json.ts'
@@ -7,7 +9,7 @@ import { field } from '../output/terminal.ts'
 import { ProgressBar } from '../progress.ts'
 import { shellWord } from '../shell-word.ts'
 import type { TargetOptions } from '../target.ts'
-import { contentOf, type Item, keyOf, PAGE_KEYS, pagesOf, typeOf } from './items.ts'
+import { contentOf, keyOf, typeOf } from './items.ts'
 import { openLink } from './open-link.ts'
 
 export interface ScanOptions {
@@ -26,8 +28,11 @@ export async function runScan(target: TargetOptions, options: ScanOptions): Prom
   const glob = pattern === undefined ? null : Buffer.from(pattern)
   const isWanted = (item: Item): boolean =>
     (type === undefined || typeOf(item) === type) && (glob === null || globMatches(glob, keyOf(item)))
-  const keys = (pattern ?? type) === undefined ? Math.min(limit, PAGE_KEYS) : PAGE_KEYS
-  const listing = { range: { prefix: narrowest(options) }, hasValues: options.values === true, keys }
+  const listing = {
+    prefix: narrowest(options),
+    keysOnly: options.values !== true,
+    limit: (pattern ?? type) === undefined ? limit : undefined,
+  }
   const bar = new ProgressBar('Scanning', process.stderr, (count) => `${count} keys`)
   const count = { seen: 0, shown: 0 }
   let revision: number | undefined
@@ -42,7 +47,7 @@ export async function runScan(target: TargetOptions, options: ScanOptions): Prom
       show(items, options)
       count.seen += page.items.length
       count.shown += items.length
-      if (count.shown === limit || page.next_cursor === null) break
+      if (count.shown === limit) break
       bar.show(count.seen, 0)
       await drained()
     }

@@ -4,7 +4,7 @@ import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { ReplyError } from '../../client/reply.ts'
-import { errors } from '../../protocol/errors.ts'
+import { ENGINE_LEVEL } from '../../engine/level.ts'
 import type { StatusReport } from '../cluster/probe.ts'
 import { projectRoot } from '../project-root.ts'
 import { judge } from './doctor.ts'
@@ -28,6 +28,7 @@ const WELL = {
 interface Trouble {
   readonly metrics?: Readonly<Record<string, number>>
   readonly status?: Partial<StatusReport>
+  readonly engineLevel?: number
   readonly node?: Partial<Patient>
   readonly cluster?: Partial<Evidence>
 }
@@ -58,6 +59,7 @@ function findingsOf(trouble: Trouble) {
       leader: 'n1',
       quorum: true,
       version: '1',
+      engineLevel: trouble.engineLevel ?? ENGINE_LEVEL,
       space: 'ok',
       checks: [],
       peers,
@@ -71,7 +73,7 @@ function findingsOf(trouble: Trouble) {
       ...own.node,
     }
   })
-  return judge({ nodes, commitMs: 1, level: 8, nowMs: NOW * 1000, ...trouble.cluster }).filter(
+  return judge({ nodes, commitMs: 1, nowMs: NOW * 1000, ...trouble.cluster }).filter(
     ({ result }) => result !== 'pass',
   )
 }
@@ -84,7 +86,7 @@ test('each trouble is found by its check and no other, with a remedy', () => {
     ['warn voters', { node: { peer: { ...peerOf('n3'), voter: false, learner: true } } }],
     ['warn lag', { metrics: { 'kvorum_peer_lag_entries{peer="n3"}': 20_000 } }],
     ['warn versions', { status: { version: '2' } }],
-    ['warn engine level', { cluster: { level: new ReplyError(errors.UPGRADING.resp) } }],
+    ['warn engine level', { engineLevel: ENGINE_LEVEL - 1 }],
     ['warn backups', { metrics: { kvorum_backup_last_success_timestamp_seconds: NOW - 8_000 } }],
     ['warn backups', { metrics: { kvorum_backup_log_timestamp_seconds: NOW - 700 } }],
     ['fail nodes', { metrics: { kvorum_damaged_places: 1 } }],

@@ -1,6 +1,5 @@
 /** The checks of `doctor` that are about the members together. Limits are those of deploy/prometheus/alerts.yml. */
-import { ReplyError } from '../../client/reply.ts'
-import { errors } from '../../protocol/errors.ts'
+import { ENGINE_LEVEL } from '../../engine/level.ts'
 import { exitCodeOf, exitCodes } from '../exit.ts'
 import { counted } from '../progress.ts'
 import { shellWord } from '../shell-word.ts'
@@ -150,13 +149,14 @@ const versions: Check = ({ nodes }) => {
   ]
 }
 
-const level: Check = ({ level }) => {
-  if (typeof level === 'number') return [pass(`commands of level ${level} are executed`)]
-  const isHeld = level instanceof ReplyError && /^ERR unknown command/.test(level.message)
-  if (!isHeld && level.message !== errors.UPGRADING.resp) return [unchecked(level.message)]
+const level: Check = ({ nodes }) => {
+  const levels = nodes.flatMap(({ status }) => (status === null ? [] : (status.engineLevel ?? 0)))
+  if (levels.length === 0) return [unchecked('no node answers')]
+  const highest = Math.max(...levels)
+  if (highest >= ENGINE_LEVEL) return [pass(`commands of level ${highest} are executed`)]
   const remedy =
     'It rises when all members are up and of the new version: upgrade, start or remove the others'
-  return [warn('it is held back, and newer commands are refused', remedy)]
+  return [warn(`it is below ${ENGINE_LEVEL}, that of this program: newer commands are refused`, remedy)]
 }
 
 const backups: Check = ({ nodes, nowMs }) => {

@@ -4,10 +4,8 @@ import { connect } from 'node:net'
 import { setTimeout as pause } from 'node:timers/promises'
 import type { Connection } from '../../client/connection.ts'
 import { type Reply, replyText } from '../../client/reply.ts'
-import { commandTable } from '../../engine/commands/command-table.ts'
 import { must } from '../../lib/assert.ts'
 import { parseHostPort } from '../../lib/host-port.ts'
-import type { CommandSpec } from '../../protocol/commands.ts'
 import { bareReply } from '../format-reply.ts'
 import type { Answer, Evidence, Patient } from './findings.ts'
 import { leaderOf, type Observer, type Sighting } from './observer.ts'
@@ -22,13 +20,12 @@ export async function gatherEvidence(observer: Observer): Promise<Evidence> {
     leaderOf(before) ?? before.find(({ status }) => status?.quorum) ?? before.find(({ status }) => status)
   const absentKey = `kvorum-doctor:${randomUUID()}`
   const connection = observer.connection(asked?.name ?? '')
-  const [commitMs, level] = await Promise.all([
+  const [commitMs] = await Promise.all([
     answerOf(connection, (open) => timeOfCommit(open, absentKey)),
-    answerOf(connection, (open) => provenLevel(open, absentKey)),
     pause(WINDOW_MS),
   ])
   const nodes = await Promise.all((await observer.look()).map((now) => patientOf(observer, now, before)))
-  return { nodes, commitMs, level, nowMs: Date.now() }
+  return { nodes, commitMs, nowMs: Date.now() }
 }
 
 async function patientOf(observer: Observer, now: Sighting, before: readonly Sighting[]): Promise<Patient> {
@@ -57,17 +54,6 @@ async function timeOfCommit(connection: Connection, key: string): Promise<number
   const sinceMs = performance.now()
   await connection.command('DEL', key)
   return performance.now() - sinceMs
-}
-
-/** Nodes do not tell their level; they refuse what is above it. So this gives the newest command that reads one key. */
-async function provenLevel(connection: Connection, key: string): Promise<number> {
-  const levelOf = (spec: CommandSpec): number => spec.aloneLevel ?? spec.level
-  const reads = [...commandTable.values()].filter(
-    ({ kind, arity, keys }) => kind === 'read' && arity === 2 && keys[0] === 1,
-  )
-  const newest = must(reads.sort((a, b) => levelOf(b) - levelOf(a))[0], 'a command that reads one key')
-  await connection.command(newest.name, key)
-  return levelOf(newest)
 }
 
 async function clockOffset(connection: Connection): Promise<number> {

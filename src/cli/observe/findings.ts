@@ -37,8 +37,6 @@ export interface Evidence {
   readonly nodes: readonly Patient[]
   /** How long a write took that changes nothing. */
   readonly commitMs: Answer<number>
-  /** The engine level that a command has run at. */
-  readonly level: Answer<number>
   readonly nowMs: number
 }
 

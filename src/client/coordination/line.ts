@@ -2,7 +2,7 @@
  * The line of those who want a lock, or to lead. Each has a key `name#random` under his lease; the one whose key was
  * created first has his turn. So turns come in the order of asking, and each has a higher revision than all before it.
  */
-import type { Entry } from '../keys/entry.ts'
+import { type Entry, entryOf } from '../keys/entry.ts'
 import { pagesOf } from '../keys/list.ts'
 import { watch } from '../keys/watch.ts'
 import { randomId } from '../link/bytes.ts'
@@ -33,8 +33,10 @@ export class Line<T> {
   async read(options: CallOptions): Promise<{ entries: Entry<T>[]; revision: number }> {
     const entries: Entry<T>[] = []
     let revision = 0
-    for await (const page of pagesOf<T>(this.#link, { ...options, prefix: this.#prefix, oneMoment: true })) {
-      entries.push(...page.entries.filter(({ key }) => this.#isPlace(key)))
+    for await (const page of pagesOf(this.#link, { ...options, prefix: this.#prefix, oneMoment: true })) {
+      entries.push(
+        ...page.items.map((item) => entryOf<T>(item, item)).filter(({ key }) => this.#isPlace(key)),
+      )
       revision = page.revision
     }
     return { entries: entries.sort((a, b) => a.createRevision - b.createRevision), revision }

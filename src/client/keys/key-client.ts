@@ -3,13 +3,14 @@ import { KvorumError } from '../link/error.ts'
 import type { Link } from '../link/link.ts'
 import type { CallOptions, ReadOptions } from '../link/settings.ts'
 import type { Subscriptions } from '../link/subscriptions.ts'
+import type { WatchOptions } from './changes.ts'
 import { command, type Word } from './command.ts'
-import type { Entry } from './entry.ts'
+import { type Entry, entryOf } from './entry.ts'
 import type { Key } from './key.ts'
 import { type ListOptions, pagesOf } from './list.ts'
 import { type Lifetime, transact, wholeMs } from './operations.ts'
 import { Transaction } from './transaction.ts'
-import { type Watch, type WatchOptions, watch } from './watch.ts'
+import { type Watch, watch } from './watch.ts'
 
 declare global {
   interface SymbolConstructor {
@@ -67,7 +68,8 @@ export function keyClient(link: Link, subscriptions: Subscriptions): KeyClient {
       (await command(link, ttlMs === null ? ['PERSIST', key] : ['PEXPIRE', key, wholeMs(ttlMs)], options)) ===
       1,
     async *list<T>(options: ListOptions = {}) {
-      for await (const { entries } of pagesOf<T>(link, options)) yield* entries
+      for await (const { items } of pagesOf(link, options))
+        for (const item of items) yield entryOf<T>(item, item)
     },
     watch: (options = {}) => watch(link, subscriptions, options),
     transaction: (options = {}) => new Transaction(link, options),

@@ -6,8 +6,8 @@ import { queryOf } from '../link/bytes.ts'
 import { KvorumError } from '../link/error.ts'
 import type { Answer, Link } from '../link/link.ts'
 import type { ReadOptions } from '../link/settings.ts'
-import { type Entry, entryOf, type ItemJson } from './entry.ts'
-import { type KeyJson, type KeyRange, rangeBeyond, rangeQuery } from './key.ts'
+import type { ItemJson } from './entry.ts'
+import { type KeyJson, type KeyRange, keyIn, rangeBeyond, rangeQuery } from './key.ts'
 
 /** Which keys, and how; `timeoutMs` is for each page. */
 export interface ListOptions extends KeyRange, ReadOptions {
@@ -21,21 +21,22 @@ export interface ListOptions extends KeyRange, ReadOptions {
   readonly oneMoment?: boolean | undefined
 }
 
-export interface Page<T> {
-  readonly entries: readonly Entry<T>[]
+export type Item = KeyJson & ItemJson
+
+/** As nodes tell it. */
+export interface Page {
+  readonly items: readonly Item[]
   readonly revision: number
 }
 
-interface PageJson {
-  readonly items: readonly (KeyJson & ItemJson)[]
-  readonly revision: number
+interface PageJson extends Page {
   readonly next_cursor: string | null
 }
 
 const PAGE_KEYS = 1_000
 
 /** One page at least. */
-export async function* pagesOf<T>(link: Link, options: ListOptions): AsyncGenerator<Page<T>> {
+export async function* pagesOf(link: Link, options: ListOptions): AsyncGenerator<Page> {
   let range: KeyRange = options
   let left = options.limit ?? Number.POSITIVE_INFINITY
   let last: Answer<PageJson> | null = null
@@ -43,11 +44,11 @@ export async function* pagesOf<T>(link: Link, options: ListOptions): AsyncGenera
     const limit = Math.min(left, PAGE_KEYS)
     last =
       (last && (await nextPage(link, last, limit, options))) ?? (await firstPage(link, range, limit, options))
-    const entries = last.json.items.map((item) => entryOf<T>(item, item))
-    const key = entries.at(-1)?.key
-    if (key !== undefined) range = rangeBeyond(options, key, options.reverse === true)
-    left -= entries.length
-    yield { entries, revision: last.json.revision }
+    const { items } = last.json
+    const item = items.at(-1)
+    if (item !== undefined) range = rangeBeyond(options, keyIn(item), options.reverse === true)
+    left -= items.length
+    yield last.json
   }
 }
 

@@ -320,6 +320,7 @@ function baseStatus(): NodeStatus {
     lastIndex: 42,
     firstIndex: 1,
     revision: 0,
+    engineLevel: ENGINE_LEVEL,
     confState: { voters: [1], votersOutgoing: [], learners: [], learnersNext: [], autoLeave: false },
     peers: [],
     quorum: true,

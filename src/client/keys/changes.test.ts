@@ -1,8 +1,9 @@
 /** A watch whose node is lost amid the listing of the initial state, which is too short a time for a real one. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { Link } from '../../client/link/link.ts'
-import { changesOf } from './watch.ts'
+import { Link } from '../link/link.ts'
+import { Subscriptions } from '../link/subscriptions.ts'
+import { changesOf } from './changes.ts'
 
 test('what the later part of a listing has shown is not told once more, and nothing else is left out', async () => {
   const put = (key: string, revision: number): string =>
@@ -18,9 +19,8 @@ test('what the later part of a listing has shown is not told once more, and noth
     return Response.json({ items: [{ key: 'a', revision: 1 }], revision: 5, next_cursor: 'more' })
   }
   const seen: string[] = []
-  for await (const { key, revision } of changesOf(new Link({ addresses: ['http://node.invalid'], fetch }), {
-    initial: true,
-  })) {
+  const link = new Link({ addresses: ['http://node.invalid'], fetch })
+  for await (const { key, revision } of changesOf(link, new Subscriptions(link), { initial: true }).changes) {
     if (seen.push(`${key}@${revision}`) === 4) break
   }
   assert.deepEqual(seen, ['a@1', 'b@7', 'a@6', 'b@9'])

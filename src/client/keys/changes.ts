@@ -1,0 +1,128 @@
+/** Every change of some keys as nodes tell it: in order, each once, through any number of failovers. */
+import { queryOf, toHex } from '../link/bytes.ts'
+import type { Link } from '../link/link.ts'
+import type { Subscription } from '../link/subscription.ts'
+import type { Subscriptions } from '../link/subscriptions.ts'
+import type { ItemJson } from './entry.ts'
+import {
+  type Key,
+  type KeyJson,
+  type KeyRange,
+  keyBytes,
+  keyIn,
+  keyJson,
+  rangeQuery,
+  sentKey,
+} from './key.ts'
+import { type Page, pagesOf } from './list.ts'
+
+/** Which keys, and from when on. */
+export interface WatchOptions extends KeyRange {
+  /** This one alone, instead of a range. */
+  readonly key?: Key | undefined
+  /** Begins behind this revision, or behind the event with this `id`, and not with the call. */
+  readonly after?: number | string | undefined
+  /** Begins with a `put` for each key that is there; the `id` of all these stands for the last of them. */
+  readonly initial?: boolean | undefined
+  /** Ends the loop, without an error. */
+  readonly signal?: AbortSignal | undefined
+}
+
+export interface ChangeJson extends KeyJson {
+  readonly id: string
+  readonly event: 'put' | 'delete' | 'expire' | 'flush' | 'swap' | 'progress'
+  readonly revision: number
+  readonly item?: ItemJson
+}
+
+/** The keys behind `behind` were listed as of `revision`. There are several when a node was lost amid the listing. */
+interface Moment {
+  /** By orderOf(); null stands before all keys. */
+  readonly behind: string | null
+  readonly revision: number
+}
+
+/** Where a watch begins is settled with the call, and when `ready` resolves at the latest. */
+export function changesOf(
+  link: Link,
+  subscriptions: Subscriptions,
+  options: WatchOptions,
+): { readonly ready: Promise<void>; readonly changes: AsyncGenerator<ChangeJson> } {
+  const { key, after, initial, signal } = options
+  if (initial === true && after !== undefined) throw new TypeError('Cannot watch with both initial and after')
+  const range = key === undefined ? rangeQuery(options) : { ...rangeQuery(options), key: sentKey(key) }
+  const patient = { ...options, timeoutMs: Number.POSITIVE_INFINITY }
+  const pages = initial === true && key === undefined ? pagesOf(link, patient) : onePage(link, patient)
+  const first = pages.next()
+  const ready = first.then(() => {})
+  // Who does not wait for it hears of a failure in his loop.
+  ready.catch(() => {})
+
+  async function* changes(): AsyncGenerator<ChangeJson> {
+    let moments = yield* listed(first, pages)
+    let place = `${after ?? moments[0]?.revision}`
+    const next = (): Subscription =>
+      subscriptionOf(queryOf({ ...range, after: place, db: link.settings.database }))
+    for await (const change of subscriptions.follow<ChangeJson>(next, signal)) {
+      // Amid the changes of one revision a node has not passed that one yet.
+      if (change.revision >= Number.parseInt(place, 10)) place = change.id
+      // What was listed is void behind these.
+      if (change.event === 'flush' || change.event === 'swap') moments = []
+      if (change.event !== 'progress' && !wasListed(moments, change)) yield change
+    }
+  }
+  return { ready, changes: changes() }
+}
+
+/** By a linearizable read of a key that the watcher may read: a node's own revision may be behind. */
+async function* onePage(link: Link, options: WatchOptions & { timeoutMs: number }): AsyncGenerator<Page> {
+  if (options.after !== undefined) return
+  const named = keyJson(options.key ?? options.prefix ?? options.start ?? '')
+  const steps =
+    options.initial === true ? { then: [{ op: 'get', ...named }] } : { compare: [{ ...named, exists: true }] }
+  const path = `/v1/txn?${queryOf({ db: link.settings.database })}`
+  type Reply = { revision: number; results: { item: ItemJson | null }[] }
+  const { revision, results } = await link.ask<Reply>(
+    { path, body: JSON.stringify(steps), kind: 'read' },
+    options,
+  )
+  yield { revision, items: results.flatMap(({ item }) => (item === null ? [] : { ...named, ...item })) }
+}
+
+/** A put for each key of the pages. */
+async function* listed(
+  first: Promise<IteratorResult<Page>>,
+  others: AsyncIterator<Page>,
+): AsyncGenerator<ChangeJson, Moment[]> {
+  const moments: Moment[] = []
+  let last: KeyJson | undefined
+  for (let page = await first; page.done !== true; page = await others.next()) {
+    const { items, revision } = page.value
+    if (moments.at(-1)?.revision !== revision) moments.push({ behind: last ? orderOf(last) : null, revision })
+    for (const { key, key_base64, ...item } of items) {
+      last = key === undefined ? { key_base64: key_base64 as string } : { key }
+      yield { id: `${moments[0]?.revision}`, event: 'put', revision: item.revision, ...last, item }
+    }
+  }
+  return moments
+}
+
+function wasListed(moments: readonly Moment[], change: ChangeJson): boolean {
+  if (change.revision > (moments.at(-1)?.revision ?? 0)) return false
+  const order = orderOf(change)
+  return (
+    change.revision <= (moments.findLast(({ behind }) => behind === null || order > behind)?.revision ?? 0)
+  )
+}
+
+/** A text that sorts as the bytes of the key do. */
+function orderOf(key: KeyJson): string {
+  return toHex(keyBytes(keyIn(key)))
+}
+
+function subscriptionOf(query: string): Subscription {
+  return {
+    path: `/v1/watch?${query}`,
+    message: (id) => `{"type":"watch","subscription_id":${id},"query":${JSON.stringify(query)}}`,
+  }
+}
