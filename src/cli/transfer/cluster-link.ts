@@ -6,6 +6,7 @@ import { randomUUID } from 'node:crypto'
 import { Agent, type IncomingMessage, request as requestPlain } from 'node:http'
 import { request as requestSecure, Agent as SecureAgent } from 'node:https'
 import { setTimeout as pause } from 'node:timers/promises'
+import { whyNot } from '../../client/socket.ts'
 import { limits } from '../../protocol/limits.ts'
 import { CliError, exitCodes } from '../exit.ts'
 import { type SqlServer, sqlServers } from '../sql/servers.ts'
@@ -13,7 +14,7 @@ import type { TargetOptions } from '../target.ts'
 import type { Surroundings } from './task.ts'
 
 /** A node that stands still is left for another one; a query may take the server's minute. */
-const ANSWER_MS = { once: 30_000, read: 70_000, unsafe: 70_000 } as const
+const ANSWER_MS = { once: 30_000, 'once, slowly': 70_000, read: 70_000 } as const
 const PAUSE_MS = 100
 const TELL_MS = 5_000
 const GIVE_UP_MS = 120_000
@@ -23,7 +24,7 @@ const LATER = new Set([408, 429, 503, 507])
 const UNKNOWN = new Set([502, 504])
 const FORBIDDEN = new Set([401, 403])
 
-/** once: a write that the cluster knows again. unsafe: one that it does not, which is never repeated. */
+/** once: a write, which the cluster knows again by its key. read: what does no harm when it is done twice. */
 export type Repetition = keyof typeof ANSWER_MS
 
 /** Nobody knows whether a write was applied. */
@@ -36,8 +37,6 @@ export interface HttpAnswer {
   readonly text: string
   /** It was applied at an earlier attempt, whose answer was too large to be kept. */
   readonly isLost: boolean
-  /** An earlier attempt may have been applied. */
-  readonly isRepeated: boolean
 }
 
 const TOO_LARGE: HttpAnswer = {
@@ -46,7 +45,6 @@ const TOO_LARGE: HttpAnswer = {
     error: { message: `it takes more than the ${limits.jsonBodyBytes} bytes of a request` },
   }),
   isLost: false,
-  isRepeated: false,
 }
 
 interface Request {
@@ -92,7 +90,7 @@ export class ClusterLink {
     const body = Buffer.from(JSON.stringify(json))
     // A node would hang up on it, and leave its outcome open.
     if (body.length > limits.jsonBodyBytes) return TOO_LARGE
-    const idempotencyKey = repetition === 'once' ? randomUUID() : ''
+    const idempotencyKey = repetition === 'read' ? '' : randomUUID()
     return this.#insist({ path, body, repetition, idempotencyKey })
   }
 
@@ -110,13 +108,13 @@ export class ClusterLink {
       const outcome = await this.#attempt(request).catch((error: Error) => {
         throw isOpen ? new UnknownOutcome(error.message) : error
       })
-      if (!('reason' in outcome)) return { ...outcome, isRepeated: isOpen }
+      if (!('reason' in outcome)) return outcome
       const { reason } = outcome
       isOpen ||= outcome.mayHaveTaken && request.repetition !== 'read'
       this.#wasReached ||= outcome.wasReached
       const waitedMs = performance.now() - sinceMs
       const isOver = waitedMs > GIVE_UP_MS || abort.aborted
-      if (isOpen && (isOver || request.repetition === 'unsafe')) throw new UnknownOutcome(reason)
+      if (isOpen && isOver) throw new UnknownOutcome(reason)
       if (abort.aborted || this.#isClosed) {
         throw new CliError(exitCodes.interrupted, `Interrupted while waiting for the cluster: ${reason}`)
       }
@@ -132,7 +130,7 @@ export class ClusterLink {
     }
   }
 
-  async #attempt(request: Request): Promise<Omit<HttpAnswer, 'isRepeated'> | Miss> {
+  async #attempt(request: Request): Promise<HttpAnswer | Miss> {
     const server = this.#servers[this.#at] as SqlServer
     const { host } = server.url
     const way = { isConnected: false }
@@ -143,15 +141,19 @@ export class ClusterLink {
       status = response.statusCode ?? 0
       text = Buffer.concat(await response.toArray()).toString()
     } catch (error) {
-      const { message, code } = error as NodeJS.ErrnoException
-      return { reason: `${host}: ${message || code}`, mayHaveTaken: way.isConnected, wasReached: false }
+      return {
+        reason: `${host}: ${whyNot(error as Error)}`,
+        mayHaveTaken: way.isConnected,
+        wasReached: false,
+      }
     }
     const { code, reason } = status < 400 ? { code: '', reason: '' } : refusalIn(text)
     const isLost = code === 'REPLY_NOT_KEPT'
     if (LATER.has(status) || UNKNOWN.has(status) || (status === 500 && code.startsWith('INTERNAL'))) {
       return { reason: `${host}: ${reason}`, mayHaveTaken: !LATER.has(status), wasReached: true }
     }
-    if (FORBIDDEN.has(status)) throw new CliError(exitCodes.forbidden, reason)
+    if (FORBIDDEN.has(status))
+      throw new CliError(exitCodes.forbidden, reason, status === 403 ? remedyOf(request) : '')
     if (!text.startsWith('{')) throw new CliError(exitCodes.failed, `${host} is not the HTTP port of Kvorum`)
     this.#wasReached = true
     return { status, text, isLost }
@@ -189,6 +191,11 @@ export class ClusterLink {
       sent.end(body ?? undefined)
     })
   }
+}
+
+function remedyOf({ path }: Request): string {
+  if (path.startsWith('/v1/kv')) return "--match 'user:*', where the user may read only keys that begin so"
+  return path.startsWith('/v1/api/sql') ? '' : 'a user with +@read +@write +@scripting +time, and these keys'
 }
 
 const REASON_LENGTH = 1_000

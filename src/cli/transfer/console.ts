@@ -41,7 +41,12 @@ export async function exportCommand(
   target: TargetOptions,
 ): Promise<void> {
   const isJson = options.json === true
-  const summary = await watched(isJson, (surroundings) => runExport(path, options, target, surroundings))
+  const isOnScreen = path === '-' && process.stdout.isTTY
+  const summary = await watched(isJson, (surroundings) => {
+    // A bar would stand amid the data.
+    if (isOnScreen) surroundings.listener.progress = () => {}
+    return runExport(path, options, target, surroundings)
+  })
   const tell = path === '-' && !summary.dry_run ? note : print
   if (isJson) return tell(JSON.stringify(summary))
   tellWarnings(summary.warnings)

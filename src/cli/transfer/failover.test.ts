@@ -75,6 +75,30 @@ test('rows without a key come once', async () => {
   assert.deepEqual(await bench.sql('SELECT COUNT(*), COUNT(DISTINCT n) FROM t.log'), [['3500', '3500']])
 })
 
+test('a statement of the schema whose answer is lost is run once', async () => {
+  const path = bench.write(
+    'schema.sql',
+    'CREATE SCHEMA s;\nCREATE TABLE s.a (n INT);\nALTER TABLE s.a ADD m INT;\n',
+  )
+  let isLost = false
+  const way = createServer(async (incoming, outgoing) => {
+    const body = Buffer.concat(await incoming.toArray())
+    const headers = {
+      'content-type': 'application/json',
+      'idempotency-key': `${incoming.headers['idempotency-key']}`,
+    }
+    const answer = await fetch(`${urlOf(cluster.node(0))}${incoming.url}`, { method: 'POST', headers, body })
+    const text = await answer.text()
+    isLost = !isLost
+    if (isLost) outgoing.destroy()
+    else outgoing.writeHead(answer.status).end(text)
+  })
+  await new Promise<void>((resolve) => way.listen(0, '127.0.0.1', resolve))
+  const url = `http://127.0.0.1:${(way.address() as AddressInfo).port}`
+  const summary = await runImport(path, {}, { url: [url, url] }, surroundingsOf()).finally(() => way.close())
+  assert.deepEqual([troubleOf(summary), summary.warnings, summary.written], [[], [], 3])
+})
+
 test('a request that is given up is told as unknown, with its lines', async () => {
   const abort = new AbortController()
   const answers = ['{"result":["1800000000","0"]}', '{"result":"OK"}']

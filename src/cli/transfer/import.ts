@@ -49,12 +49,6 @@ export async function runImport(
 }
 
 function fileFormat(path: string, options: ImportOptions): ReturnType<typeof formatOf> {
-  if (/^\w+:\/\//.test(path)) {
-    throw usageError(
-      'Of addresses only redis:// and rediss:// are read',
-      'curl URL | kvorum import - --format csv',
-    )
-  }
   const format = formatOf(path, options)
   if (format === 'sql' && options.table !== undefined)
     throw usageError('Statements name their tables themselves')

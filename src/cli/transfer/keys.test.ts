@@ -121,6 +121,7 @@ describe('export, then import', () => {
     )
     await bench.export('texts.csv', { type: 'string' })
     await assert.rejects(bench.export('texts.csv'), /is there already/)
+    await assert.rejects(bench.import('redis+tls://:s3cret@old'), /^(?!.*s3cret).*Of addresses/)
     await node.command('FLUSHALL')
     await bench.import(bench.path('texts.csv'))
     assert.deepEqual(await keysIn(node), wanted)
@@ -144,6 +145,17 @@ describe('export, then import', () => {
     )
     assert.deepEqual(troubleOf(summary), [])
     assert.deepEqual(await keysIn(node), { '0:h': { expiresAt: -1, value: [['stays', 'v', -1]] } })
+  })
+
+  test('of a collection that is refused leaves none of it to the next one', async () => {
+    const long = 'm'.repeat(70_000)
+    const lines = [
+      { key: 'a', type: 'set', value: [...MANY.slice(0, 1_000), long] },
+      { key: 'b', type: 'set', value: [long, ...MANY.slice(0, 1_000)] },
+    ]
+    const path = bench.write('sets.jsonl', lines.map((line) => `${JSON.stringify(line)}\n`).join(''))
+    const { written, error_count } = await bench.import(path, { maxErrors: 2 })
+    assert.deepEqual([written, error_count, await size()], [0, 2, 0])
   })
 
   test('of a collection whose last line is missing leaves nothing of it', async () => {
@@ -221,6 +233,7 @@ describe('an import of keys', () => {
       '{"key":"a","type":"stream","value":[["2-0",["f","v"]],["1-0",["f","v"]]]}',
       `{"key":"${'k'.repeat(70_000)}","value":""}`,
       '{"key":"old","value":"1","expires_at":"2001-01-01T00:00:00Z"}',
+      '{"key":"a","flags":0,"value":"aGk="}',
     ]
     const summary = await bench.import(bench.write('odd.jsonl', lines.join('\r\n')), { maxErrors: 9 })
     assert.deepEqual(troubleOf(summary), [
@@ -229,6 +242,7 @@ describe('an import of keys', () => {
       '4: "[\\"m\\",\\"high\\"]" is not what a zset holds',
       '5: the id "1-0" is not above the one before it',
       `6: key "${'k'.repeat(60)}"…: its name has 70000 bytes, and may have 65536`,
+      '8: it is of consul kv export, whose values are base64',
     ])
     assert.deepEqual(
       [await get('n'), summary.expired, await size()],
@@ -366,6 +380,24 @@ describe('a running Redis', { skip: skipWithout(REDIS['7.4']) }, () => {
           name === 'expiresAt' ? Math.abs(value - LATER) < 60_000 : value,
         )
       assert.deepEqual(JSON.parse(roughly(await keysIn(node))), JSON.parse(roughly(wanted)))
+    })
+  })
+
+  test('that is a replica itself is followed in the database that its master is in', async () => {
+    await withRedis(REDIS['7.4'], [], async (master, masterUrl) => {
+      const flags = ['--dbfilename', 'replica.rdb', '--replicaof', '127.0.0.1', new URL(masterUrl).port]
+      await withRedis(REDIS['7.4'], flags, async (replica, url) => {
+        for (const server of [master, replica]) await server.command('SELECT', 3)
+        const passOn = async (value: string): Promise<void> => {
+          await master.command('SET', 'k', value)
+          await until('the replica', async () => replyText(await replica.command('GET', 'k')) === value)
+        }
+        for (const value of ['in its snapshot', 'behind a SELECT']) await passOn(value)
+        const following = await follow(url, bench.target)
+        await passOn('followed')
+        await following.stop()
+        assert.deepEqual(await keysIn(node), { '3:k': { expiresAt: -1, value: 'followed' } })
+      })
     })
   })
 

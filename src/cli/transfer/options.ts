@@ -58,6 +58,13 @@ const EXTENSIONS: ReadonlyMap<string, Format> = new Map([
 ])
 
 export function formatOf(path: string, { format }: SharedOptions): Format {
+  // An address is not repeated: it may have a password.
+  if (/^[\w+.-]{2,}:\//.test(path)) {
+    throw usageError(
+      'Of addresses only redis:// and rediss:// are imported, and none is exported to',
+      "a pipe, with '-' for the file and --format; -u names the cluster",
+    )
+  }
   const found = format ?? EXTENSIONS.get(extensionOf(path))
   if (found !== undefined) return found
   if (/^(xlsx?|ods)$/.test(extensionOf(path))) throw usageError('Workbooks are not read or written: use CSV')

@@ -1,10 +1,16 @@
 /** Rows go out and come in as they were, in every format; DuckDB judges Parquet. One node serves all tests. */
 import assert from 'node:assert/strict'
+import { Readable } from 'node:stream'
 import { after, before, describe, test } from 'node:test'
 import { askDuckDb, skipWithoutDuckDb } from '../../testing/duckdb.ts'
 import { openCluster, type TestCluster } from '../../testing/processes/cluster.ts'
+import { BadInput } from './bad-input.ts'
 import type { ImportOptions } from './options.ts'
+import { planTable } from './tables/new-table.ts'
 import { troubleOf, Workbench } from './testing/workbench.ts'
+
+const file = (size: number): string =>
+  JSON.stringify({ id: '1', sub: 'f0001', name: 'a.png', size, mime: 'image/png', sha256: '0'.repeat(64) })
 
 /** A column of each type, and what it holds in rows 1 to 3. Row 4 is NULL. */
 const COLUMNS: Readonly<Record<string, readonly [string, string, string, string]>> = {
@@ -20,6 +26,7 @@ const COLUMNS: Readonly<Record<string, readonly [string, string, string, string]
   short: ['VARCHAR(3)', 'äöü', 'N/A', ' '],
   doc: ['JSON', '{"a":  [1.10, 12345678901234567890]}', 'null', '{\n  "b": "}"\n}'],
   said: ['JSON', '"text"', '5', '[]'],
+  upload: ['FILE', file(0), file(1), ` ${file(2)}`],
   raw: ['BYTES', '\\x00ff', '\\x', '\\x5b315d'],
   stamp: ['TIMESTAMP', '2024-02-29 23:59:59.999999', '0044-03-15 12:00:00 BC', '9999-12-31 00:00:00.000001'],
   moment: ['DATETIME', '2024-01-01 00:00:00+05:30', '1969-12-31 23:59:59.5Z', '1970-01-01'],
@@ -185,18 +192,55 @@ describe('an import of rows', () => {
   })
 
   test('makes a table whose types change no value', async () => {
-    const content = `ID,Zip Code,n,When,ok,Amount,us,long
-1,00123,1,2024-01-01,true,"1,5",01/02/2024,1.5
-2,12345,2.5,2024-01-01 10:00,FALSE,2,,12345678901234567\n`
+    const content = `ID,Zip Code,n,When,ok,Amount,us,long,fine
+1,00123,1,2024-01-01,true,"1,5",01/02/2024,1.5,0.30000000000000004
+2,12345,2.5,2024-01-01 10:00,FALSE,2,,12345678901234567,99999999999999.999\n`
     assert.deepEqual(await load('new.csv', content, { table: 'fresh.a', create: true, dryRun: true }), [])
     await assert.rejects(typesOf('fresh.a'))
     assert.deepEqual(await load('new.csv', content, { table: 'fresh.a', create: true }), [])
     assert.equal(
       (await typesOf('fresh.a')).join(', '),
-      'id BIGINT KEY, zip_code TEXT, n DOUBLE, when TIMESTAMP, ok BOOLEAN, amount TEXT, us TEXT, long TEXT',
+      'id BIGINT KEY, zip_code TEXT, n DOUBLE, when TIMESTAMP, ok BOOLEAN, amount TEXT, us TEXT, long TEXT, fine TEXT',
     )
     await load('new.jsonl', '{"a":"1","b":1}\n{"a":"2","c":{"d":[]}}\n', { table: 'fresh.b', create: true })
     assert.deepEqual(await typesOf('fresh.b'), ['a TEXT', 'b BIGINT', 'c JSON'])
+  })
+
+  test('holds the rows behind those that it has guessed by to their types', async () => {
+    const names = ['n', 'filler']
+    const batches = [
+      [{ place: 1, names, cells: ['1', Buffer.allocUnsafe(16 * 2 ** 20)] }],
+      ['2', '007'].map((cell, at) => ({ place: 2 + at, names, cells: [cell, null] })),
+    ]
+    const file = { names, namesAt: 0, rows: Readable.from(batches) }
+    const { rows } = await planTable({ namespace: 't', name: 'guessed' }, file, {})
+    const errors = (await Readable.from(rows).toArray()).flat().filter((row) => row instanceof BadInput)
+    assert.match(
+      errors.map(({ place, message }) => `${place}: ${message}`).join(),
+      /^3: column n: "007" is no BIGINT[^,]*$/,
+    )
+  })
+
+  test('tells of rows that are passed over as empty', async () => {
+    await anew()
+    const { warnings } = await bench.import(bench.write('gaps.csv', 'id,price\n1,2\n\n,\n'), { table })
+    assert.match(warnings.join(), /without any value.*: line 4$/)
+  })
+
+  test('of SQL takes the rows of pg_dump, and says what to do with other dumps', async () => {
+    await anew()
+    const dumped = async (content: string, dryRun = false): Promise<string[]> =>
+      troubleOf(await bench.import(bench.write('dump.sql', content), { dryRun }))
+    const insert = `INSERT INTO ${table} VALUES (1, '\nCOPY a FROM stdin;\n');`
+    const head =
+      "--\n\n\\restrict k\n\nSET row_security = off;\nSELECT pg_catalog.set_config('search_path', '', false);"
+    assert.deepEqual(await dumped(`${head}\n${insert}\n--\n\n\\unrestrict k\n\n`), [])
+    assert.deepEqual(await items(), [[1, '\nCOPY a FROM stdin;\n', null, null]])
+    assert.deepEqual(await dumped('--\nCOPY a (b) FROM stdin;\n1\n'), ['2: COPY is not supported'])
+    assert.match(`${await dumped('PRAGMA foreign_keys=OFF;\n')}`, /^1: this is a dump of SQLite/)
+    assert.deepEqual(await dumped(`BEGIN;\nDELETE FROM ${table};\n`, true), [
+      '1: the transaction has no COMMIT',
+    ])
   })
 
   test('of SQL names the line of the statement and of its fault', async () => {
@@ -241,7 +285,7 @@ describe('Parquet', { skip: skipWithoutDuckDb() }, () => {
     assert.equal(`${await typesOf('t.judged')}`, `${await typesOf('t.every')}`.replace('VARCHAR(3)', 'TEXT'))
   })
 
-  for (const codec of ['snappy', 'gzip', 'zstd']) {
+  for (const codec of ['snappy', 'gzip', 'brotli', 'zstd']) {
     test(`of DuckDB is read exactly, with ${codec}`, async () => {
       const path = bench.path(`${codec}.parquet`)
       askDuckDb(`COPY (SELECT n::INT AS id, 18446744073709551615::UBIGINT AS huge, 0.1::FLOAT AS single,

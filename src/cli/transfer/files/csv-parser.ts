@@ -10,6 +10,8 @@ export interface Dialect {
   readonly isSpaced: boolean
   /** Without quotes these are NULL, as the empty text is. */
   readonly nulls: readonly string[]
+  /** Told of each line that is passed over because nothing is in its cells, with their number. */
+  readonly onEmpty?: (line: number, cells: number) => void
 }
 
 export interface CsvRecord {
@@ -71,7 +73,7 @@ export class CsvParser {
       const cells = line.split(delimiter)
       if (cells.some((cell) => cell.trim() !== '')) {
         records.push({ place: this.line, cells: cells.map((cell) => this.#bare(cell)) })
-      }
+      } else this.#dialect.onEmpty?.(this.line, cells.length)
       this.#at = end + 1
       this.line++
     }

@@ -18,15 +18,23 @@ export interface CsvWishes {
   readonly nulls: readonly string[]
   /** Names for so many columns of a file without a header. */
   readonly namesOf: (width: number) => readonly string[]
+  /** Told of each line that is passed over, and may have been meant as a row of NULLs. */
+  readonly onEmpty?: (line: number) => void
 }
 
 export async function openCsv(
   texts: AsyncGenerator<string>,
   options: ImportOptions,
-  { nulls, namesOf }: CsvWishes,
+  { nulls, namesOf, onEmpty }: CsvWishes,
 ): Promise<RowFile> {
-  const { text, line, dialect } = await headOf(texts, options)
-  const records = recordsOf(new CsvParser({ ...dialect, nulls }, line), preceded(text, texts))
+  const { text, line, width, dialect } = await headOf(texts, options)
+  const onAnyEmpty = (at: number, cells: number): void => {
+    if (cells === width) onEmpty?.(at)
+  }
+  const records = recordsOf(
+    new CsvParser({ ...dialect, nulls, onEmpty: onAnyEmpty }, line),
+    preceded(text, texts),
+  )
   let batch: readonly (CsvRecord | BadInput)[] = []
   while (batch.length === 0) {
     const { done, value } = await records.next()
@@ -45,6 +53,8 @@ interface Head {
   /** From the first line that counts. */
   readonly text: string
   readonly line: number
+  /** Its cells. */
+  readonly width: number
   readonly dialect: Omit<Dialect, 'nulls'>
 }
 
@@ -74,7 +84,12 @@ async function headOf(texts: AsyncGenerator<string>, options: ImportOptions): Pr
     delimiter ??= delimiterOf(bare, hasHeader, line)
     const others = bare.split(delimiter).slice(1)
     const isSpaced = hasHeader && others.length > 0 && others.every((name) => name.startsWith(' '))
-    return { text, line, dialect: { delimiter, lineEnd: found?.[0] === '\r' ? '\r' : '\n', isSpaced } }
+    return {
+      text,
+      line,
+      width: others.length + 1,
+      dialect: { delimiter, lineEnd: found?.[0] === '\r' ? '\r' : '\n', isSpaced },
+    }
   }
 }
 

@@ -8,6 +8,7 @@ import { pipeline } from 'node:stream/promises'
 import { createGzip } from 'node:zlib'
 import { errorCode } from '../../../lib/coded-error.ts'
 import { CliError, exitCodes, usageError } from '../../exit.ts'
+import { visibleLines } from '../../sql/text-width.ts'
 import { unlessStopped } from '../task.ts'
 
 export type Content = AsyncIterable<string | Buffer>
@@ -41,7 +42,8 @@ export async function writeOutput(file: OutputFile, content: Content, stop: Abor
   const isPacked = /\.gz$/i.test(file.path)
   if (file.isDryRun)
     return pour(content, isPacked, new Writable({ write: (_chunk, _as, done) => done() }), stop)
-  if (file.path === '-') return pour(content, false, process.stdout, stop)
+  if (file.path === '-')
+    return pour(process.stdout.isTTY ? visible(content) : content, false, process.stdout, stop)
   const path = await realpath(file.path).catch(() => file.path)
   const unfinished = `${path}.${randomBytes(4).toString('hex')}.part`
   try {
@@ -59,6 +61,15 @@ export async function writeOutput(file: OutputFile, content: Content, stop: Abor
     throw new CliError(exitCodes.failed, `Cannot write ${file.path}: ${error.message.split(',')[0]}`)
   } finally {
     await rm(unfinished, { force: true })
+  }
+}
+
+/** What is stored must not command the terminal. */
+async function* visible(content: Content): Content {
+  for await (const piece of content) {
+    if (typeof piece !== 'string')
+      throw usageError('This format is no text for a terminal', 'a file, or a pipe')
+    yield piece.split('\t').map(visibleLines).join('\t')
   }
 }
 

@@ -12,8 +12,9 @@ export const TOO_LONG = `it is longer than ${RECORD_LENGTH_MAX / 2 ** 20} MiB`
 
 const LINE_FEED = 0x0a
 const BINARY: readonly (readonly [RegExp, string])[] = [
-  [/^REDIS\d/, 'rdb'],
-  [/^PAR1\p{Cc}/u, 'parquet'],
+  [/^REDIS\d/, '--format rdb'],
+  [/^PAR1\p{Cc}/u, '--format parquet'],
+  [/^PGDMP\p{Cc}/u, 'pg_dump --data-only --rows-per-insert=500, without --format'],
 ]
 
 /** Throws BadInput without a place, behind the last line that can be read. */
@@ -22,8 +23,8 @@ export async function* textOf(
   encoding: string | undefined,
 ): AsyncGenerator<string> {
   const { value: head = Buffer.alloc(0) } = await chunks.next()
-  const [, format] = BINARY.find(([pattern]) => pattern.test(head.toString('latin1', 0, 6))) ?? []
-  if (format !== undefined) throw new BadInput('the file is no text', `--format ${format}`)
+  const [, remedy] = BINARY.find(([pattern]) => pattern.test(head.toString('latin1', 0, 6))) ?? []
+  if (remedy !== undefined) throw new BadInput('the file is no text', remedy)
   const decoder = decoderOf(markOf(head)?.encoding ?? encoding ?? unmarkedEncoding(head))
   const all = preceded<Buffer>(head, chunks)
   let isFirst = true

@@ -29,6 +29,8 @@ export const WITHOUT_GROUPS = 'Streams come without their consumer groups'
 /** Nothing says how long entries are before some were read. */
 const FIRST_PAGE_ENTRIES = 8
 const PAGE_BYTES = 2 * 1024 * 1024
+/** What HPEXPIRETIME says of a field that is gone. */
+const NO_FIELD = -2
 
 export async function* pagedCollection(
   ask: Ask,
@@ -55,22 +57,28 @@ export async function* pagedCollection(
     most = Math.max(1, Math.min(PART_ENTRIES, 8 * most, Math.floor((most * PAGE_BYTES) / bytes)))
     yield parts.add(type === 'hash' ? await withTimes(ask, key, entries) : entries)
   }
-  const info = type === 'stream' ? await ask(['XINFO', 'STREAM', key]) : null
+  const info = type === 'stream' ? allowed(key, await ask(['XINFO', 'STREAM', key])) : null
   if (info?.kind === 'error' && count === 0) return
   const facts = info === null ? null : infoIn(info)
   if (Number(facts?.get('groups')) > 0) tally.warn(WITHOUT_GROUPS, `key ${shown(key)}`)
   yield parts.end(factsIn(facts, count))
 }
 
+/** Other errors say that there is nothing to tell; this one hides what there is. */
+function allowed(key: Buffer, reply: Reply): Reply {
+  if (reply.kind !== 'error' || !/NOPERM|ACL failure/.test(reply.text)) return reply
+  throw new CliError(exitCodes.forbidden, `Cannot read key ${shown(key)}: ${reply.text}`)
+}
+
 /** Before Redis 7.4 the question is refused, and no field ends. */
 async function withTimes(ask: Ask, key: Buffer, fields: readonly Entry[]): Promise<readonly Entry[]> {
   if (fields.length === 0) return fields
   const names = fields.map(([name]) => name as Buffer)
-  const times = itemsOf(await ask(['HPEXPIRETIME', key, 'FIELDS', `${names.length}`, ...names]))
-  return fields.map((field, at) => {
+  const times = itemsOf(allowed(key, await ask(['HPEXPIRETIME', key, 'FIELDS', `${names.length}`, ...names])))
+  return fields.flatMap(([name, value], at) => {
     const time = times[at]
-    const expiresAt = time?.kind === 'integer' ? Math.max(0, Number(time.value)) : 0
-    return fieldEntry(field[0] as Buffer, field[1] as Buffer, expiresAt)
+    const expiresAt = time?.kind === 'integer' ? Number(time.value) : 0
+    return expiresAt === NO_FIELD ? [] : [fieldEntry(name as Buffer, value as Buffer, Math.max(0, expiresAt))]
   })
 }
 

@@ -5,7 +5,7 @@
 import { randomBytes } from 'node:crypto'
 import type { Sent } from '../loader.ts'
 import type { ConflictRule } from '../options.ts'
-import type { KeyCommands, Words } from './key-commands.ts'
+import { type KeyCommands, SCRIPT_WORDS_MAX, type Words } from './key-commands.ts'
 import { bytesOf, type PartRecord } from './key-record.ts'
 
 /** How long a part may take. */
@@ -18,6 +18,7 @@ export class GrowingCollection {
   readonly place: number
   readonly #commands: KeyCommands
   readonly #database: number
+  readonly #key: Buffer
   readonly #name: Buffer
   /** 0: it was given up. */
   #nextPart = 1
@@ -26,12 +27,13 @@ export class GrowingCollection {
     this.place = place
     this.#commands = commands
     this.#database = database
+    this.#key = bytesOf(key)
     const mark = Buffer.from(`:kvorum-unfinished:${randomBytes(8).toString('hex')}`)
-    this.#name = Buffer.concat([bytesOf(key).subarray(0, KEY_BYTES_KEPT), mark])
+    this.#name = Buffer.concat([this.#key.subarray(0, KEY_BYTES_KEPT), mark])
   }
 
-  expects({ part }: PartRecord): boolean {
-    return part === this.#nextPart
+  expects({ part, database, key }: PartRecord): boolean {
+    return part === this.#nextPart && database === this.#database && this.#key.equals(bytesOf(key))
   }
 
   async add(record: PartRecord, rule: ConflictRule): Promise<Sent & { readonly taken: number }> {
@@ -49,6 +51,10 @@ export class GrowingCollection {
       if (type === 'hash') commands.push(['HDEL', name, name])
       commands.push(expiresAt === 0 ? ['PERSIST', name] : ['PEXPIREAT', name, `${expiresAt}`])
       commands.push([rule === 'replace' ? 'RENAME' : 'RENAMENX', name, key])
+    }
+    if (commands.some(({ length }) => length > SCRIPT_WORDS_MAX)) {
+      const message = `an entry has more than ${SCRIPT_WORDS_MAX} fields and values`
+      return { done: 0, taken: 0, refusal: { message }, of: 'next' }
     }
     const { done, taken, refusal } = await this.#commands.inTurn(this.#database, commands, [name], rule)
     this.#nextPart++

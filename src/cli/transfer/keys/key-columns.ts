@@ -104,6 +104,11 @@ export class KeyColumns {
       )
     }
     const other = this.names[this.#fields[0] ?? -1]
+    // With --value-column its base64 would be taken for the values.
+    if (!isChosen && `${this.names}` === 'key,flags,value') {
+      const remedy = "jq -c '.[] | {key, value_base64: .value}' FILE | kvorum import - --format jsonl"
+      throw new BadInput('it is of consul kv export, whose values are base64', remedy)
+    }
     if (!isChosen && other !== undefined) {
       const remedy = '--value-column NAME takes one column, --key-column key all of them as a hash'
       throw new BadInput(`${shown(other)} says nothing of a key${suggestion(other, known)}`, remedy)

@@ -1,7 +1,7 @@
 /** Redis' commands over HTTP, where they can be made to take effect once: one by itself, or many in a script. */
 import { isUtf8 } from 'node:buffer'
 import { CliError, exitCodes } from '../../exit.ts'
-import { type ClusterLink, type HttpAnswer, refusalIn } from '../cluster-link.ts'
+import { type ClusterLink, type HttpAnswer, refusalIn, UnknownOutcome } from '../cluster-link.ts'
 import type { Sent } from '../loader.ts'
 import { type ConflictRule, DATABASES } from '../options.ts'
 import type { Word } from './key-record.ts'
@@ -116,7 +116,11 @@ export class KeyCommands {
       for (const word of command) words.push(jsonWord(word))
     }
     const answer = await this.#link.post(`/v1/command?db=${database}`, words, 'once')
-    // A script that is too much work ends without any effect.
+    // Only its answer tells how far it came, and what it did before an error of its own stays.
+    if (answer.isLost || (answer.status !== 200 && answer.text.includes('@user_script'))) {
+      throw new UnknownOutcome(refusalIn(answer.text).reason)
+    }
+    // It was not begun, or was too much work: then nothing of it is kept.
     if (answer.status !== 200) return { ...sentBy(answer, commands.length), taken: 0 }
     const [done, taken, failure] = JSON.parse(answer.text).result as [number, number, JsonWord]
     if (failure === '') return { done, taken, refusal: null }

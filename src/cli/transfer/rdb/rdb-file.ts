@@ -38,11 +38,18 @@ async function* wholeFile(input: Input, tally: Tally): Records<KeyRecord> {
   }
 }
 
+/** Of the facts that a file has beside its keys. */
+type OnFact = (name: string, value: string) => void
+
 /** Takes `source` up to the end of the checksum. */
-export async function* keysInRdb(source: ByteSource, tally: Tally): Records<KeyRecord> {
+export async function* keysInRdb(
+  source: ByteSource,
+  tally: Tally,
+  onFact: OnFact = () => {},
+): Records<KeyRecord> {
   let batch: (KeyRecord | BadInput)[] = []
   let bytes = 0
-  const reader = new FileReader(source, tally)
+  const reader = new FileReader(source, tally, onFact)
   try {
     await reader.begin()
     for (let key = await reader.nextKey(); key !== null; key = await reader.nextKey()) {
@@ -67,12 +74,14 @@ class FileReader {
   readonly #source: ByteSource
   readonly #words: RdbWords
   readonly #tally: Tally
+  readonly #onFact: OnFact
   #version = 0
   #database = 0
   /** Where the key began that is being read. */
   place = 0
 
-  constructor(source: ByteSource, tally: Tally) {
+  constructor(source: ByteSource, tally: Tally, onFact: OnFact) {
+    this.#onFact = onFact
     this.#source = source
     this.#words = new RdbWords(source)
     this.#tally = tally
@@ -129,9 +138,7 @@ class FileReader {
         this.#database = await words.length()
         return
       case Opcode.auxiliary:
-        await words.string()
-        await words.string()
-        return
+        return this.#onFact(`${await words.string()}`, `${await words.string()}`)
       case Opcode.functions: {
         const name = /name=(\S+)/.exec((await words.string()).toString('utf8', 0, 200))?.[1] ?? '?'
         return this.#tally.warn('Functions do not come along', `library ${name}`)

@@ -31,6 +31,8 @@ export class Replica {
   /** What turns bytes of the connection into offsets, once the snapshot was read. */
   #shift = 0
   #offset: number
+  /** Of the changes. A Redis that is a replica itself passes on its master's, with no SELECT in front of them. */
+  #database = 0
   #endAt = Number.POSITIVE_INFINITY
   /** Up to where changes are in the cluster: what Redis is told, and counts for WAIT. */
   applied = 0
@@ -65,7 +67,9 @@ export class Replica {
     const head = await this.#source.line()
     if (!head.startsWith('$'))
       throw new CliError(exitCodes.failed, `${name} sends no snapshot: ${head}`, '--scan')
-    yield* keysInRdb(bytes, tally)
+    yield* keysInRdb(bytes, tally, (fact, value) => {
+      if (fact === 'repl-stream-db') this.#database = Number(value)
+    })
     if (head.startsWith('$EOF:')) await bytes.pass(END_MARK_BYTES)
     this.#shift = this.#offset - bytes.offset
     // Redis sends changes only when it has heard that the snapshot is in.
@@ -76,7 +80,6 @@ export class Replica {
   async *changes(): Records<Change> {
     const { bytes } = this.#source
     let batch: Change[] = []
-    let database = 0
     let isOpen = false
     for (let from = this.#offset; this.#offset < this.#endAt; ) {
       const reply = await this.#source.reply().catch((error) => {
@@ -87,9 +90,9 @@ export class Replica {
       if (first === undefined) continue
       this.#offset = bytes.offset + this.#shift
       const name = first.toString().toUpperCase()
-      if (name === 'SELECT') database = Number(args[0])
+      if (name === 'SELECT') this.#database = Number(args[0])
       if (name === 'MULTI' || name === 'EXEC') isOpen = name === 'MULTI'
-      batch.push({ place: this.#offset, database, name, args, isOpen })
+      batch.push({ place: this.#offset, database: this.#database, name, args, isOpen })
       const size = this.#offset - from
       if (size > TRANSACTION_BYTES_MAX)
         throw new CliError(exitCodes.failed, 'A transaction has more than 256 MiB')

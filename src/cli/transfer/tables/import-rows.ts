@@ -28,7 +28,7 @@ export async function importRows(
   const there = await (options.create === true
     ? findTable(link, name)
     : describeTable(link, name, '--create makes it from the file'))
-  const file = await unlessStopped(openRows(input, work, options, there), stop)
+  const file = await unlessStopped(openRows(task, input, work, options, there), stop)
   try {
     const { table, rows } =
       there === null
@@ -49,6 +49,7 @@ export async function importRows(
 }
 
 async function openRows(
+  { tally }: Task,
   input: Input,
   work: Work,
   options: ImportOptions,
@@ -60,6 +61,8 @@ async function openRows(
   if (work === 'jsonl rows') return openJsonLines(texts)
   return openCsv(texts, options, {
     nulls: [NULL_MARK, ...(options.null === undefined ? [] : [options.null])],
+    onEmpty: (line) =>
+      tally.warn('Rows without any value are passed over (\\N in a cell keeps one)', `line ${line}`),
     namesOf: (width) =>
       options.columns ??
       table?.columns.map(({ name }) => name) ??

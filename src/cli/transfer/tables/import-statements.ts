@@ -1,4 +1,4 @@
-/** Runs the statements of a file. Changes of rows take effect once; INSERTs that follow each other share a commit. */
+/** Runs the statements of a file. Each takes effect once; INSERTs that follow each other share a commit. */
 import { limits } from '../../../protocol/limits.ts'
 import type { Input } from '../files/input.ts'
 import { linesOf, textOf } from '../files/text.ts'
@@ -13,19 +13,6 @@ import { StatementTrial, valueRows } from './statement-trial.ts'
 const SHARED_STATEMENTS = 200
 const SHARED_ROWS = 1_000
 const SHARED_LENGTH = 128 * 1024
-/** The cluster knows them again by their idempotency key, or they change nothing. */
-const REPEATABLE = new Set([
-  'insert',
-  'update',
-  'delete',
-  'begin',
-  'select',
-  'show',
-  'describe',
-  'use namespace',
-])
-/** The cluster does not know them again, but it says that what they make is there. */
-const MAKERS = new Set(['create table', 'create namespace', 'create index'])
 
 export async function importStatements(
   task: Task,
@@ -88,23 +75,12 @@ class StatementSink implements Sink<Statement> {
   async #run(statements: readonly Statement[]): Promise<SqlRefusal | null> {
     const { link, tally } = this.#task
     const { text, params, namespace, parsed, place } = statements[0] as Statement
-    const { kind = '', ...syntax } = parsed[0]?.statement ?? {}
-    if (kind === 'set') tally.warn('SET does not hold for the statements behind it', `line ${place}`)
-    const isUnnamed = kind === 'create index' && 'name' in syntax && syntax.name === ''
-    const isMaker = MAKERS.has(kind) && !isUnnamed
+    if (parsed[0]?.statement.kind === 'set') {
+      tally.warn('SET does not hold for the statements behind it', `line ${place}`)
+    }
     const sql =
       statements.length === 1 ? text : `BEGIN; ${statements.map((one) => one.text).join('\n')}\n;COMMIT`
-    const request = { sql, params, namespace_id: namespace }
-    const { refusal, isRepeated } = await runSql(
-      link,
-      request,
-      REPEATABLE.has(kind) || isMaker ? 'once' : 'unsafe',
-    )
-    if (!isMaker || !isRepeated || !/already exists/i.test(refusal?.message ?? '')) return refusal
-    tally.warn(
-      'Sent again after a node was lost, a statement found what it makes there already',
-      `line ${place}`,
-    )
-    return null
+    const repetition = valueRows(parsed[0]) === null ? 'once, slowly' : 'once'
+    return (await runSql(link, { sql, params, namespace_id: namespace }, repetition)).refusal
   }
 }

@@ -6,7 +6,7 @@ import { castValue } from '../../../sql/types/cast.ts'
 import { typeText } from '../../../sql/types/print.ts'
 import type { PlainKind } from '../../../sql/types/sql-type.ts'
 import { CliError, exitCodes, usageError } from '../../exit.ts'
-import { BadInput, type Records, shown } from '../bad-input.ts'
+import { BadInput, converted, type Records, shown } from '../bad-input.ts'
 import { jsonText } from '../files/json-lines.ts'
 import { type Cell, isJsonCell, type Row, type RowFile } from '../files/rows.ts'
 import type { ImportOptions } from '../options.ts'
@@ -38,7 +38,7 @@ const WIDER: Readonly<Record<string, PlainKind>> = {
   'bigint double': 'double',
   'date timestamp': 'timestamp',
 }
-/** A DOUBLE tells all numbers of so many digits apart, and no program prints more than two more of one. */
+/** A DOUBLE tells all numbers of so many digits apart. */
 const DOUBLE_DIGITS = 15
 
 export interface Planned {
@@ -78,7 +78,44 @@ export async function planTable(name: TableName, file: RowFile, options: ImportO
     plainColumn(column, declared(column) ?? { kind: kindOf(facts) }),
   )
   if (columns.length === 0) throw new BadInput('it has no columns to make a table of')
-  return { table: withKey({ ...name, columns }, options.primaryKey, file.primaryKey), rows }
+  const table = withKey({ ...name, columns }, options.primaryKey, file.primaryKey)
+  if (file.types !== undefined) return { table, rows }
+  return { table, rows: heldToTypes(rows, sample.at(-1)?.place ?? 0, table, options.columns, spelling) }
+}
+
+/** SQL would take 007 for a BIGINT, and cut the time off a DATE: a type that was guessed must change no value. */
+function heldToTypes(
+  rows: Records<Row>,
+  sampledTo: number,
+  { columns }: Table,
+  only: ImportOptions['columns'],
+  spelling: Spelling,
+): Records<Row> {
+  let last: { names: Row['names']; columns: (Column | undefined)[] } = { names: [], columns: [] }
+  return converted(rows, (row) => {
+    const { place, names, cells } = row
+    if (place <= sampledTo) return row
+    if (names !== last.names) {
+      last = {
+        names,
+        columns: names.map((given) => columns.find(({ name }) => name === columnName(given, only))),
+      }
+    }
+    for (const [at, column] of last.columns.entries()) {
+      if (column === undefined || column.type.kind === 'text') continue
+      const seen = { kinds: new Set([column.type.kind as PlainKind]), isLong: false }
+      const cell = cells[at] ?? null
+      look(seen, cell, spelling)
+      if (cell === null || kindOf(seen) === column.type.kind) continue
+      const given = shown(isJsonCell(cell) ? cell.json : cell)
+      const what = `${given} is no ${typeText(column.type)} as those of the first rows`
+      throw new BadInput(
+        `column ${column.name}: ${what}`,
+        'make the table yourself, with a type that holds all',
+      )
+    }
+    return row
+  })
 }
 
 function checkedName(column: string, given: string, place: number): string {
@@ -161,10 +198,20 @@ function shapeOf(given: string, spelling: Spelling): PlainKind {
   const text =
     /^[-\d.,' ]+$/.test(dated) && dated === given ? respelled(given, { kind: 'double' }, spelling) : dated
   const [kind = 'text'] = SHAPES.find(([, shape]) => shape.test(text)) ?? []
-  const digits = kind === 'double' ? text.replace(/[eE].*|\D/g, '').replace(/^0+|0+$/g, '').length : 0
-  if (digits > DOUBLE_DIGITS + 2) return 'text'
+  if (kind === 'double' && !isExactDouble(text)) return 'text'
   castValue(text, TEXT_TYPE, { kind })
   return kind
+}
+
+/** Whether a DOUBLE gives these digits back: printed in the shortest way, or with so many. */
+function isExactDouble(text: string): boolean {
+  const digitsOf = (number: string): string => number.replace(/[eE].*|\D/g, '').replace(/^0+|0+$/g, '')
+  const digits = digitsOf(text)
+  if (digits.length <= DOUBLE_DIGITS) return true
+  const value = Number(text)
+  return [`${value}`, value.toPrecision(Math.min(digits.length, DOUBLE_DIGITS + 2))]
+    .map(digitsOf)
+    .includes(digits)
 }
 
 function kindOf({ kinds, isLong }: Seen): PlainKind {
@@ -182,10 +229,11 @@ export async function createTable({ link, listener, isDryRun }: Task, table: Tab
   const definition = `${tableText(table)} (${parts.join(', ')})`
   if (isDryRun) return listener.note(`Would make the table ${definition}`)
   const question = 'SELECT schema_name FROM information_schema.schemata WHERE lower(schema_name) = lower($1)'
+  // Without idempotency keys: they may be repeated, also when a node has died amid them.
   if ((await textsOf(link, question, namespace)).length === 0) {
-    await resultOf(link, { sql: `CREATE SCHEMA IF NOT EXISTS ${printName(namespace)}` }, 'once')
+    await resultOf(link, { sql: `CREATE SCHEMA IF NOT EXISTS ${printName(namespace)}` })
   }
-  const { refusal } = await runSql(link, { sql: `CREATE TABLE IF NOT EXISTS ${definition}` }, 'once')
+  const { refusal } = await runSql(link, { sql: `CREATE TABLE IF NOT EXISTS ${definition}` }, 'read')
   if (refusal === null) return listener.note(`Made the table ${definition}`)
   const remedy =
     primaryKey.length === 0 ? '--primary-key COLUMN, or a table in a new namespace' : refusal.hint

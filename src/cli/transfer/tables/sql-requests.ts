@@ -23,8 +23,6 @@ export interface SqlOutcome {
   readonly refusal: SqlRefusal | null
   /** Of the answer. */
   readonly bytes: number
-  /** An earlier attempt may have been applied. */
-  readonly isRepeated: boolean
 }
 
 export interface SqlRequest {
@@ -40,21 +38,17 @@ export async function runSql(
   request: SqlRequest,
   repetition: Repetition,
 ): Promise<SqlOutcome> {
-  const { text, isLost, isRepeated } = await link.post('/v1/api/sql', request, repetition)
+  const { text, isLost } = await link.post('/v1/api/sql', request, repetition)
   const { results = [], error } = readJson(text) as unknown as Answer
-  if (error == null || isLost) return { results, refusal: null, bytes: text.length, isRepeated }
+  if (error == null || isLost) return { results, refusal: null, bytes: text.length }
   const { hint = '', line = 0, sqlstate = '' } = error as typeof error & { sqlstate?: string }
   const message = error.message.replace(/^Statement \d+ failed: /, '').replace(/ \(row 1\)$/, '')
-  return { results, refusal: { message, hint, state: sqlstate, line }, bytes: text.length, isRepeated }
+  return { results, refusal: { message, hint, state: sqlstate, line }, bytes: text.length }
 }
 
 /** The one result of a statement that must not fail. */
-export async function resultOf(
-  link: ClusterLink,
-  request: SqlRequest,
-  repetition: Repetition = 'read',
-): Promise<AnswerResult> {
-  const { results, refusal } = await runSql(link, request, repetition)
+export async function resultOf(link: ClusterLink, request: SqlRequest): Promise<AnswerResult> {
+  const { results, refusal } = await runSql(link, request, 'read')
   if (refusal !== null) throw new CliError(exitCodes.failed, refusal.message, refusal.hint)
   return results[0] ?? { row_count: 0 }
 }

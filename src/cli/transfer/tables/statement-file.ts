@@ -13,7 +13,20 @@ import type { Line } from '../files/text.ts'
 /** Texts from this length on go beside a statement that is too long with them. */
 const LIFTED_LENGTH = 100
 const SMALLER = 'fewer rows in one statement or transaction; look for a quote that is not closed'
-const COMMENT_LINES = /^(?:\s*--.*\n)+/
+/** Comments, and what pg_dump says to psql alone. */
+const PASSED_LINES = /^(?:\s*(?:--|\\(?:un)?restrict )[^\n]*(?:\n|$))+/
+/** What pg_dump says to PostgreSQL alone. It names its tables in full, and ids that are made here have no sequence. */
+const PASSED_STATEMENTS = [
+  /^SELECT pg_catalog\.(?:set_config\('search_path', '',|setval\()/,
+  /^SET (?:\w+_timeout = 0|client_encoding = 'UTF8'|standard_conforming_strings = on);$/,
+  /^SET (?:check_function_bodies|xmloption|client_min_messages|row_security|default_table\w+) = /,
+]
+const BY_CSV = 'each table as CSV, and kvorum import FILE --table NAME --create'
+/** By their first line. Their statements are not ours, and MySQL's texts have escapes that would be misread. */
+const OTHER_DUMPS: readonly (readonly [RegExp, string, string])[] = [
+  [/^PRAGMA foreign_keys=OFF;/, 'SQLite', 'sqlite3 -header -csv'],
+  [/^(?:-- (?:MySQL|MariaDB) dump |\/\*M?!\d+)/, 'MySQL', 'a client'],
+]
 
 /** A statement, or a transaction with all of its statements. */
 export interface Statement {
@@ -29,46 +42,58 @@ export async function* statementsIn(lines: Records<Line>): Records<Statement> {
   const reader = new StatementReader()
   let namespace = 'default'
   let open = { place: 1, length: 0 }
-  const statementOf = (piece: Piece): Statement | BadInput => {
-    const statement = read(piece, namespace)
+  const statements: (Statement | BadInput)[] = []
+  const take = (piece: Piece): void => {
+    const passed = PASSED_LINES.exec(piece.text)?.[0] ?? ''
+    const text = piece.text.slice(passed.length).trimStart()
+    const place = piece.line + piece.text.slice(0, piece.text.length - text.length).split('\n').length - 1
+    // The lines behind it are no SQL.
+    if (/^COPY\b[^;]*\bFROM stdin\b/i.test(text)) {
+      throw new BadInput(
+        'COPY is not supported',
+        `pg_dump --data-only --rows-per-insert=500; or ${BY_CSV}`,
+        place,
+      )
+    }
+    if (text === '' || PASSED_STATEMENTS.some((pattern) => pattern.test(text))) return
+    const statement = read(text, place, namespace)
     const first = statement instanceof BadInput ? undefined : statement.parsed[0]?.statement
     if (first?.kind === 'use namespace') namespace = first.name.text
-    return statement
+    statements.push(statement)
   }
-  for await (const batch of lines) {
-    const statements: (Statement | BadInput)[] = []
-    for (const { place, text } of batch as readonly Line[]) {
-      if (reader.isEmpty) open = { place, length: 0 }
-      const refusal = open.length > limits.sqlBytes ? tooLong(open.place) : copyRefusal(text, place)
-      if (refusal !== null) {
-        yield statements
-        throw refusal
+  try {
+    for await (const batch of lines) {
+      for (const { place, text } of batch as readonly Line[]) {
+        if (place === 1) checkDialect(text)
+        if (reader.isEmpty) open = { place, length: 0 }
+        if (open.length > limits.sqlBytes) throw tooLong(open.place)
+        const pieces = reader.add(`${text}\n`)
+        open = pieces.length > 0 ? { place, length: 0 } : { ...open, length: open.length + text.length }
+        pieces.forEach(take)
       }
-      const pieces = reader.add(`${text}\n`)
-      open =
-        pieces.length > 0 ? { place, length: 0 } : { place: open.place, length: open.length + text.length }
-      for (const piece of pieces) statements.push(statementOf(piece))
+      yield statements.splice(0)
     }
+    const rest = reader.rest()
+    if (rest !== null) take(rest)
+  } catch (error) {
     yield statements
+    throw error
   }
-  const rest = reader.rest()
-  if (rest !== null) yield [statementOf(rest)]
+  yield statements
+}
+
+function checkDialect(firstLine: string): void {
+  const [, system, tool] = OTHER_DUMPS.find(([pattern]) => pattern.test(firstLine)) ?? []
+  if (system !== undefined)
+    throw new BadInput(`this is a dump of ${system}, whose SQL is another`, `let ${tool} write ${BY_CSV}`, 1)
 }
 
 function tooLong(place: number): BadInput {
   return new BadInput(`the statement has more than ${limits.sqlBytes} bytes`, SMALLER, place)
 }
 
-/** The lines behind it are no SQL. */
-function copyRefusal(line: string, place: number): BadInput | null {
-  if (!/^COPY .* FROM stdin;\s*$/i.test(line)) return null
-  return new BadInput('COPY is not supported', 'pg_dump --rows-per-insert=500, or CSV', place)
-}
-
-function read(piece: Piece, namespace: string): Statement | BadInput {
-  const comments = COMMENT_LINES.exec(piece.text)?.[0] ?? ''
-  const place = piece.line + comments.split('\n').length - 1
-  let text = piece.text.slice(comments.length)
+function read(given: string, place: number, namespace: string): Statement | BadInput {
+  let text = given
   const params: string[] = []
   try {
     if (Buffer.byteLength(text) > limits.sqlBytes && /^insert\b/i.test(text))
@@ -78,6 +103,10 @@ function read(piece: Piece, namespace: string): Statement | BadInput {
     for (const { statement } of parsed) {
       if (statement.kind === 'unsupported')
         return new BadInput(`${statement.what} is not supported`, statement.hint, place)
+    }
+    const [first, last] = [parsed[0]?.statement.kind, parsed.at(-1)?.statement.kind]
+    if (first === 'begin' && last !== 'commit' && last !== 'rollback') {
+      return new BadInput('the transaction has no COMMIT', 'look whether the file is cut off', place)
     }
     return { place, text, params, parsed, namespace }
   } catch (error) {
