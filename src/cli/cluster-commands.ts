@@ -6,6 +6,7 @@ import { launchCluster } from './cluster/launch.ts'
 import { compatInline, DEFAULT_FOLDER, findNode, type LayoutWishes, requireLayout } from './cluster/layout.ts'
 import { withLock } from './cluster/lock.ts'
 import { showLogs } from './cluster/logs.ts'
+import { narrate } from './exit.ts'
 import { PORT_MAX, wholeNumber, withExamples, withJson } from './verb.ts'
 
 const NODES_MAX = 9
@@ -81,7 +82,8 @@ function addRestart(cluster: Command): void {
     async (nodeArguments: string[], _options: StartOptions, command: Command) => {
       const options: StartOptions = wishesOf(command)
       await withLock(options.data, async () => {
-        await stopCluster(options.data)
+        // As JSON it prints one value, that of the start.
+        await stopCluster(options.data, (_json, line) => narrate(line))
         await launchCluster(options.data, options, nodeArguments)
       })
     },

@@ -7,7 +7,13 @@ import { readFileSync } from 'node:fs'
 import { Connection, ConnectionError, type ConnectOptions } from '../client/connection.ts'
 import type { TlsOptions } from '../client/socket.ts'
 import { parseServerUrl, type ServerUrl } from '../client/url.ts'
-import { hostFromHere } from '../lib/host-port.ts'
+import {
+  type HostPort,
+  hostFromHere,
+  isLoopbackHost,
+  isWildcardHost,
+  parseHostPort,
+} from '../lib/host-port.ts'
 import { foreignSecretIn, readFailure, secretIn } from '../lib/text-file.ts'
 import { readPem } from '../server/tls/pem-file.ts'
 import {
@@ -75,20 +81,28 @@ export async function connectTarget(options: TargetOptions, more: ConnectOptions
 }
 
 /** Connects to this one and no other. */
-export function connectCandidate(
+export async function connectCandidate(
   { server, caFile }: Candidate,
   options: TargetOptions,
   more: ConnectOptions = {},
 ): Promise<Connection> {
   const isTls = server.tls === true || options.tls === true
   const named = { ...server, user: options.user ?? server.user }
-  return Connection.open(isTls ? { ...named, tls: true } : named, {
+  const connection = await Connection.open(isTls ? { ...named, tls: true } : named, {
     ...(isTls && { tls: tlsOptions(options, caFile) }),
     clientName: 'kvorum-cli',
     password: clientPassword(),
     ...(options.timeout !== undefined && { commandTimeoutMs: options.timeout }),
     ...more,
   })
+  if (options.user === undefined || (server.password || (more.password ?? clientPassword())) !== '')
+    return connection
+  // Without a password the greeting names no user, and would leave the rights of the default one.
+  await connection.command('AUTH', options.user, '').catch((error: unknown) => {
+    connection.close()
+    throw error
+  })
+  return connection
 }
 
 /** Where `connection` leads, for further connections there and to the other members: with login and authority. */
@@ -96,6 +110,17 @@ export function candidateOf(connection: Connection, options: TargetOptions): Can
   const { host, port } = connection.url
   const found = candidates(options).find(({ server }) => server.host === host && server.port === port)
   return { server: connection.url, caFile: found?.caFile }
+}
+
+/**
+ * An address that the node at `teller` has told, as it is reached from here. A node that knows no name of its machine
+ * says 127.0.0.1: that is where the node was found, and a password sent to this machine would go to a stranger.
+ */
+export function placeTold(address: string, teller: HostPort): HostPort | null {
+  const place = parseHostPort(address)
+  if (place === null) return null
+  const isThere = isWildcardHost(place.host) || (isLoopbackHost(place.host) && !isLoopbackHost(teller.host))
+  return isThere ? { ...place, host: teller.host } : place
 }
 
 /** The password for servers whose URL carries none: KVORUM_PASSWORD, its _FILE twin, or redis-cli's variable. */

@@ -1,6 +1,7 @@
 /** The verbs that talk to a cluster, against three nodes with TLS and a password, which the last tests break. */
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
+import { type AddressInfo, connect, createServer } from 'node:net'
 import { after, before, test } from 'node:test'
 import type { Argument } from '../client/connection.ts'
 import { NO_REFUSALS, openCluster, type TestCluster } from '../testing/processes/cluster.ts'
@@ -9,7 +10,7 @@ import { until } from '../testing/processes/wait.ts'
 import { bareReply } from './format-reply.ts'
 import { examine } from './observe/doctor.ts'
 import type { Sample } from './observe/sample.ts'
-import { connectTarget, type TargetOptions } from './target.ts'
+import { connectTarget, placeTold, type TargetOptions } from './target.ts'
 import { TestAuthority } from './testing/certificates.ts'
 import { runCli, startCli } from './testing/run-cli.ts'
 
@@ -154,6 +155,43 @@ test('bench counts its requests and leaves no key, also at Ctrl-C', async () => 
   await until('its keys', async () => (await ask('DBSIZE')) !== keys)
   endless.child.kill('SIGINT')
   assert.deepEqual([(await endless.ended)[0], await ask('DBSIZE')], [130, keys])
+})
+
+test('bench leaves no key behind a reader that has gone, and writes none that it may not delete', async () => {
+  const keys = await ask('DBSIZE')
+  const unread = start(['bench', '-c', '1', '--requests', '5', '--keys', '1500'])
+  unread.child.stdout?.destroy()
+  await unread.ended
+  await ask('ACL', 'SETUSER', 'bob', 'on', '>password-of-bob', '~*', '+@all', '-del')
+  const url = urlOf(cluster.node(0), 'rediss', 'bob:password-of-bob')
+  assert.deepEqual(
+    [(await run(['bench', '--requests', '5'], { url })).status, await ask('DBSIZE')],
+    [5, keys],
+  )
+})
+
+test('sql logs in with its own flags beside the login of a URL, and --tls holds for an http:// address', async () => {
+  const sql = await run(['sql', '--user', 'bob', '--password', 'password-of-bob', '-c', 'SELECT 1'])
+  assert.equal(sql.status, 0, sql.stderr)
+  const url = urlOf(cluster.node(0), 'https').replace('https', 'http')
+  assert.equal((await run(['--tls', 'scan', 'few:a'], { url })).stdout, 'few:a\n')
+  const mistyped = await run(['sql', '-c', 'SELECT 1'], { url: `${url}00000` })
+  assert.match(mistyped.stderr, /^error: Cannot use 'http:\/\/\*\*\*@127/)
+})
+
+test('the 127.0.0.1 that a node tells is not taken for this machine when the node was found elsewhere', async () => {
+  assert.deepEqual(placeTold('127.0.0.1:8080', { host: 'db', port: 1 }), { host: 'db', port: 8080 })
+  const tunnel = createServer((near) => {
+    const far = connect(cluster.node(0).options.redisPort, '127.0.0.1')
+    near.pipe(far).pipe(near)
+    for (const socket of [near, far]) socket.on('error', () => socket.destroy())
+  })
+  await once(tunnel.listen(0, '127.0.0.1'), 'listening')
+  const url = urlOf(cluster.node(0)).replace(/\d+$/, `${(tunnel.address() as AddressInfo).port}`)
+  const { status, stderr } = await run(['txn'], { url, input: '\nput astray 1\n' }).finally(() =>
+    tunnel.close(),
+  )
+  assert.deepEqual([status, /is forwarded/.test(stderr), await ask('EXISTS', 'astray')], [6, true, '0'])
 })
 
 test('doctor passes a cluster that is well, and changes nothing', async () => {

@@ -1,7 +1,6 @@
 /** `kvorum bench`: prepares keys, runs the clients, tells what they saw, and removes the keys whatever has happened. */
 import { randomBytes } from 'node:crypto'
 import type { Connection } from '../../client/connection.ts'
-import { parseHostPort } from '../../lib/host-port.ts'
 import { interruption } from '../cluster/foreground.ts'
 import { fetchStatus } from '../cluster/probe.ts'
 import { CliError, exitCodes, note, printResult, usageError } from '../exit.ts'
@@ -10,7 +9,14 @@ import { bytesText, counted, ProgressBar } from '../progress.ts'
 import { type Route, routeTo, Wire } from '../redis/wire.ts'
 import { shellWord } from '../shell-word.ts'
 import { formatTable } from '../table.ts'
-import { type Candidate, candidateOf, candidates, connectTarget, type TargetOptions } from '../target.ts'
+import {
+  type Candidate,
+  candidateOf,
+  candidates,
+  connectTarget,
+  placeTold,
+  type TargetOptions,
+} from '../target.ts'
 import { type Load, type Request, runClient } from './load.ts'
 import { OwnKeys } from './own-keys.ts'
 import { Tally } from './tally.ts'
@@ -45,17 +51,19 @@ export async function runBench(target: TargetOptions, options: BenchOptions): Pr
   const tally = new Tally()
   const interrupted = interruption()
   if (!speaksJson()) note(`Its keys begin with ${keys.prefix} and are removed at the end`)
+  let seconds: number | undefined
   try {
+    await keys.requireRemovable(connection)
     if (options.reads > 0) await keys.fill(connection, value, interrupted)
     const routes = nodes.map((node) => routeTo(node, target, { protocol: 2 }))
-    const seconds = await measure({ routes, value, tally, timeoutMs: target.timeout ?? 0 }, options, {
+    seconds = await measure({ routes, value, tally, timeoutMs: target.timeout ?? 0 }, options, {
       keys,
       interrupted,
     })
-    report(options, tally, seconds)
   } finally {
     connection.close()
-    await keys.remove(nodes, target)
+    // Not before: to print into a pipe whose reader has gone ends the process.
+    await keys.remove(nodes, target).finally(() => seconds !== undefined && report(options, tally, seconds))
   }
   if (interrupted.aborted) process.exitCode = exitCodes.interrupted
   else if (tally.errors > 0)
@@ -73,7 +81,7 @@ async function nodesAround(connection: Connection, target: TargetOptions): Promi
   // Who may not ask for the members has those that he has named; what else runs on this machine may be another cluster.
   if (status === null) return target.url === undefined ? [first] : [first, ...candidates(target)]
   const others = status.peers.filter(({ member, voter }) => voter && member.name !== status.name)
-  const places = others.flatMap(({ redisAddress }) => parseHostPort(redisAddress) ?? [])
+  const places = others.flatMap(({ redisAddress }) => placeTold(redisAddress, first.server) ?? [])
   return [first, ...places.map((place) => ({ ...first, server: { ...first.server, ...place } }))]
 }
 

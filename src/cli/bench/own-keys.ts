@@ -31,6 +31,11 @@ export class OwnKeys {
     return this.prefix + Math.floor(Math.random() * this.#count)
   }
 
+  /** Throws, before anything is written, for a user who may not delete and a cluster that takes no writes. */
+  async requireRemovable(connection: Connection): Promise<void> {
+    await connection.command('DEL', `${this.prefix}0`)
+  }
+
   /** Writes each once: to read keys that are not there would measure less than the work. */
   async fill(connection: Connection, value: Buffer, signal: AbortSignal): Promise<void> {
     const bar = new ProgressBar('Writing', process.stderr, keysText)

@@ -19,17 +19,20 @@ import {
 import { viewCluster } from './probe.ts'
 import { findProcess, killNode, stopNodes } from './processes.ts'
 
-export async function stopCluster(folder: string): Promise<void> {
+export async function stopCluster(
+  folder: string,
+  tell: (json: object, line: string) => void = printResult,
+): Promise<void> {
   const layout = requireLayout(folder)
   const running = layout.nodes.filter((node) => findProcess(layout, node) !== null)
   if (running.length === 0) {
-    printResult({ stopped: [] }, 'Cluster is not running.')
+    tell({ stopped: [] }, 'Cluster is not running.')
     return
   }
   const killed = await stopNodes(layout, running)
   for (const node of killed) note(`${node.name} did not stop in time and was killed`)
   const stopped = running.map((node) => node.name)
-  printResult({ stopped }, `Cluster stopped (${stopped.join(', ')}). Its data is kept.`)
+  tell({ stopped }, `Cluster stopped (${stopped.join(', ')}). Its data is kept.`)
 }
 
 /** Prints one line per node. Throws with the status of "no quorum" when there is no leader. */

@@ -8,7 +8,7 @@ const parse = (...lines: string[]) => parseTransaction(Buffer.from(lines.join('\
 test('the three parts of etcdctl become the body of /v1/txn', () => {
   const { body, isRead, lines } = parse(
     'value("a (ü)") != "x\\xff"\r',
-    'mod("b") > "0"',
+    'mod(voilà) > "0"',
     '',
     'put b "two words" --ttl=5',
     'del -- --odd',
@@ -18,7 +18,7 @@ test('the three parts of etcdctl become the body of /v1/txn', () => {
   assert.deepEqual(JSON.parse(body), {
     compare: [
       { key: 'a (ü)', operator: '!=', value_base64: 'eP8=' },
-      { key: 'b', operator: '>', revision: 0 },
+      { key: 'voilà', operator: '>', revision: 0 },
     ],
     then: [
       { op: 'set', key: 'b', value: 'two words', ttl: '5' },

@@ -24,7 +24,8 @@ const TARGETS = new Map([
   ...['mod', 'm'].map((name) => [name, 'revision'] as const),
   ...['create', 'c'].map((name) => [name, 'create_revision'] as const),
 ])
-const COMPARE = /^\s*(\w+)\(\s*("(?:[^"\\]|\\.)*"|[^"()\s]+)\s*\)\s*(!=|==?|<|>)\s*(.*)$/s
+/** Of bytes, so without \s, which takes the second one of 'à' for a space. */
+const COMPARE = /^[ \t]*(\w+)\([ \t]*("(?:[^"\\]|\\.)*"|[^"() \t]+)[ \t]*\)[ \t]*(!=|==?|<|>)(.*)$/s
 const JSON_TOKEN = /"(?:[^"\\]+|\\.)*"|[{}[\]\n]/g
 
 /** Takes the form of etcdctl line by line. A line that it refuses changes nothing, and may be given anew. */

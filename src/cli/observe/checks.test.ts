@@ -83,6 +83,7 @@ test('each trouble is found by its check and no other, with a remedy', () => {
   const troubles: readonly (readonly [string, Trouble])[] = [
     ['warn members', { node: { deadAddresses: ['10.0.0.3:6379'] } }],
     ['fail members', { node: { status: null, refuses: true, failure: 'ERR max number of clients reached' } }],
+    ['fail leader', { status: { checks: [{ name: 'quorum', failure: 'no majority is reachable' }] } }],
     ['warn voters', { node: { peer: { ...peerOf('n3'), voter: false, learner: true } } }],
     ['warn lag', { metrics: { 'kvorum_peer_lag_entries{peer="n3"}': 20_000 } }],
     ['warn versions', { status: { version: '2' } }],
@@ -120,6 +121,7 @@ test('what could not be asked is not passed', () => {
     found.map(({ result, check }) => `${result} ${check}`),
     ['unchecked commit', 'unchecked password'],
   )
+  assert.ok(findingsOf({ node: { status: null } }).some(({ check }) => check === 'lag'))
 })
 
 test('a quantile is of what was observed between two scrapes', () => {

@@ -12,6 +12,7 @@ import {
   pass,
   unchecked,
   type Verdict,
+  WITH_LEADER,
   warn,
 } from './findings.ts'
 import { isFull, lagOf, leaderOf } from './observer.ts'
@@ -68,7 +69,10 @@ const leader: Check = ({ nodes }) => {
   const found = leaderOf(nodes)?.status
   const following = nodes.find(({ status }) => status?.quorum && status.leader !== '')?.status
   const told = found?.quorum ? found : following
-  if (told) return [pass(`${told.leader} leads in term ${told.term}, with a majority`)]
+  if (told) {
+    const apart = nodes.flatMap((node) => apartFrom(told.leader, node) ?? [])
+    return apart.length > 0 ? apart : [pass(`${told.leader} leads in term ${told.term}, with a majority`)]
+  }
   const voters = nodes.filter(({ peer }) => peer.voter)
   const up = voters.filter(({ status }) => status !== null)
   const needed = Math.floor(voters.length / 2) + 1
@@ -90,6 +94,16 @@ const leader: Check = ({ nodes }) => {
       'KvorumInsufficientMembers',
     ),
   ]
+}
+
+/** Of a node that runs, and may be heard by some, but is no part of the majority. */
+function apartFrom(leader: string, { name, status }: Patient): Verdict | null {
+  const failure = status?.checks.find(
+    (check) => check.failure !== null && WITH_LEADER.has(check.name),
+  )?.failure
+  if (!failure) return null
+  const remedy = 'Ask again, for it may just have started; then look at the network between the peer ports'
+  return fail(`${leader} leads, but ${name} does not serve: ${failure}`, remedy, 'KvorumNotReady')
 }
 
 const commit: Check = ({ commitMs }) => {
@@ -132,6 +146,8 @@ const lag: Check = ({ nodes }) => {
       : []
   })
   const most = Math.max(...nodes.map((node) => lagOf(node, first) ?? 0))
+  const unseen = nodes.filter(({ status }) => status === null)
+  if (unseen.length > 0) return [...verdicts, unchecked(`not on ${namesOf(unseen)}`)]
   return verdicts.length > 0 ? verdicts : [pass(`entries behind the leader: ${most} at most`)]
 }
 
@@ -176,6 +192,10 @@ const backups: Check = ({ nodes, nowMs }) => {
       : 'Start every node with --backup-to PLACE; one now: kvorum backup --to PLACE'
   if (most('damaged_files') > 0)
     return [warn('files of them are damaged', 'kvorum backup verify PLACE', 'KvorumBackupDamaged')]
+  if (last === 0 && seen.length < nodes.length)
+    return [
+      unchecked(`not on ${namesOf(nodes.filter((node) => !isMeasured(node)))}; the others know of none`),
+    ]
   if (last === 0) return [warn('no node knows of a backup', remedy, 'KvorumBackupOld')]
   if (age > (2 * every || BACKUP_AGE_SECONDS))
     return [warn(`the newest is ${ageText(age)} old`, remedy, 'KvorumBackupOld')]

@@ -5,7 +5,7 @@ import { setTimeout as pause } from 'node:timers/promises'
 import type { Connection } from '../../client/connection.ts'
 import { type Reply, replyText } from '../../client/reply.ts'
 import { must } from '../../lib/assert.ts'
-import { parseHostPort } from '../../lib/host-port.ts'
+import { isWildcardHost, parseHostPort } from '../../lib/host-port.ts'
 import { bareReply } from '../format-reply.ts'
 import type { Answer, Evidence, Patient } from './findings.ts'
 import { leaderOf, type Observer, type Sighting } from './observer.ts'
@@ -81,6 +81,8 @@ function memberOf(reply: Reply, name: string): string {
 function takesConnections(address: string): Promise<boolean> {
   const place = parseHostPort(address)
   if (place === null) return Promise.resolve(false)
+  // It names no machine: to connect there would try this one.
+  if (isWildcardHost(place.host)) return Promise.resolve(true)
   const socket = connect({ ...place, timeout: CONNECT_MS })
   const taken = new Promise<boolean>((resolve) => {
     socket.on('connect', () => resolve(true))

@@ -44,6 +44,9 @@ export type Check = (evidence: Evidence) => readonly Verdict[]
 
 export type Measured = Patient & { readonly status: StatusReport; readonly metrics: Metrics }
 
+/** The parts of a node's readiness that are about its way to the leader. */
+export const WITH_LEADER: ReadonlySet<string> = new Set(['leader', 'quorum', 'term', 'session'])
+
 export function warn(message: string, remedy: string, runbook?: string): Verdict {
   return { result: 'warn', message, remedy, ...(runbook && { runbook }) }
 }

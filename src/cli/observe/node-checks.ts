@@ -2,7 +2,7 @@
 import { isLoopbackHost } from '../../lib/host-port.ts'
 import { bytesText, counted } from '../progress.ts'
 import { shellWord } from '../shell-word.ts'
-import { type Check, fail, type Measured, ofEachNode, unchecked, warn } from './findings.ts'
+import { type Check, fail, type Measured, ofEachNode, unchecked, WITH_LEADER, warn } from './findings.ts'
 import { observations, quantileMs, slowerThan } from './metrics.ts'
 
 const SYNCS = 'kvorum_log_sync_duration_seconds'
@@ -18,7 +18,7 @@ const NEARLY_ALL = 0.9
 const CERTIFICATE_DAYS = 30
 const DAY_MS = 86_400_000
 /** Told by checks of their own. */
-const TOLD_ELSEWHERE = new Set(['leader', 'quorum', 'term', 'session', 'data', 'disk', 'clock', 'applied'])
+const TOLD_ELSEWHERE = new Set([...WITH_LEADER, 'data', 'applied'])
 
 const readiness = ofEachNode(
   ({ name, peer, status, metrics }) => {

@@ -4,7 +4,7 @@
  */
 import { type Connection, ConnectionError } from '../../client/connection.ts'
 import { ReplyError } from '../../client/reply.ts'
-import { formatHostPort, parseHostPort } from '../../lib/host-port.ts'
+import { formatHostPort } from '../../lib/host-port.ts'
 import { fetchStatus, type PeerReport, type StatusReport } from '../cluster/probe.ts'
 import { fetchOver } from '../fetch-over.ts'
 import { basicAuthorization } from '../sql/servers.ts'
@@ -14,6 +14,7 @@ import {
   candidates,
   clientPassword,
   connectCandidate,
+  placeTold,
   type TargetOptions,
   tlsOptions,
 } from '../target.ts'
@@ -142,7 +143,7 @@ export class Observer {
     const open = this.#connections.get(member.name)
     if (open?.closed === false) return open
     const { server, caFile } = this.#first
-    const place = member.name === this.#firstStatus.name ? server : parseHostPort(redisAddress)
+    const place = member.name === this.#firstStatus.name ? server : placeTold(redisAddress, server)
     if (place === null) throw new Error('no node knows where it serves clients')
     const connection = await connectCandidate({ server: { ...server, ...place }, caFile }, this.#target)
     this.#connections.set(member.name, connection)

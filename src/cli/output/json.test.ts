@@ -91,6 +91,7 @@ test('the life of a local cluster prints nothing but JSON', { timeout: 300_000 }
     ])
     assert.deepEqual(await run('get a'), [{ key: 'a', value_base64: '/w==' }])
     assert.equal((await runCli(['backup', '--to', 'saved'], { cwd, env })).status, 0)
+    assert.equal((await runCli(['--user', 'nobody', 'del', 'a'], { cwd, env })).status, 5)
     assert.deepEqual(await run('del a b'), [{ deleted: 1 }])
     assert.ok(
       (await run('cluster logs')).some(({ message }) => message === `Web console: ${started.console}`),

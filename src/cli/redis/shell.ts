@@ -38,7 +38,7 @@ export async function runShell(target: TargetOptions): Promise<void> {
 class Shell {
   readonly #target: TargetOptions
   #connection: Connection | null = null
-  /** The last AUTH that was accepted. */
+  /** The last login that was accepted, as an AUTH. */
   #login: readonly Buffer[] | undefined
   /** Ends the command that is waited for on a connection of its own. */
   #waiting: AbortController | null = null
@@ -147,6 +147,8 @@ class Shell {
     if (reply.kind === 'error') return
     const name = words[0]?.toString().toLowerCase() ?? ''
     if (name === 'auth') this.#login = words
+    const authAt = name === 'hello' ? words.findIndex((word) => /^auth$/i.test(word.toString())) : -1
+    if (authAt > 0 && words.length >= authAt + 3) this.#login = words.slice(authAt, authAt + 3)
     if (name === 'select') this.#database = Number(words[1]?.toString())
     if (name === 'multi') this.#inTransaction = true
     if (name === 'exec' || name === 'discard' || name === 'reset') this.#inTransaction = false

@@ -7,13 +7,15 @@ import { showReply } from './show-reply.ts'
 import { type Route, Wire } from './wire.ts'
 
 const STREAMS = /^([ps]?subscribe|monitor)$/i
-const BLOCKS = /^(b[lr]pop|brpoplpush|blmove|b[lz]mpop|bzpop(min|max)|xread(group)?)$/i
+const BLOCKS = /^(b[lr]pop|brpoplpush|blmove|b[lz]mpop|bzpop(min|max))$/i
+const MAY_BLOCK = /^xread(group)?$/i
 
 export function streams([name]: readonly Argument[]): boolean {
   return STREAMS.test(String(name))
 }
 
-export function blocks([name]: readonly Argument[]): boolean {
+export function blocks([name, ...args]: readonly Argument[]): boolean {
+  if (MAY_BLOCK.test(String(name))) return args.some((word) => /^block$/i.test(String(word)))
   return BLOCKS.test(String(name))
 }
 

@@ -25,8 +25,9 @@ export function routeTo(
   { protocol, login }: { readonly protocol: 2 | 3; readonly login?: readonly Argument[] | undefined },
 ): Route {
   const password = server.password || clientPassword()
+  const isAnonymous = password === '' && target.user === undefined
   const greeting = [
-    login ?? (password === '' ? [] : ['AUTH', server.user || 'default', password]),
+    login ?? (isAnonymous ? [] : ['AUTH', server.user || 'default', password]),
     ['HELLO', protocol, 'SETNAME', 'kvorum-cli'],
     server.database === 0 ? [] : ['SELECT', server.database],
   ]

@@ -6,11 +6,19 @@
 import type { Connection } from '../../client/connection.ts'
 import { ReplyError } from '../../client/reply.ts'
 import type { TlsOptions } from '../../client/socket.ts'
-import { formatHostPort } from '../../lib/host-port.ts'
-import { fetchStatus } from '../cluster/probe.ts'
+import { formatHostPort, type HostPort } from '../../lib/host-port.ts'
+import { fetchStatus, type StatusReport } from '../cluster/probe.ts'
 import { CliError, exitCodes } from '../exit.ts'
 import { fetchOver } from '../fetch-over.ts'
-import { candidateOf, clientPassword, connectTarget, type TargetOptions, tlsOptions } from '../target.ts'
+import {
+  candidateOf,
+  candidates,
+  clientPassword,
+  connectTarget,
+  placeTold,
+  type TargetOptions,
+  tlsOptions,
+} from '../target.ts'
 
 export interface Account {
   readonly user?: string
@@ -25,13 +33,20 @@ export interface SqlServer {
   readonly authorization: string
 }
 
+/** Throws when what a node that was found at `place` tells of its addresses is not to be followed. */
+type Vet = (status: StatusReport, place: HostPort) => void
+
 /** Any of them serves every request. */
-export async function sqlServers(target: TargetOptions, account: Account): Promise<readonly SqlServer[]> {
+export async function sqlServers(
+  target: TargetOptions,
+  account: Account,
+  vet?: Vet,
+): Promise<readonly SqlServer[]> {
   const given = target.url ?? (target.node === undefined ? [process.env.KVORUM_URL ?? ''] : [])
   const urls = given.flatMap((text) => text.split(',')).filter((text) => /^\s*https?:/i.test(text))
   if (urls.length > 0) return urls.map((text) => serverAt(httpUrl(text), target, account))
   const { password } = account
-  const connection = await connectTarget(target, password === undefined ? {} : { password })
+  const connection = await connectTarget(askerOf(target, account), password === undefined ? {} : { password })
   try {
     const { server, caFile } = candidateOf(connection, target)
     const scheme = server.tls === true ? 'https' : 'http'
@@ -41,21 +56,34 @@ export async function sqlServers(target: TargetOptions, account: Account): Promi
       url.password = encodeURIComponent(server.password)
       return serverAt(url, target, account, caFile)
     }
-    const addresses = await httpAddresses(connection).catch((error: unknown) => {
+    const addresses = await httpAddresses(connection, vet).catch((error: unknown) => {
       if (!(error instanceof ReplyError && error.code === 'NOPERM')) throw error
       return publicAddresses(at(formatHostPort(server.host, server.port)))
     })
-    return addresses.map(at)
+    const fromHere = addresses.map((address) => {
+      const place = placeTold(address, server)
+      return place === null ? address : formatHostPort(place.host, place.port)
+    })
+    return [...new Set(fromHere)].map(at)
   } finally {
     connection.close()
   }
 }
 
+/** --user asks for the HTTP ports only with the password that is his: a URL may carry that of somebody else. */
+function askerOf(target: TargetOptions, { password, token }: Account): TargetOptions {
+  const { user, ...place } = target
+  const isInUrl = candidates(target).some(({ server }) => server.password !== '')
+  const isHis = password === undefined ? isInUrl || clientPassword() !== '' : !isInUrl
+  return isHis && token === undefined ? target : place
+}
+
 /** That of the node which was asked comes first. */
-async function httpAddresses(connection: Connection): Promise<readonly string[]> {
-  const { httpAddress, peers } = await fetchStatus(connection)
-  const addresses = new Set([httpAddress, ...peers.map((peer) => peer.httpAddress)].filter(Boolean))
-  return addresses.size > 0 ? [...addresses] : [formatHostPort(connection.url.host, DEFAULT_PORT)]
+async function httpAddresses(connection: Connection, vet?: Vet): Promise<readonly string[]> {
+  const status = await fetchStatus(connection)
+  vet?.(status, connection.url)
+  const addresses = [status, ...status.peers].map(({ httpAddress }) => httpAddress).filter(Boolean)
+  return addresses.length > 0 ? addresses : [formatHostPort(connection.url.host, DEFAULT_PORT)]
 }
 
 /** For a user who may not ask for the status: /health, which the Redis port serves to all, names the other members. */
@@ -75,7 +103,8 @@ function httpUrl(text: string): URL {
   try {
     return new URL(text.trim())
   } catch {
-    throw new CliError(exitCodes.usage, `Cannot use '${text}' as a server: wanted http://host:port`)
+    const shown = text.replace(/\/\/.*@/s, '//***@')
+    throw new CliError(exitCodes.usage, `Cannot use '${shown}' as a server: wanted http://host:port`)
   }
 }
 
