@@ -55,6 +55,8 @@ function isKalam(argv: readonly string[]): boolean {
 function ignoreClosedPipe(stream: NodeJS.WriteStream): void {
   stream.on('error', (error: NodeJS.ErrnoException) => {
     if (error.code === 'EPIPE') process.exit(exitCodes.ok)
+    // A terminal that was closed shows no progress any more; who cleans up at SIGHUP must get to the end.
+    if (error.code === 'EIO' && stream === process.stderr && stream.isTTY) return
     throw error
   })
 }

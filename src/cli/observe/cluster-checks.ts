@@ -196,7 +196,9 @@ const backups: Check = ({ nodes, nowMs }) => {
     return [
       unchecked(`not on ${namesOf(nodes.filter((node) => !isMeasured(node)))}; the others know of none`),
     ]
-  if (last === 0) return [warn('no node knows of a backup', remedy, 'KvorumBackupOld')]
+  const none =
+    every > 0 ? 'no node knows of a backup' : 'none is scheduled, and those made by hand are not seen here'
+  if (last === 0) return [warn(none, remedy, 'KvorumBackupOld')]
   if (age > (2 * every || BACKUP_AGE_SECONDS))
     return [warn(`the newest is ${ageText(age)} old`, remedy, 'KvorumBackupOld')]
   if (log > 0 && nowMs / 1000 - log > LOG_AGE_SECONDS)
