@@ -10,6 +10,7 @@ import { until } from '../testing/processes/wait.ts'
 import { bareReply } from './format-reply.ts'
 import { examine } from './observe/doctor.ts'
 import type { Sample } from './observe/sample.ts'
+import { sqlServers } from './sql/servers.ts'
 import { connectTarget, placeTold, type TargetOptions } from './target.ts'
 import { TestAuthority } from './testing/certificates.ts'
 import { runCli, startCli } from './testing/run-cli.ts'
@@ -192,6 +193,17 @@ test('the 127.0.0.1 that a node tells is not taken for this machine when the nod
     tunnel.close(),
   )
   assert.deepEqual([status, /is forwarded/.test(stderr), await ask('EXISTS', 'astray')], [6, true, '0'])
+})
+
+test("in the node's own container its HTTP port is the one that it listens at, not the published one", async (t) => {
+  const { httpAddress } = JSON.parse(await ask('KVORUM', 'STATUS'))
+  const { env } = process
+  process.env = { ...env, KVORUM_ADVERTISE_HTTP: httpAddress, KVORUM_HTTP_PORT: '1234' }
+  t.after(() => {
+    process.env = env
+  })
+  const found = await Promise.all(cluster.nodes.map((node) => sqlServers(targetAt(node), {})))
+  assert.deepEqual(found.filter((servers) => servers[0]?.url.port === '1234').length, 1)
 })
 
 test('doctor passes a cluster that is well, and changes nothing', async () => {

@@ -49,5 +49,5 @@ export function formatServerUrl(url: ServerUrl): string {
 }
 
 function withoutPassword(text: string): string {
-  return text.replace(/:[^:@/]*@/, ':***@')
+  return text.replace(/:(?!\/\/).*@/s, ':***@')
 }

@@ -6,7 +6,7 @@
 import type { Connection } from '../../client/connection.ts'
 import { ReplyError } from '../../client/reply.ts'
 import type { TlsOptions } from '../../client/socket.ts'
-import { formatHostPort, type HostPort } from '../../lib/host-port.ts'
+import { formatHostPort, type HostPort, isLoopbackHost } from '../../lib/host-port.ts'
 import { fetchStatus, type StatusReport } from '../cluster/probe.ts'
 import { CliError, exitCodes } from '../exit.ts'
 import { fetchOver } from '../fetch-over.ts'
@@ -81,6 +81,11 @@ function askerOf(target: TargetOptions, { password, token }: Account): TargetOpt
 /** That of the node which was asked comes first. */
 async function httpAddresses(connection: Connection, vet?: Vet): Promise<readonly string[]> {
   const status = await fetchStatus(connection)
+  // In the node's own container what it tells clients is the port as it is published, which is none of here.
+  const { KVORUM_ADVERTISE_HTTP: told, KVORUM_HTTP_PORT: port = `${DEFAULT_PORT}` } = process.env
+  if (told === status.httpAddress && isLoopbackHost(connection.url.host) && /^[1-9]\d{0,4}$/.test(port)) {
+    return [formatHostPort(connection.url.host, Number(port))]
+  }
   vet?.(status, connection.url)
   const addresses = [status, ...status.peers].map(({ httpAddress }) => httpAddress).filter(Boolean)
   return addresses.length > 0 ? addresses : [formatHostPort(connection.url.host, DEFAULT_PORT)]

@@ -150,7 +150,12 @@ test('addresses are read as people write them, and their passwords are shown now
   const { addresses, user, password } = settingsOf('https://ann:a,b%40@one/db/, two:81,[::1],one', {})
   assert.deepEqual(addresses, ['https://one/db', 'http://two:81', 'http://[::1]:8080', 'http://one:8080'])
   assert.deepEqual([user, password], ['ann', 'a,b@'])
-  for (const wrong of ['redis://ann:secret@one', 'http://ann:secret@', 'ann:secret@one:99999']) {
+  for (const wrong of [
+    'redis://ann:secret@one',
+    'http://ann:secret@',
+    'http://ann:secret/x@one',
+    'ann:secret@one:99999',
+  ]) {
     assert.throws(
       () => settingsOf(wrong, {}),
       (error: Error) => /HTTP port/.test(error.message) && !/secret/.test(error.message),

@@ -71,7 +71,7 @@ function urlOf(given: string): URL {
   } catch {
     // Told below, without the password that the runtime's error would show.
   }
-  const shown = text.replace(/(^|\/\/)[^/]*@/, '$1***@')
+  const shown = text.replace(/^(\w+:\/\/)?.*@/s, '$1***@')
   throw new TypeError(`Cannot connect to '${shown}': wanted the HTTP port of a node, as http[s]://host:port`)
 }
 
