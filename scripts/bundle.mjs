@@ -6,6 +6,7 @@
 import { rmSync } from 'node:fs'
 import { basename, isAbsolute, join } from 'node:path'
 import { build } from 'rolldown'
+import { bundleConsole } from './bundle-console.mjs'
 
 const ENTRIES = [
   'cli/main',
@@ -35,3 +36,4 @@ await build({
   },
   logLevel: 'warn',
 })
+await bundleConsole(join(outdir, 'console'))

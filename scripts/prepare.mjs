@@ -14,6 +14,9 @@ const DIST = join(ROOT, 'dist')
 const STAMP = join(DIST, '.built')
 const COMPILER = join(ROOT, 'node_modules', 'typescript', 'bin', 'tsc')
 const BUNDLER = join('scripts', 'bundle.mjs')
+const CONSOLE_BUNDLER = join('scripts', 'bundle-console.mjs')
+/** It runs in browsers: its types are checked apart, and it is bundled from its sources. */
+const CONSOLE = 'src/console/'
 const NODE_WANTED = [20, 19]
 
 /** Prints a step as it begins, so that a slow one is seen to be under way. */
@@ -76,9 +79,19 @@ export function canBuild() {
 
 /** Compiles src/ to dist/ when its content differs from what dist/ was made of; tells whether it did. */
 export function ensureBuilt() {
-  const sources = filesUnder('src').filter((file) => file.endsWith('.ts'))
-  const wanted = hashOf(['tsconfig.json', 'package-lock.json', BUNDLER, ...sources])
-  const isWhole = sources.every(isCompiled) && existsSync(join(DIST, 'program', 'main.js'))
+  const pages = filesUnder(CONSOLE)
+  const sources = filesUnder('src').filter((file) => file.endsWith('.ts') && !file.startsWith(CONSOLE))
+  const wanted = hashOf([
+    'tsconfig.json',
+    'package-lock.json',
+    BUNDLER,
+    CONSOLE_BUNDLER,
+    ...sources,
+    ...pages,
+  ])
+  const bundles = pages.length === 0 ? ['main.js'] : ['main.js', 'console/index.html']
+  const isWhole =
+    sources.every(isCompiled) && bundles.every((file) => existsSync(join(DIST, 'program', file)))
   if (existsSync(STAMP) && readFileSync(STAMP, 'utf8') === wanted && isWhole) {
     writeBuildDate(ROOT)
     return false
@@ -87,6 +100,7 @@ export function ensureBuilt() {
   const started = Date.now()
   rmSync(STAMP, { force: true })
   runOrExit(process.execPath, [COMPILER, '--pretty', 'false'])
+  if (pages.length > 0) runOrExit(process.execPath, [COMPILER, '--pretty', 'false', '--project', CONSOLE])
   removeOrphans()
   runOrExit(process.execPath, [BUNDLER])
   writeBuildDate(ROOT)

@@ -34,6 +34,7 @@ const LAYERS: Readonly<Record<string, readonly string[]>> = {
   cluster: ['lib', 'protocol', 'sql', 'raft', 'engine', 'storage', 'transport'],
   frontends: ['lib', 'protocol', 'sql', 'raft', 'engine', 'storage', 'transport', 'cluster'],
   client: ['lib', 'protocol'],
+  console: ['lib', 'protocol', 'client'],
   server: ['lib', 'protocol', 'sql', 'raft', 'engine', 'storage', 'transport', 'cluster', 'frontends'],
   // The command line starts the server in its own process, so it may import it.
   cli: [
@@ -60,10 +61,17 @@ const LAYERS: Readonly<Record<string, readonly string[]>> = {
     'cluster',
     'frontends',
     'client',
+    'console',
   ],
 }
-/** transport/network.ts and storage/disk.ts share the shape of a callback: types may cross between them. */
-const TYPES_BESIDE: Readonly<Record<string, readonly string[]>> = { transport: ['storage'] }
+/**
+ * Types may cross here: transport/network.ts and storage/disk.ts share the shape of a callback, and console/wire.ts says
+ * what the routes of the console answer.
+ */
+const TYPES_BESIDE: Readonly<Record<string, readonly string[]>> = {
+  transport: ['storage'],
+  frontends: ['console'],
+}
 
 const PURE = ['lib', 'protocol', 'raft', 'lua', 'sql', 'engine']
 const WITHOUT_PROMISES = [...PURE, 'storage', 'transport', 'cluster']
@@ -208,7 +216,12 @@ describe('files', () => {
   })
 
   test('every file is used', () => {
-    const entries = ['src/cli/main.ts', 'src/client/index.ts', 'src/client/compat/index.ts']
+    const entries = [
+      'src/cli/main.ts',
+      'src/client/index.ts',
+      'src/client/compat/index.ts',
+      'src/console/main.tsx',
+    ]
     const used = new Set(
       sources.flatMap((file) => [...localImports(file).map((entry) => entry.path), ...namedFiles(file)]),
     )

@@ -9,6 +9,7 @@ import type { Clock, Timer } from '../lib/clock.ts'
 import { RefusalReporter } from '../transport/refusal-reporter.ts'
 import { CommandIndex, type LocalCommandOf } from './command-index.ts'
 import { BackupLeases } from './commands/backup-leases.ts'
+import { BackupList } from './commands/backup-list.ts'
 import type { Client } from './connection/client.ts'
 import { ClientLimit } from './connection/client-limit.ts'
 import { Clients } from './connection/clients.ts'
@@ -17,6 +18,7 @@ import { type Asker, Gate } from './gate/gate.ts'
 import { Answers } from './http/answers/answers.ts'
 import { Live } from './live/live.ts'
 import { ScanCursors } from './scan-cursors.ts'
+import { ConsoleSessions } from './security/console-session.ts'
 import { Credentials } from './security/credentials.ts'
 import { AS_ROOT, AS_STRANGER, type Identity } from './security/identity.ts'
 import { Tokens } from './security/tokens.ts'
@@ -45,6 +47,7 @@ export class Door {
   readonly gate: Gate
   readonly live: Live
   readonly backups: BackupLeases
+  readonly backupList: BackupList
   readonly clientLimit: ClientLimit
   readonly tuning: Tuning
   readonly turn: TurnClock
@@ -57,6 +60,7 @@ export class Door {
   readonly startedAtMs: number
   readonly credentials: Credentials
   readonly tokens: Tokens
+  readonly consoleSessions = new ConsoleSessions(this)
   /** Names of those of this node that CONFIG SET has changed since its start. */
   readonly changedParameters = new Set<string>()
   readonly rewriteConfig: (values: ReadonlyMap<string, string | number>) => Promise<void>
@@ -107,6 +111,7 @@ export class Door {
     this.httpReplies = new Answers(this.clock, this.config, this.gate.budget)
     this.live = new Live(options, this.clients.resp)
     this.backups = new BackupLeases(this)
+    this.backupList = new BackupList(this.clock, options.backupPlan ?? (() => null))
     this.clientLimit = new ClientLimit(options.config.maxClients, options.log)
     this.tuning = new Tuning(this.clientLimit)
     this.commands = new CommandIndex<Door>(options.executor.commands.values(), local, this.turn, this.slow)

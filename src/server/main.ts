@@ -7,6 +7,7 @@ import { closeSync, openSync } from 'node:fs'
 import { hostname } from 'node:os'
 import { resolve } from 'node:path'
 import { isatty } from 'node:tty'
+import type { BackupPlan } from '../cluster/backups/plan.ts'
 import type { Node } from '../cluster/node.ts'
 import type { NodeSettings } from '../cluster/node-options.ts'
 import { openNode } from '../cluster/open-node.ts'
@@ -27,7 +28,7 @@ import { LiveConfig, type LiveParts } from './live-config.ts'
 import { type LogLevel, type NodeLog, openLog } from './logging.ts'
 import { machineFigures } from './machine.ts'
 import { warnOfOpenRoot } from './open-root.ts'
-import { buildDate, packageVersion } from './package-file.ts'
+import { buildDate, packageFile, packageVersion } from './package-file.ts'
 import { killSelf } from './seams/kill-self.ts'
 import { realPasswordWork } from './seams/password-work.ts'
 import { RealClock } from './seams/real-clock.ts'
@@ -115,12 +116,13 @@ class NodeProcess {
       fileJobs: new RealJobs(fileJobCatalogModule),
       passwordWork: realPasswordWork(),
     }
+    const backupPlan = backupPlans(() => live.config, seams)
     openNode(
       {
         settings: {
           ...nodeSettings(config),
           clusterSecrets: live.clusterSecrets,
-          backups: backupPlans(() => live.config, seams),
+          backups: backupPlan,
         },
         seams,
         logger: this.#log.logger,
@@ -133,12 +135,17 @@ class NodeProcess {
       (error, node) => {
         if (error !== null) return this.#failToStart(error)
         this.#node = node
-        void this.#openDoors(node, live, tls)
+        void this.#openDoors(node, live, tls, backupPlan)
       },
     )
   }
 
-  async #openDoors(node: Node, live: LiveConfig, tls: NodeTls | null): Promise<void> {
+  async #openDoors(
+    node: Node,
+    live: LiveConfig,
+    tls: NodeTls | null,
+    backupPlan: () => BackupPlan | null,
+  ): Promise<void> {
     const { host, advertiseRedis, advertiseHttp } = this.#config
     const { password, previousPassword } = live.config
     const { logger } = this.#log
@@ -155,9 +162,11 @@ class NodeProcess {
           configFile: this.#configFile,
           commandTimeoutMs: 2 * this.#config.holdMs,
           buildDate: buildDate(),
+          consoleFolder: packageFile('dist/program/console'),
         },
         log: (level, message, fields) => logger[level](message, fields),
         logLevel: this.#log,
+        backupPlan,
         ...(this.#configFile === '' ? {} : { rewriteConfig: new ConfigFile(this.#configFile).rewrite }),
         ...(tls === null ? {} : { tls: tls.ports, certificateEndsMs: () => tls.endsAtMs }),
         acceptPeer: this.#config.hasPeerPort ? null : (socket) => node.acceptPeer(new RealConnection(socket)),

@@ -24,7 +24,7 @@ export interface SourceFile {
 /** Every TypeScript file below src/, sorted by path. */
 export function readSources(root: string): SourceFile[] {
   return filesBelow(root, 'src')
-    .filter((path) => path.endsWith('.ts'))
+    .filter((path) => /\.tsx?$/.test(path))
     .map((path) => readSource(root, path))
 }
 

@@ -19,7 +19,7 @@ import { CorruptError } from '../../storage/store/errors.ts'
 import { type Client, localCommand } from '../client.ts'
 import type { Door } from '../door.ts'
 
-const HELP = errorReply('ERR wanted KVORUM BACKUP BEGIN | READ id table offset length | END id')
+const HELP = errorReply('ERR wanted KVORUM BACKUP BEGIN | READ id table offset length | END id | LIST')
 const NO_CONNECTION = errorReply(
   'ERR KVORUM BACKUP belongs to a connection, and a request has none: use the Redis port',
 )
@@ -29,10 +29,12 @@ export const backup = localCommand('kvorum|backup', {
   group: 'server',
   flags: ['admin', 'noscript', 'loading', 'stale'],
   categories: ['@admin', '@slow', '@dangerous'],
-  syntax: '( BEGIN | READ id:integer table:string offset:integer length:integer | END id:integer )',
+  syntax: '( BEGIN | READ id:integer table:string offset:integer length:integer | END id:integer | LIST )',
   inTransaction: 'refuse',
-  summary: 'Reads the state of one moment as files, which is what kvorum backup does.',
+  summary:
+    'Reads the state of one moment as files, which is what kvorum backup does; LIST tells as JSON what lies in the place of --backup-to.',
   run: (client, [verb, ...args], door) => {
+    if (verb?.toString().toUpperCase() === 'LIST' && args.length === 0) return list(client, door)
     // Nobody could read or end it, and it would keep its tables on this node's disk for a while.
     if (client.speaks === 'http') return NO_CONNECTION
     switch (`${verb?.toString().toUpperCase()} ${args.length}`) {
@@ -78,6 +80,14 @@ function end(client: Client, [number]: readonly Buffer[], door: Door): Buffer {
   if (id === undefined) return HELP
   const missing = door.backups.end(client, id)
   return missing === null ? OK_REPLY : refusal(missing)
+}
+
+function list(client: Client, door: Door): null {
+  return later(client, (answer) =>
+    door.backupList.read((listed) =>
+      answer(listed instanceof Error ? refusal(listed) : textReply(JSON.stringify(listed))),
+    ),
+  )
 }
 
 function natural(word: Buffer | undefined): number | undefined {

@@ -10,7 +10,8 @@ import { peerOf } from '../connection/ends.ts'
 import type { Door } from '../door.ts'
 import type { Asker } from '../gate/gate.ts'
 import type { HttpScope } from '../listener.ts'
-import { authorize, saysWho } from '../security/authorization.ts'
+import { type Authorized, authorize, saysWho } from '../security/authorization.ts'
+import { isFromConsole } from '../security/console-session.ts'
 import { AS_STRANGER, type Identity } from '../security/identity.ts'
 import type { Cors } from './cors.ts'
 import {
@@ -73,13 +74,15 @@ export class Entrance {
   }
 
   /** Whoever sends it. */
-  #requestRefusal(request: IncomingMessage, { isForOwnPages = false }: FastifyContextConfig): Refusal | null {
+  #requestRefusal(request: IncomingMessage, config: FastifyContextConfig): Refusal | null {
+    const { isForOwnPages = false, takesTicket = false } = config
     const { headers, method = '' } = request
     if (hasTwoHosts(request.rawHeaders)) return { code: 'BAD_REQUEST', detail: 'there are two Host headers' }
     if (!this.#isKnown(headers.host)) {
       return { code: 'UNKNOWN_HOST', detail: unknownHost(headers.host) }
     }
     if (
+      !takesTicket &&
       !this.#cors.isAllowed(headers.origin) &&
       isCrossSiteChange(isForOwnPages ? 'POST' : method, headers)
     ) {
@@ -118,10 +121,10 @@ export class Entrance {
     const { newcomer } = this.#door
     const isSilent = authorization === undefined || !saysWho(authorization)
     if (isLogin || (newcomer !== AS_STRANGER && isSilent)) return done(null, newcomer)
-    authorize(this.#door, authorization, peerOf(request.socket), 'access', (who) => {
-      if ('principal' in who) done(null, who)
-      else done(who, AS_STRANGER)
-    })
+    const judged: Authorized = (who) => ('principal' in who ? done(null, who) : done(who, AS_STRANGER))
+    // A browser adds by itself the password that somebody once gave it for another page: the console is its session.
+    if (isFromConsole(request.headers)) this.#door.consoleSessions.authorize(request, judged)
+    else authorize(this.#door, authorization, peerOf(request.socket), 'access', judged)
   }
 }
 

@@ -8,6 +8,9 @@ import type { Door } from '../door.ts'
 
 export const PROBLEM_TYPE = 'application/problem+json'
 
+/** The console sends it with each request. No page of another origin can: it is not among those of cors.ts. */
+export const CONSOLE_HEADER = 'x-kvorum-console'
+
 /** After how many seconds a refusal that may help itself is worth another try: an election takes about one. */
 const RETRY_AFTER_SECONDS = 1
 
@@ -76,11 +79,16 @@ export function prepareProblem(
   extra: Record<string, unknown> = {},
 ): Buffer {
   const { http, retryable } = errors[code]
-  if (http === 401) reply.header('www-authenticate', 'Bearer, Basic realm="kvorum"')
+  if (http === 401) reply.header('www-authenticate', challengeFor(reply))
   if (retryable) reply.header('retry-after', RETRY_AFTER_SECONDS)
   reply.code(http).header('content-type', PROBLEM_TYPE)
   // As bytes: fastify would add a charset to text, and this type has none.
   return Buffer.from(JSON.stringify(problemOf(code, detail, extra)))
+}
+
+/** Offered Basic, a browser would ask for a password by a dialog of its own, in front of the console. */
+function challengeFor({ request }: FastifyReply): string {
+  return CONSOLE_HEADER in request.headers ? 'Bearer' : 'Bearer, Basic realm="kvorum"'
 }
 
 /** A whole response for a socket whose request could not be read; the connection ends with it. */

@@ -9,6 +9,7 @@ import { missingRoutes } from '../compat/kalam/missing-routes.ts'
 import { kvStoreRoutes } from '../compat/kv-store/routes.ts'
 import { vikRoutes } from '../compat/vik/routes.ts'
 import { clusterStatusRoutes } from '../compat/vik/status.ts'
+import { consoleRoutes } from '../console/routes.ts'
 import type { Door } from '../door.ts'
 import { socketRoute } from '../websocket/route.ts'
 import type { HttpCalls } from './call.ts'
@@ -31,6 +32,7 @@ export const routePlugins: readonly RoutePlugin[] = [
   kvStoreRoutes,
   vikRoutes,
   clusterStatusRoutes,
+  consoleRoutes,
 ]
 
 /**

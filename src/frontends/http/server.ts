@@ -55,6 +55,8 @@ declare module 'fastify' {
     right?: string
     /** Pages of other sites may not even read it: nothing else keeps them from reading what a WebSocket brings. */
     isForOwnPages?: boolean
+    /** Pages of any origin may send it: it does nothing without a ticket in its body, which no browser adds. */
+    takesTicket?: boolean
     /** How an API of its own form tells what is refused before its route sees the request; else by a problem. */
     refuse?: (reply: FastifyReply, refusal: Refusal) => void
     /** The media types of patches that the path takes, for `Accept-Patch` (RFC 5789, 3.1). */

@@ -5,6 +5,7 @@
 import { type LiveAccount, throughVerifier } from '../../cluster/accounts/accounts.ts'
 import type { Consistency } from '../../cluster/execute.ts'
 import type { Account } from '../../engine/accounts/account.ts'
+import type { TokenKey } from '../../engine/accounts/token-keys.ts'
 import { hostOf } from '../../transport/address.ts'
 import type { Door } from '../door.ts'
 import type { Refusal } from '../http/safety.ts'
@@ -12,7 +13,15 @@ import { authRefusal, loginRefusal } from './auth-failures.ts'
 import { AS_ROOT, type Identity } from './identity.ts'
 import { logIn } from './login.ts'
 import { STRANGER } from './stranger.ts'
-import { type Bearer, isToken, keyIdOf, type Token, type TokenFailure, type TokenKind } from './tokens.ts'
+import {
+  type Bearer,
+  isToken,
+  keyIdOf,
+  type Terms,
+  type Token,
+  type TokenFailure,
+  type TokenKind,
+} from './tokens.ts'
 
 export type Authorized = (who: Identity | Refusal) => void
 
@@ -48,7 +57,7 @@ function judge(
   const value = header.slice(space + 1).trim()
   if (space <= 0 || value === '') return done(authRefusal('MALFORMED_AUTHORIZATION'))
   const scheme = header.slice(0, space).toLowerCase()
-  if (scheme === 'bearer') return bearer(door, value, peer, kind, done)
+  if (scheme === 'bearer') return authorizeToken(door, value, peer, kind, done)
   const given = scheme === 'basic' ? basicOf(value) : null
   if (given === null) return done(authRefusal('MALFORMED_AUTHORIZATION'))
   authorizePassword(door, given.user, given.password, peer, done, 'stale')
@@ -73,23 +82,36 @@ export function authorizePassword(
   )
 }
 
+/** Whose tokens, and by which key; nothing for root. */
+export type Signing = readonly [bearer?: Bearer, signedBy?: TokenKey]
+
 /** Tokens for who was let in; an error of the cluster when there is no key to sign them. */
 export function issueTokens(
-  { tokens, executor, gate, visitors, clock }: Door,
-  { principal, verifier }: Identity,
+  door: Door,
+  who: Identity,
   done: (issued: Readonly<Record<TokenKind, Token>> | Refusal) => void,
 ): void {
+  signingFor(door, who, (signing) => {
+    if ('code' in signing) return done(signing)
+    const issue = (kind: TokenKind): Token => door.tokens.issue(kind, ...signing)
+    done({ access: issue('access'), refresh: issue('refresh') })
+  })
+}
+
+export function signingFor(
+  { executor, gate, visitors, clock }: Door,
+  { principal, verifier }: Identity,
+  done: (signing: Signing | Refusal) => void,
+): void {
   const { account } = principal
-  if (account === null) return done({ access: tokens.issue('access'), refresh: tokens.issue('refresh') })
+  if (account === null) return done([])
   const { now } = account
   if (now === null) return done(authRefusal('USER_NOT_FOUND'))
   const options = gate.executeOptions(visitors, STRANGER, clock.monotonicMs())
   executor.accounts.tokenKeys(null, options, ([newest], error) => {
     if (newest === undefined) return done({ code: error ?? 'INTERNAL', detail: '' })
     const { name, role, email } = now
-    const bearer = { name, role, email: email === '' ? null : email, password: passwordOf(now, verifier) }
-    const issue = (kind: TokenKind): Token => tokens.issue(kind, bearer, newest)
-    done({ access: issue('access'), refresh: issue('refresh') })
+    done([{ name, role, email: email === '' ? null : email, password: passwordOf(now, verifier) }, newest])
   })
 }
 
@@ -98,8 +120,14 @@ function passwordOf({ incarnation }: Account, verifier: number): string {
   return `${incarnation}.${verifier}`
 }
 
-/** A token, or the password of root itself. */
-function bearer(door: Door, value: string, peer: string, kind: TokenKind, done: Authorized): void {
+/** A token; where programs send it, it may be the password of root itself. */
+export function authorizeToken(
+  door: Door,
+  value: string,
+  peer: string,
+  kind: Terms['kind'],
+  done: Authorized,
+): void {
   const { credentials, tokens, executor, gate, visitors, clock } = door
   const address = hostOf(peer)
   if (!credentials.mayTry(address)) return done(authRefusal('RATE_LIMIT_EXCEEDED'))
@@ -113,10 +141,11 @@ function bearer(door: Door, value: string, peer: string, kind: TokenKind, done: 
     if (typeof read !== 'string') return done(AS_ROOT)
     // Where every password is right, a token of somebody else or of yesterday is none.
     const mayBePassword = read === 'INVALID_SIGNATURE' && (credentials.hasPassword || !isToken(value))
-    const isRight = mayBePassword && credentials.isPassword(Buffer.from(value))
+    const isRight =
+      (kind === 'access' || kind === 'refresh') && mayBePassword && credentials.isPassword(Buffer.from(value))
     return isRight ? done(AS_ROOT) : refuse(read)
   }
-  const consistency = kind === 'access' ? 'stale' : 'linearizable'
+  const consistency = kind === 'refresh' || kind === 'handover' ? 'linearizable' : 'stale'
   const options = gate.executeOptions(visitors, STRANGER, clock.monotonicMs(), consistency)
   executor.accounts.tokenKeys(keyId, options, (keys, error) => {
     if (error !== null) return done({ code: error, detail: '' })

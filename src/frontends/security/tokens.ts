@@ -11,6 +11,9 @@ import type { Credentials } from './credentials.ts'
 /** An access token opens every route, a refresh token gives new ones. */
 export type TokenKind = 'access' | 'refresh'
 
+/** Those of the console (security/console-session.ts): none of them is taken in a header. */
+export type ConsoleKind = 'session' | 'look' | 'handover'
+
 export type TokenFailure =
   | 'INVALID_SIGNATURE'
   | 'UNTRUSTED_ISSUER'
@@ -22,6 +25,13 @@ export type TokenFailure =
 export interface Token {
   readonly text: string
   readonly expiresAtMs: number
+}
+
+/** What a token is good for, how long, and what further claims it has. */
+export interface Terms {
+  readonly kind: TokenKind | ConsoleKind
+  readonly lifeMs: number
+  readonly more?: object
 }
 
 /** Whose token it is. */
@@ -63,20 +73,23 @@ export class Tokens {
 
   /** For root, or for the account of `bearer` by the newest of the replicated keys. */
   issue(kind: TokenKind, bearer = ROOT_BEARER, signedBy: TokenKey | null = null): Token {
-    const nowMs = this.#clock.wallMs()
-    const iat = Math.floor(nowMs / 1000)
-    const exp = iat + LIFE_MS[kind] / 1000
+    return this.issueOn({ kind, lifeMs: LIFE_MS[kind] }, bearer, signedBy)
+  }
+
+  issueOn({ kind, lifeMs, more }: Terms, bearer = ROOT_BEARER, signedBy: TokenKey | null = null): Token {
+    const iat = Math.floor(this.#clock.wallMs() / 1000)
+    const exp = iat + Math.floor(lifeMs / 1000)
     const { name, role, email, password } = bearer
     const times = { iss: ISSUER, iat, exp }
     const claims = { sub: name, username: name, ...times, role, email, token_type: kind, ver: password }
     const header = { alg: 'HS256', typ: 'JWT', ...(signedBy === null ? {} : { kid: String(signedBy.id) }) }
-    const signed = `${encode(header)}.${encode(claims)}`
+    const signed = `${encode(header)}.${encode({ ...more, ...claims })}`
     const key = signedBy?.secret ?? (this.#rootKeys()[0] as Buffer)
     return { text: `${signed}.${sign(signed, key).toString('base64url')}`, expiresAtMs: exp * 1000 }
   }
 
   /** Whose the token is, or why it does not hold. `keys`: the replicated ones, for a token that names one. */
-  read(token: string, kind: TokenKind, keys: readonly TokenKey[] = []): Bearer | TokenFailure {
+  read(token: string, kind: Terms['kind'], keys: readonly TokenKey[] = []): Bearer | TokenFailure {
     const [, header = '', payload = '', signature = ''] = FORM.exec(token) ?? []
     if (header === '' || decode(header).alg !== 'HS256') return 'INVALID_SIGNATURE'
     const given = Buffer.from(signature, 'base64url')
@@ -119,6 +132,11 @@ export function isToken(text: string): boolean {
 export function keyIdOf(token: string): number | null {
   const { kid } = decode(FORM.exec(token)?.[1] ?? '')
   return kid === undefined ? null : Number(kid)
+}
+
+/** What it says: true only of a token that was read without a failure. */
+export function claimsOf(token: string): Readonly<Record<string, unknown>> {
+  return decode(FORM.exec(token)?.[2] ?? '')
 }
 
 function bearerIn(claims: Readonly<Record<string, unknown>>): Bearer {

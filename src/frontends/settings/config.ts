@@ -4,6 +4,7 @@
  */
 
 import type { Socket } from 'node:net'
+import type { BackupPlan } from '../../cluster/backups/plan.ts'
 import type { Executor } from '../../cluster/execute.ts'
 import type { Clock } from '../../lib/clock.ts'
 import { limits } from '../../protocol/limits.ts'
@@ -46,6 +47,8 @@ export interface DoorsConfig {
   readonly configFile: string
   /** Of the program, in ISO 8601; null = it does not know. */
   readonly buildDate: string | null
+  /** Where the built files of the console are; '' = it has none. */
+  readonly consoleFolder: string
   /** How long a command of a RESP client may take before it is given up, in milliseconds (R15). */
   readonly commandTimeoutMs: number
   /** The same of an SQL request, which may read a whole table. */
@@ -81,6 +84,8 @@ export interface DoorsOptions {
   readonly acceptPeer?: ((socket: Socket) => void) | null
   /** CONFIG REWRITE: puts values into the configuration file, by its keys; rejects with what is wrong. */
   readonly rewriteConfig?: (values: ReadonlyMap<string, string | number>) => Promise<void>
+  /** The backups that the node makes by itself, as configured now; null or left out: none. */
+  readonly backupPlan?: () => BackupPlan | null
   /** TLS by port; left out: plain text only. */
   readonly tls?: TlsPorts
   /** When the certificate of the ports ends, in milliseconds since 1970; without TLS there is none. */
@@ -108,6 +113,7 @@ export const defaultDoorsConfig: DoorsConfig = {
   parameters: {},
   configFile: '',
   buildDate: null,
+  consoleFolder: '',
   commandTimeoutMs: 2 * limits.holdMs,
   sqlTimeoutMs: 60_000,
   httpHeadersMs: 10_000,

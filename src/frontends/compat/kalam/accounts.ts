@@ -3,9 +3,8 @@
  * logged in: tokens hold until they expire, or the password that they stand for ends.
  */
 import type { FastifyInstance, FastifyReply } from 'fastify'
-import type { LiveAccount } from '../../../cluster/accounts/accounts.ts'
 import type { RowSink } from '../../../cluster/queries/request.ts'
-import { type Account, isAtLeast } from '../../../engine/accounts/account.ts'
+import type { Account } from '../../../engine/accounts/account.ts'
 import { errorMeaning, errors } from '../../../protocol/errors.ts'
 import { peerOf } from '../../connection/ends.ts'
 import type { Door } from '../../door.ts'
@@ -16,6 +15,7 @@ import { Fields } from '../../http/v1/fields.ts'
 import { jsonBody } from '../../http/v1/txn.ts'
 import { authorize, authorizePassword, issueTokens } from '../../security/authorization.ts'
 import type { Identity } from '../../security/identity.ts'
+import { isAdmin, recordLogin } from '../../security/login-record.ts'
 import { STRANGER } from '../../security/stranger.ts'
 import { ROOT_USER, type Token, type TokenKind } from '../../security/tokens.ts'
 import { sendJson } from '../http.ts'
@@ -26,8 +26,6 @@ const COOKIES: Readonly<Record<TokenKind, string>> = { access: 'kalamdb_auth', r
 const SINCE = "SELECT created_at FROM system.users WHERE user_id = 'root'"
 /** How long a login waits for that date. */
 const SINCE_WAIT_MS = 1_000
-/** How long it waits for its record. */
-const RECORD_WAIT_MS = 1_000
 const ROOT_FIELDS = { id: ROOT_USER.name, username: ROOT_USER.name, role: ROOT_USER.role, email: null }
 const CONFIGURED = 'the password of root is set where the nodes are configured (--password)'
 /** When root came to be, as system.users has it, by the node that has learned it. */
@@ -73,24 +71,6 @@ async function logIn(call: Call): Promise<void> {
   if (!('principal' in who)) return refuseLogin(call.reply, who)
   await recordLogin(call, who)
   return sendTokens(call, who)
-}
-
-/** Admins find their logins in system.audit_log; without a majority, none is written, and they come in all the same. */
-function recordLogin({ door, request }: Call, { principal }: Identity): Promise<void> {
-  const { account } = principal
-  if (!isAdmin(account)) return Promise.resolve()
-  const nowMs = door.clock.monotonicMs()
-  const deadlineMs = nowMs + RECORD_WAIT_MS
-  const options = { ...door.gate.executeOptions(door.visitors, principal, nowMs), deadlineMs }
-  const user = account?.name ?? ROOT_USER.name
-  const address = request.raw.socket.remoteAddress ?? ''
-  const note = { action: 'LOGIN', actor: user, subject: user, target: user, details: '', address }
-  return new Promise((resolve) => door.executor.accounts.audit(note, options, () => resolve()))
-}
-
-/** KalamDB's pages for operators are for these. */
-function isAdmin(account: LiveAccount | null): boolean {
-  return account === null || isAtLeast(account.now?.role ?? 'user', 'dba')
 }
 
 /** By the token of the header, or of the cookie that came with it. Without a password everybody may be root. */

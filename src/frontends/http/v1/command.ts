@@ -22,6 +22,8 @@ import { jsonBody } from './txn.ts'
 /** Commands of the doors that need no connection; every command of the executor is one, too. */
 const ALONE: ReadonlySet<string> = new Set([
   'acl',
+  'client|kill',
+  'client|list',
   'command',
   'config',
   'echo',
@@ -46,7 +48,7 @@ const ALONE: ReadonlySet<string> = new Set([
 ])
 
 /** Those of them that are not sure to be mere reads. */
-const MAY_CHANGE = /^(?:s?publish|sort|kvorum|acl|config|slowlog|latency)\b/
+const MAY_CHANGE = /^(?:s?publish|sort|kvorum|acl|config|slowlog|latency|client\|kill)\b/
 
 interface Wanted {
   readonly entry: CommandEntry
@@ -188,13 +190,14 @@ function find(call: Call, [name, ...rest]: readonly Buffer[]): Wanted {
   const word = name?.toString('latin1').toLowerCase() ?? ''
   const top = call.door.commands.byName.get(word)
   if (top === undefined) throw badRequest('the command', word, 'a command that COMMAND LIST names')
-  if (top.local !== null && top.local.refusal === null && !ALONE.has(word)) {
+  const subName = rest[0]?.toString('latin1').toLowerCase()
+  const isAlone = ALONE.has(word) || ALONE.has(`${word}|${subName}`)
+  if (top.local !== null && top.local.refusal === null && !isAlone) {
     throw new ProblemError(
       'COMMAND_FAILED',
       `${word.toUpperCase()} belongs to a connection, and a request has none: use the Redis port`,
     )
   }
-  const subName = rest[0]?.toString('latin1').toLowerCase()
   if (top.subcommands === null || subName === undefined) return { entry: top, args: rest }
   const entry = top.subcommands.get(subName)
   if (entry === undefined) {

@@ -1,0 +1,60 @@
+/**
+ * The public routes of the own node, through the client library. Where the library would turn values into those of
+ * JavaScript, and so round numbers and forget media types, pages ask by its link.
+ */
+import { Client } from '../../client/client.ts'
+import type { Word } from '../../client/keys/command.ts'
+import { KvorumError } from '../../client/link/error.ts'
+import { Link } from '../../client/link/link.ts'
+import { settingsOf } from '../../client/link/settings.ts'
+import { Subscriptions } from '../../client/link/subscriptions.ts'
+import { asConsole, renewSession } from './session.ts'
+
+/** So long a change whose outcome is unknown is mentioned after a move. */
+const DOUBT_MS = 60_000
+
+const links = new Map<number, Link>()
+let changesUnderWay = 0
+let doubtAtMs = 0
+
+export function linkTo(database = 0): Link {
+  const link = links.get(database) ?? new Link(settingsOf(location.origin, { database, fetch: send }))
+  links.set(database, link)
+  return link
+}
+
+export function clientOf(database = 0): Client {
+  return new Client(linkTo(database))
+}
+
+export function command<T>(...words: readonly Word[]): Promise<T> {
+  return clientOf().command<T>(words)
+}
+
+/** The messages of a watch or a live query as the node sends them. `path` is asked at each connection. */
+export function follow<Message>(path: () => string, signal: AbortSignal): AsyncGenerator<Message> {
+  return new Subscriptions(linkTo()).follow(() => ({ path: path(), message: () => '' }), signal)
+}
+
+/** Every change passes here, so that a page that moves away can tell whether it leaves one behind. */
+export async function changing<T>(work: () => Promise<T>): Promise<T> {
+  changesUnderWay++
+  try {
+    return await work()
+  } catch (error) {
+    if (error instanceof KvorumError && error.outcome === 'unknown') doubtAtMs = Date.now()
+    throw error
+  } finally {
+    changesUnderWay--
+  }
+}
+
+export function isUnsettled(): boolean {
+  return changesUnderWay > 0 || Date.now() - doubtAtMs < DOUBT_MS
+}
+
+async function send(url: string, init: RequestInit): Promise<Response> {
+  const response = await asConsole(url, init)
+  if (response.status === 401) void renewSession()
+  return response
+}

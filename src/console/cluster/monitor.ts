@@ -1,0 +1,104 @@
+/**
+ * Looks at every member once a second: for the figures, and to leave the own node when it fails and another one serves.
+ * Behind a load balancer the own address answers again by itself, and nothing moves.
+ */
+import { sleep } from '../../client/link/scope.ts'
+import { Store } from '../ui/store.ts'
+import type { Look } from '../wire.ts'
+import { boot, places } from './boot.ts'
+import { moveTo } from './move.ts'
+import { addPoint } from './points.ts'
+import { ratesOf } from './rates.ts'
+import { renewSession, session, ticketAgeMs } from './session.ts'
+import type { Seen, View } from './view.ts'
+
+const ROUND_MS = 1_000
+/** A round does not wait longer for the slowest member. */
+const PATIENCE_MS = 700
+const TIMEOUT_MS = 4_000
+/** Older answers count as none. */
+const FRESH_MS = 6_000
+const RENEW_MS = 60_000
+/** Rounds in a row in which another member was ready, and the own one was so. An election must not move the page. */
+const ROUNDS_TO_MOVE = { silent: 3, unready: 8 }
+/** Rounds that the other member gets to answer a move. */
+const MOVE_ROUNDS = 10
+
+export const view = new Store<View>({ own: boot.node, state: 'unknown', members: [] })
+
+export async function monitor(signal: AbortSignal): Promise<void> {
+  const members = new Members()
+  let strikes = 0
+  while (!signal.aborted) {
+    const over = sleep(ROUND_MS, signal)
+    const now = await members.look(signal)
+    if (signal.aborted) return
+    view.set(now)
+    addPoint(now)
+    const other = now.members.find(
+      ({ isReady, origin, node }) => isReady && origin !== '' && node !== now.own,
+    )
+    if (other === undefined || now.state === 'ready' || now.state === 'unknown') strikes = 0
+    else if (++strikes >= ROUNDS_TO_MOVE[now.state]) {
+      strikes = -MOVE_ROUNDS
+      moveTo(other.origin, now.own, now.state)
+    }
+    await over
+  }
+}
+
+class Members {
+  readonly #seen = new Map<string, Seen>()
+  /** Origins that have not answered the last time yet. */
+  readonly #asked = new Set<string>()
+  #own = boot.node
+  #state: View['state'] = 'unknown'
+
+  async look(signal: AbortSignal): Promise<View> {
+    const others = places.filter(({ name }) => name !== this.#own).map(({ origin }) => origin)
+    const asked = ['', ...others].filter((origin) => !this.#asked.has(origin)).map((one) => this.#ask(one))
+    await Promise.race([Promise.all(asked), sleep(PATIENCE_MS, signal)])
+    const members = [...this.#seen.values()].filter(({ atMs }) => Date.now() - atMs < FRESH_MS)
+    return { own: this.#own, state: this.#state, members }
+  }
+
+  async #ask(origin: string): Promise<void> {
+    this.#asked.add(origin)
+    const answer = await lookAt(origin)
+    if (typeof answer !== 'string') this.#note(origin, answer)
+    else {
+      for (const [name, seen] of this.#seen) if (seen.origin === origin) this.#seen.delete(name)
+      if (origin === '' && answer === 'silent') this.#state = 'silent'
+    }
+    const needsTickets = answer === 'refused' || (answer !== 'silent' && ticketAgeMs() > RENEW_MS)
+    if (origin === '' && needsTickets) await renewSession()
+    this.#asked.delete(origin)
+  }
+
+  #note(origin: string, look: Look): void {
+    const before = this.#seen.get(look.node)?.figures
+    const rates = before && look.figures ? ratesOf(before, look.figures) : null
+    this.#seen.set(look.node, { ...look, origin, rates, atMs: Date.now() })
+    if (origin !== '') return
+    this.#own = look.node
+    this.#state = look.isReady ? 'ready' : 'unready'
+  }
+}
+
+/** Whatever else listens where a member should is taken for silence, and never gets the ticket that opens a session. */
+async function lookAt(origin: string): Promise<Look | 'refused' | 'silent'> {
+  try {
+    const response = await fetch(`${origin}/console/look`, {
+      method: 'POST',
+      body: session.value?.lookTicket ?? '',
+      credentials: 'omit',
+      redirect: 'error',
+      signal: AbortSignal.timeout(TIMEOUT_MS),
+    })
+    const look: Look = await response.json()
+    if (response.status === 401 || response.status === 429) return 'refused'
+    return response.ok && look.clusterId === session.value?.clusterId ? look : 'silent'
+  } catch {
+    return 'silent'
+  }
+}

@@ -1,0 +1,34 @@
+/**
+ * Goes on at another member: a form takes the hand-over ticket there, with all that is not saved. The member answers
+ * with its own cookie and the console, on the same page. Nothing of it stands in a URL or in storage.
+ */
+import { drafts } from '../ui/drafts.ts'
+import { isUnsettled } from './api.ts'
+import type { Carried } from './boot.ts'
+import { points } from './points.ts'
+import { session } from './session.ts'
+
+/** Of the 4 MiB that a node takes. */
+const CARRIED_CHARACTERS = 4_000_000
+
+export function moveTo(origin: string, from: string, reason: Carried['reason']): void {
+  const whole: Carried = {
+    ...{ from, reason, isUnsettled: isUnsettled(), isCut: false },
+    drafts: [...drafts],
+    points: points.value,
+  }
+  const choices = [whole, { ...whole, points: [] }, { ...whole, drafts: [], points: [], isCut: true }]
+  const carried = choices.map((choice) => JSON.stringify(choice)).find(fits) ?? ''
+  const action = `${origin}/console${location.hash}`
+  const form = Object.assign(document.createElement('form'), { method: 'post', action, hidden: true })
+  for (const [name, value] of Object.entries({ ticket: session.value?.handoverTicket ?? '', carried })) {
+    form.append(Object.assign(document.createElement('input'), { type: 'hidden', name, value }))
+  }
+  document.body.append(form)
+  form.submit()
+  form.remove()
+}
+
+function fits(carried: string): boolean {
+  return new URLSearchParams({ carried }).toString().length <= CARRIED_CHARACTERS
+}

@@ -1,0 +1,37 @@
+/** Rates and latencies out of two looks at the counts of a node. */
+import { DURATION_BOUNDS } from '../../lib/histogram.ts'
+import type { Figures, Timed } from '../wire.ts'
+
+/** Per second, by bucket. */
+export type Rates = Readonly<Record<Timed, readonly number[]>>
+
+/** Null: the node has started again between the two. */
+export function ratesOf(before: Figures, now: Figures): Rates | null {
+  const seconds = (now.uptimeMs - before.uptimeMs) / 1_000
+  if (before.bootId !== now.bootId || seconds <= 0) return null
+  const of = (kind: Timed): number[] =>
+    now.durations[kind].map((count, at) => (count - (before.durations[kind][at] ?? 0)) / seconds)
+  return { read: of('read'), write: of('write'), sql: of('sql'), sync: of('sync') }
+}
+
+export function sum(values: readonly number[]): number {
+  return values.reduce((total, value) => total + value, 0)
+}
+
+/** The buckets of several nodes as one. */
+export function together(all: readonly Rates[], kind: Timed): number[] {
+  return (all[0]?.[kind] ?? []).map((_, at) => sum(all.map((rates) => rates[kind][at] ?? 0)))
+}
+
+/** In ms, taking values to be spread evenly within their bucket, as Prometheus does; null when there were none. */
+export function quantile(buckets: readonly number[], fraction: number): number | null {
+  let left = sum(buckets) * fraction
+  if (left === 0) return null
+  for (const [at, upper] of DURATION_BOUNDS.entries()) {
+    const inside = buckets[at] ?? 0
+    const lower = DURATION_BOUNDS[at - 1] ?? 0
+    if (inside >= left) return 1_000 * (lower + ((upper - lower) * left) / inside)
+    left -= inside
+  }
+  return 1_000 * (DURATION_BOUNDS.at(-1) as number)
+}

@@ -1,0 +1,76 @@
+/** The cluster as this browser has last heard of it, and what that comes to in words. */
+import { counted } from '../text/format.ts'
+import type { Figures, Look } from '../wire.ts'
+import type { Rates } from './rates.ts'
+
+/** As /readyz has it: a member that lacks more is not ready. */
+const LAG_MAX = 10_000
+
+export interface Seen extends Look {
+  /** Where it answered; '' = at the page's own address. */
+  readonly origin: string
+  readonly atMs: number
+  readonly rates: Rates | null
+}
+
+export interface View {
+  /** Who last answered at the page's own address: behind a load balancer that changes. */
+  readonly own: string
+  readonly state: 'unknown' | 'ready' | 'unready' | 'silent'
+  /** Those that answer. */
+  readonly members: readonly Seen[]
+}
+
+export type Tone = 'good' | 'warn' | 'bad' | 'plain'
+
+export interface Verdict {
+  readonly tone: Tone
+  readonly title: string
+  readonly text: string
+  readonly warnings: readonly string[]
+}
+
+/** Of the member that knows best: a leader with a majority, else whoever has one. */
+export function bestFigures({ members }: View): Figures | null {
+  const rank = ({ quorum, role }: Figures): number => 2 * Number(quorum) + Number(role === 'leader')
+  const all = members.flatMap(({ figures }) => figures ?? [])
+  return all.toSorted((a, b) => rank(b) - rank(a) || b.term - a.term)[0] ?? null
+}
+
+export function verdictOf(view: View): Verdict {
+  const best = bestFigures(view)
+  if (best === null) return withoutFigures(view)
+  const warnings = warningsOf(view, best)
+  const voters = best.peers.filter(({ isVoter }) => isVoter)
+  const up = voters.filter(({ isUp }) => isUp).length
+  const majority = Math.floor(voters.length / 2) + 1
+  const standing = `${up} of ${counted(voters.length, 'voter')} up`
+  const say = (tone: Tone, title: string, text: string): Verdict => ({ tone, title, text, warnings })
+  if (best.role === 'forming') return say('warn', 'Forming', 'The cluster waits for its founders.')
+  if (!best.quorum) return say('bad', 'No majority', `${standing}. Writes are refused until ${majority} are.`)
+  if (best.leader === '') return say('warn', 'Electing a leader', `${standing}. Writes wait for the outcome.`)
+  const spare = up - majority
+  const margin = spare > 0 ? `It survives ${counted(spare, 'failure')}.` : 'It survives no failure.'
+  const text = `${best.leader} leads, ${standing}. ${margin}`
+  const down = best.peers.filter(({ isUp }) => !isUp).map(({ name }) => name)
+  if (down.length > 0) return say('warn', `Serving without ${down.join(', ')}`, text)
+  return warnings.length > 0 ? say('warn', 'Needs attention', text) : say('good', 'Healthy', text)
+}
+
+function withoutFigures({ own, state }: View): Verdict {
+  const say = (tone: Tone, title: string, text: string): Verdict => ({ tone, title, text, warnings: [] })
+  if (state === 'unknown') return say('plain', 'Connecting', `Asking ${own}.`)
+  if (state === 'silent') return say('bad', 'No answer', `${own} does not answer.`)
+  const text = 'The figures of the cluster are for accounts that may give INFO.'
+  return state === 'ready' ? say('good', `${own} is serving`, text) : say('bad', `${own} is not ready`, text)
+}
+
+function warningsOf({ members }: View, { peers, backups }: Figures): string[] {
+  const behind = peers.filter(({ isUp, lag }) => isUp && (lag ?? 0) > LAG_MAX)
+  return [
+    ...members.flatMap(({ node, figures }) => figures?.reasons.map((reason) => `${node}: ${reason}`) ?? []),
+    ...behind.map(({ name, lag }) => `${name} is ${counted(lag ?? 0, 'entry', 'entries')} behind`),
+    ...(backups.isFailing ? ['The last backup failed: the log of the leader says why'] : []),
+    ...(backups.damaged > 0 ? [`The backups have ${counted(backups.damaged, 'damaged file')}`] : []),
+  ]
+}

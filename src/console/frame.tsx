@@ -1,0 +1,156 @@
+/** What surrounds every page: the navigation, who is logged in at which node, and what has happened to that node. */
+import type { ComponentType } from 'preact'
+import { useEffect, useErrorBoundary, useRef, useState } from 'preact/hooks'
+import { type Carried, carried, places } from './cluster/boot.ts'
+import { monitor, view } from './cluster/monitor.ts'
+import { logOut } from './cluster/session.ts'
+import { verdictOf } from './cluster/view.ts'
+import { Accounts } from './pages/accounts.tsx'
+import { Backups } from './pages/backups.tsx'
+import { Clients } from './pages/clients.tsx'
+import { Keys } from './pages/keys/keys.tsx'
+import { Members } from './pages/members.tsx'
+import { Overview } from './pages/overview.tsx'
+import { Slow } from './pages/slow.tsx'
+import { Sql } from './pages/sql/sql.tsx'
+import { useAction, useTask } from './ui/hooks.ts'
+import { Button, Empty, Logo, PageHead, Problem, Text } from './ui/parts.tsx'
+import { hrefOf, route } from './ui/route.ts'
+import { type Destination, Shortcuts } from './ui/shortcuts.tsx'
+import { useStore } from './ui/store.ts'
+import { switchTheme } from './ui/theme.ts'
+import type { Session } from './wire.ts'
+
+const PAGES: readonly (Destination & { readonly Page: ComponentType })[] = [
+  { name: 'overview', title: 'Overview', letter: 'o', Page: Overview },
+  { name: 'members', title: 'Members', letter: 'm', Page: Members },
+  { name: 'keys', title: 'Keys', letter: 'k', Page: Keys },
+  { name: 'sql', title: 'SQL', letter: 'q', Page: Sql },
+  { name: 'accounts', title: 'Accounts', letter: 'a', Page: Accounts },
+  { name: 'backups', title: 'Backups', letter: 'b', Page: Backups },
+  { name: 'slow', title: 'Slow commands', letter: 's', Page: Slow },
+  { name: 'clients', title: 'Clients', letter: 'c', Page: Clients },
+]
+
+const REASONS: Readonly<Record<Carried['reason'], string>> = {
+  silent: 'stopped answering',
+  unready: 'stopped serving',
+  chosen: 'was left',
+}
+
+export function Frame({ who }: { who: Session }) {
+  const { page } = useStore(route)
+  const { title, Page } = PAGES.find(({ name }) => name === page) ?? { title: 'Not found', Page: NotFound }
+  const main = useRef<HTMLElement>(null)
+  const leaving = useAction()
+  useTask(who.user, monitor)
+  useEffect(() => {
+    document.title = `${title} · Kvorum`
+    if (!main.current?.contains(document.activeElement)) main.current?.focus({ preventScroll: true })
+  }, [title])
+  return (
+    <div class="frame">
+      <header class="side">
+        <Logo />
+        <nav aria-label="Pages">
+          {PAGES.map((one) => (
+            <a key={one.name} href={hrefOf(one.name)} aria-current={one.name === page ? 'page' : undefined}>
+              {one.title}
+            </a>
+          ))}
+        </nav>
+        <Standing who={who} />
+        <div class="tools">
+          <Button kind="quiet" onClick={switchTheme}>
+            Theme
+          </Button>
+          <Shortcuts pages={PAGES} />
+          {who.hasPassword && (
+            <Button kind="quiet" onClick={() => leaving.run(logOut)}>
+              Log out
+            </Button>
+          )}
+        </div>
+      </header>
+      <main ref={main} tabIndex={-1}>
+        <Problem error={leaving.error} />
+        <Moved />
+        <Outage />
+        <Guarded key={page} Page={Page} />
+      </main>
+    </div>
+  )
+}
+
+/** A page that fails leaves the others, and the way to another node. */
+function Guarded({ Page }: { Page: ComponentType }) {
+  const [error] = useErrorBoundary()
+  return error ? <Problem error={error} isRead /> : <Page />
+}
+
+function Standing({ who }: { who: Session }) {
+  const now = useStore(view)
+  const { tone, title } = verdictOf(now)
+  return (
+    <a class="standing" href={hrefOf('overview')}>
+      <span class={`dot ${tone}`}>
+        <Text of={title} />
+      </span>
+      <small>
+        <Text of={who.user} /> at <Text of={now.own} />
+      </small>
+    </a>
+  )
+}
+
+function Moved() {
+  const [isShown, setShown] = useState(true)
+  if (carried === null || !isShown) return null
+  const { from, reason, isUnsettled, isCut } = carried
+  if (reason === 'chosen' && !isUnsettled && !isCut) return null
+  return (
+    <div class="notice warn" role="status">
+      <div>
+        <Text of={`${from} ${REASONS[reason]}, so the console has moved to ${view.value.own}.`} />
+        {isUnsettled && (
+          <small>
+            A change was under way. It may or may not have taken effect: look before you repeat it.
+          </small>
+        )}
+        {isCut && <small>What you had not saved was too large to take along.</small>}
+      </div>
+      <Button onClick={() => setShown(false)}>Dismiss</Button>
+    </div>
+  )
+}
+
+function Outage() {
+  const { own, state } = useStore(view)
+  if (state !== 'silent') return null
+  const others = places.filter(({ name }) => name !== own)
+  return (
+    <div class="notice bad" role="alert">
+      <div>
+        <Text of={`${own} does not answer. The console goes on as soon as it or another member does.`} />
+        <small>
+          {others.map(({ name, origin }) => (
+            <a key={name} href={`${origin}/console${location.hash}`} target="_blank" rel="noreferrer">
+              Open <Text of={name} />
+            </a>
+          ))}
+        </small>
+      </div>
+    </div>
+  )
+}
+
+function NotFound() {
+  return (
+    <>
+      <PageHead title="Not found" />
+      <Empty title="The console has no such page">
+        <a href={hrefOf('overview')}>Go to the overview</a>
+      </Empty>
+    </>
+  )
+}

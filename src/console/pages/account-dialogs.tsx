@@ -1,0 +1,116 @@
+/** Making, changing and dropping an account: one statement or command each, so that none is half done. */
+import { useState } from 'preact/hooks'
+import { command } from '../cluster/api.ts'
+import { runSql } from '../cluster/sql.ts'
+import { bytesOf } from '../text/bytes.ts'
+import { literal } from '../text/statements.ts'
+import { ConfirmDialog, Field, FormDialog } from '../ui/dialog.tsx'
+
+const ROLES = ['user', 'service', 'dba', 'system']
+const ROLE_HINT = 'user and service have no right to keys until rules give one; dba and system have all.'
+/** Takes all rights away; passwords stay. */
+const NO_RIGHTS = ['resetkeys', 'resetchannels', 'clearselectors', '-@all']
+
+export interface Account {
+  readonly name: string
+  readonly role: string
+  /** Null for who may not read them. */
+  readonly rules: string | null
+  /** Why it cannot log in now, or ''. */
+  readonly bar: string
+}
+
+export type AccountTask =
+  | { readonly kind: 'create' }
+  | { readonly kind: 'role' | 'rules'; readonly account: Account }
+  | { readonly kind: 'password' | 'drop'; readonly name: string }
+
+interface Ends {
+  readonly onClose: () => void
+  readonly onDone: () => void
+}
+
+export function AccountDialog({ task, ...ends }: Ends & { task: AccountTask }) {
+  switch (task.kind) {
+    case 'create':
+      return <Create {...ends} />
+    case 'role':
+      return <Role account={task.account} {...ends} />
+    case 'rules':
+      return <Rules account={task.account} {...ends} />
+    case 'password':
+      return <Password name={task.name} {...ends} />
+    case 'drop':
+      return <Drop name={task.name} {...ends} />
+  }
+}
+
+function Create({ onClose, onDone }: Ends) {
+  const [name, setName] = useState('')
+  const [password, setPassword] = useState('')
+  const [role, setRole] = useState('user')
+  const create = () =>
+    runSql(`CREATE USER ${literal(name)} WITH PASSWORD ${literal(password)} ROLE ${role}`).then(onDone)
+  return (
+    <FormDialog title="New account" verb="Create" onClose={onClose} onSubmit={create}>
+      <Field label="Name" value={name} onInput={setName} isRequired />
+      <Field label="Password" kind="new-password" value={password} onInput={setPassword} isRequired />
+      <Field label="Role" choices={ROLES} value={role} onInput={setRole} hint={ROLE_HINT} />
+    </FormDialog>
+  )
+}
+
+function Role({ account, onClose, onDone }: Ends & { account: Account }) {
+  const [role, setRole] = useState(account.role)
+  const save = () => runSql(`ALTER USER ${literal(account.name)} SET ROLE ${role}`).then(onDone)
+  return (
+    <FormDialog title={`Role of ${account.name}`} verb="Save" onClose={onClose} onSubmit={save}>
+      <Field label="Role" choices={ROLES} value={role} onInput={setRole} hint={ROLE_HINT} />
+    </FormDialog>
+  )
+}
+
+function Rules({ account, onClose, onDone }: Ends & { account: Account }) {
+  const [rules, setRules] = useState(account.rules ?? '')
+  const words = rules
+    .split(/[ \t\n]+/)
+    .filter(Boolean)
+    .map(bytesOf)
+  const save = () => command('ACL', 'SETUSER', account.name, ...NO_RIGHTS, ...words).then(onDone)
+  const hint =
+    'Those of Redis: ~cart:* opens keys, &news channels, +@read or +set commands. They replace the former ones.'
+  return (
+    <FormDialog title={`Rules of ${account.name}`} verb="Save" onClose={onClose} onSubmit={save}>
+      <Field label="Rules" kind="lines" value={rules} onInput={setRules} hint={hint} />
+    </FormDialog>
+  )
+}
+
+function Password({ name, onClose, onDone }: Ends & { name: string }) {
+  const [password, setPassword] = useState('')
+  const [again, setAgain] = useState('')
+  const save = () => runSql(`ALTER USER ${literal(name)} SET PASSWORD ${literal(password)}`).then(onDone)
+  const hint = 'Whoever came by the old one is cut off, this console too.'
+  return (
+    <FormDialog
+      title={`Password of ${name}`}
+      verb="Save"
+      isOff={password !== again}
+      onClose={onClose}
+      onSubmit={save}
+    >
+      <Field label="New password" kind="new-password" value={password} onInput={setPassword} isRequired />
+      <Field label="Once more" kind="new-password" value={again} onInput={setAgain} hint={hint} />
+    </FormDialog>
+  )
+}
+
+function Drop({ name, onClose, onDone }: Ends & { name: string }) {
+  const drop = () => runSql(`DROP USER ${literal(name)}`).then(onDone)
+  return (
+    <ConfirmDialog title="Drop an account" name={name} verb="Drop" onClose={onClose} onSubmit={drop}>
+      It is cut off at once. For 30 days <code>ALTER USER … RESTORE</code> brings it back; then its own rows
+      are erased.
+    </ConfirmDialog>
+  )
+}

@@ -1,0 +1,140 @@
+/** The accounts with their roles and rules, and what was done lately. */
+import { useState } from 'preact/hooks'
+import { type Key, sql } from '../../client/web.ts'
+import { clientOf, command } from '../cluster/api.ts'
+import { session } from '../cluster/session.ts'
+import { written } from '../text/bytes.ts'
+import { moment, NONE } from '../text/format.ts'
+import { useLoad } from '../ui/hooks.ts'
+import { Badge, Button, Card, Empty, isForbidden, PageHead, Shown, Text } from '../ui/parts.tsx'
+import { Table, type TableColumn } from '../ui/table.tsx'
+import { type Account, AccountDialog, type AccountTask } from './account-dialogs.tsx'
+
+const ROOT = 'root'
+const USERS = sql`SELECT username, role, locked_until FROM system.users WHERE deleted_at IS NULL ORDER BY username`
+const AUDIT = sql`SELECT last_timestamp, actor_username, action, target, details, ip_address
+  FROM system.audit_log ORDER BY last_timestamp DESC LIMIT 50`
+
+type Done = Readonly<Record<string, string | null>> & { readonly last_timestamp: Date }
+
+const said = (name: string) => (done: Done) => <Text of={done[name] || NONE} max={200} />
+
+const AUDIT_COLUMNS: readonly TableColumn<Done>[] = [
+  { title: 'When', cell: (done) => moment(done.last_timestamp.getTime()) },
+  { title: 'Who', cell: said('actor_username') },
+  { title: 'Did', kind: 'code', cell: said('action') },
+  { title: 'To', cell: said('target') },
+  { title: 'Details', kind: 'wide', cell: said('details') },
+  { title: 'From', kind: 'code', cell: said('ip_address') },
+]
+
+export function Accounts() {
+  const accounts = useLoad('accounts', listAccounts)
+  const audit = useLoad('audit', (signal) => clientOf().query<Done>(AUDIT, { signal }))
+  const [task, setTask] = useState<AccountTask | null>(null)
+  const { user = ROOT, hasPassword } = session.value ?? {}
+  const changed = (): void => {
+    accounts.reload()
+    audit.reload()
+  }
+  return (
+    <>
+      <PageHead title="Accounts" text="The role says what SQL allows; the rules say which keys and commands.">
+        {user !== ROOT && (
+          <Button onClick={() => setTask({ kind: 'password', name: user })}>Change my password</Button>
+        )}
+        <Button
+          kind="primary"
+          isOff={isForbidden(accounts.error)}
+          onClick={() => setTask({ kind: 'create' })}
+        >
+          New account
+        </Button>
+      </PageHead>
+      {!hasPassword && (
+        <p class="notice warn">
+          root has no password: who reaches this cluster may do everything, until its nodes are given one.
+        </p>
+      )}
+      <div class="card">
+        <Shown of={accounts}>
+          {(rows) => (
+            <Table label="Accounts" columns={columnsOf(setTask)} rows={rows} keyOf={({ name }) => name} />
+          )}
+        </Shown>
+      </div>
+      {!isForbidden(audit.error) && (
+        <Card title="What was done lately" aside={<code>system.audit_log</code>}>
+          <Shown of={audit}>
+            {(rows) =>
+              rows.length === 0 ? (
+                <Empty title="Nothing yet" />
+              ) : (
+                <Table label="Audit log" columns={AUDIT_COLUMNS} rows={rows} />
+              )
+            }
+          </Shown>
+        </Card>
+      )}
+      {task && <AccountDialog task={task} onClose={() => setTask(null)} onDone={changed} />}
+    </>
+  )
+}
+
+function columnsOf(begin: (task: AccountTask) => void): TableColumn<Account>[] {
+  const button = (title: string, { name }: Account, task: AccountTask) => (
+    <Button kind="quiet" label={`${title}: ${name}`} onClick={() => begin(task)}>
+      {title}
+    </Button>
+  )
+  const actions = (account: Account) =>
+    account.name === ROOT ? (
+      <small>Set where the nodes are configured</small>
+    ) : (
+      <>
+        {button('Role', account, { kind: 'role', account })}
+        {account.rules !== null && button('Rules', account, { kind: 'rules', account })}
+        {button('Password', account, { kind: 'password', name: account.name })}
+        {button('Drop', account, { kind: 'drop', name: account.name })}
+      </>
+    )
+  return [
+    {
+      title: 'Name',
+      cell: ({ name }) => (
+        <b>
+          <Text of={name} />
+        </b>
+      ),
+    },
+    {
+      title: 'Role',
+      cell: ({ role, bar }) => (
+        <>
+          <Badge>{role}</Badge> {bar && <Badge tone="bad">{bar}</Badge>}
+        </>
+      ),
+    },
+    { title: 'Rules', kind: 'wide', cell: ({ rules }) => <Text of={rules ?? NONE} /> },
+    { title: 'Actions', kind: 'actions', cell: actions },
+  ]
+}
+
+async function listAccounts(signal: AbortSignal): Promise<Account[]> {
+  const [users, lines] = await Promise.all([
+    clientOf().query<{ username: string; role: string; locked_until: Date | null }>(USERS, { signal }),
+    command<Key[]>('ACL', 'LIST').catch((error: unknown) =>
+      isForbidden(error) ? [] : Promise.reject(error),
+    ),
+  ])
+  // 'user NAME on #… ~cart:* +@read'
+  const acl = new Map(
+    lines.map((line) => written(line).split(' ')).map(([, name, ...words]) => [name, words]),
+  )
+  return users.map(({ username: name, role, locked_until: lockedUntil }) => {
+    const words = acl.get(name === ROOT ? 'default' : written(name))
+    const rules = words?.filter((word) => !/^(on|off|nopass|resetchannels|#.*)$/.test(word)).join(' ') ?? null
+    const isLocked = (lockedUntil?.getTime() ?? 0) > Date.now()
+    return { name, role, rules, bar: words?.includes('off') ? 'off' : isLocked ? 'locked' : '' }
+  })
+}

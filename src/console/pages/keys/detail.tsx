@@ -1,0 +1,143 @@
+/** One key: what is known of it, its lifetime, its value or its elements, and deleting it. */
+import { useEffect, useState } from 'preact/hooks'
+import { clientOf } from '../../cluster/api.ts'
+import { bytesOf } from '../../text/bytes.ts'
+import { count, moment, parseLifetime, size, span } from '../../text/format.ts'
+import { ConfirmDialog, Field, FormDialog } from '../../ui/dialog.tsx'
+import { useLoad, useNow } from '../../ui/hooks.ts'
+import { Button, Empty, Shown, Text } from '../../ui/parts.tsx'
+import { hrefWith, setParams } from '../../ui/route.ts'
+import { COLLECTIONS } from './collections.ts'
+import { Elements } from './elements.tsx'
+import { type Item, type Place, readItem, typeOf } from './item.ts'
+import type { KeyRow } from './key-list.ts'
+import { Value } from './value.tsx'
+
+interface DetailProps {
+  readonly place: Place
+  /** Another number: it may have changed. */
+  readonly changes: number
+  /** Null: it is gone. */
+  readonly onRead: (row: KeyRow | null) => void
+}
+
+export function Detail({ place, changes, onRead }: DetailProps) {
+  const { name } = place
+  const loaded = useLoad('item', (signal) => readItem(place, signal))
+  const [asked, setAsked] = useState<'lifetime' | 'delete' | null>(null)
+  const [seenChanges] = useState(changes)
+  const { value: item, reload } = loaded
+  const close = (): void => setAsked(null)
+  useEffect(() => void (changes !== seenChanges && reload()), [changes])
+  useEffect(() => {
+    if (item !== undefined) onRead(item && { name, type: typeOf(item), endsAtMs: item.endsAtMs })
+  }, [item])
+  const remove = async (): Promise<void> => {
+    await clientOf(place.database).delete(bytesOf(name))
+    onRead(null)
+    setParams({ key: undefined })
+  }
+  return (
+    <section class="card detail" aria-label="Chosen key">
+      <header>
+        <a class="back" href={hrefWith({ key: undefined })}>
+          ← All keys
+        </a>
+        <h2>
+          <code>{name === '' ? '(empty name)' : <Text of={name} />}</code>
+        </h2>
+        <div class="actions">
+          <Button isOff={!item} onClick={() => setAsked('lifetime')}>
+            Lifetime
+          </Button>
+          <Button kind="danger" isOff={!item} onClick={() => setAsked('delete')}>
+            Delete
+          </Button>
+        </div>
+      </header>
+      <Shown of={loaded}>{(found) => <Content place={place} item={found} reload={reload} />}</Shown>
+      {asked === 'lifetime' && item && <Lifetime place={place} item={item} onClose={close} onDone={reload} />}
+      {asked === 'delete' && (
+        <ConfirmDialog title="Delete a key" name={name} verb="Delete" onClose={close} onSubmit={remove}>
+          It is gone with all that it holds. Only a backup brings it back.
+        </ConfirmDialog>
+      )}
+    </section>
+  )
+}
+
+function Content({ place, item, reload }: { place: Place; item: Item | null; reload: () => void }) {
+  if (item === null)
+    return (
+      <Empty title="There is no such key">It was deleted, its lifetime has ended, or it never was.</Empty>
+    )
+  const type = typeOf(item)
+  const collection = COLLECTIONS[type]
+  return (
+    <>
+      <Facts item={item} />
+      {collection === undefined ? (
+        <Value place={place} item={item} reload={reload} />
+      ) : (
+        <Elements
+          key={type}
+          place={place}
+          collection={collection}
+          revision={item.revision}
+          onChanged={reload}
+        />
+      )}
+    </>
+  )
+}
+
+function Facts({ item }: { item: Item }) {
+  const leftMs = (item.endsAtMs ?? Number.POSITIVE_INFINITY) - useNow()
+  const facts = {
+    Type: item.members === undefined && item.type !== null ? item.type : typeOf(item),
+    Size: item.members === undefined ? size(item.bytes.length) : count(item.members),
+    Lifetime: item.endsAtMs === null ? 'for ever' : leftMs > 0 ? `${span(leftMs)} left` : 'ended',
+    Revision: count(item.revision),
+    Changed: moment(Date.parse(item.updated_at)),
+  }
+  return (
+    <dl class="meta">
+      {Object.entries(facts).map(([title, value]) => (
+        <div key={title}>
+          <dt>{title}</dt>
+          <dd>
+            <Text of={value} />
+          </dd>
+        </div>
+      ))}
+    </dl>
+  )
+}
+
+function Lifetime({
+  place,
+  item,
+  onClose,
+  onDone,
+}: {
+  place: Place
+  item: Item
+  onClose: () => void
+  onDone: () => void
+}) {
+  const [text, setText] = useState(item.endsAtMs === null ? '' : span(item.endsAtMs - Date.now()))
+  const save = async (): Promise<void> => {
+    await clientOf(place.database).expire(bytesOf(place.name), parseLifetime(text))
+    onDone()
+  }
+  return (
+    <FormDialog title="Lifetime" verb="Set" onClose={onClose} onSubmit={save}>
+      <Field
+        label="Ends in"
+        value={text}
+        onInput={setText}
+        hint="90s, 15m, 2h or 7d: then the key is deleted. Empty: it stays."
+      />
+    </FormDialog>
+  )
+}

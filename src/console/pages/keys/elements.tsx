@@ -1,0 +1,178 @@
+/** The elements of a hash, list, set, sorted set or stream: a page of them, and dialogs that add, edit and remove one. */
+import { useEffect, useState } from 'preact/hooks'
+import type { Word } from '../../../client/web.ts'
+import { clientOf } from '../../cluster/api.ts'
+import { bytesOf } from '../../text/bytes.ts'
+import { ConfirmDialog, Field, FormDialog } from '../../ui/dialog.tsx'
+import { useDraft } from '../../ui/drafts.ts'
+import { useLoad } from '../../ui/hooks.ts'
+import { Button, Empty, Shown, Text } from '../../ui/parts.tsx'
+import { Table, type TableColumn } from '../../ui/table.tsx'
+import type { Collection, Element } from './collections.ts'
+import { EDITED_BYTES, type Place } from './item.ts'
+
+interface Task extends Element {
+  readonly kind: 'add' | 'change' | 'remove'
+  /** The value that it had when it was chosen. */
+  readonly old: string
+}
+
+interface ElementsProps {
+  readonly place: Place
+  readonly collection: Collection
+  readonly revision: number
+  readonly onChanged: () => void
+}
+
+export function Elements({ place, collection, revision, onChanged }: ElementsProps) {
+  /** Of the pages before this one, and of this one. */
+  const [cursors, setCursors] = useState<readonly string[]>([''])
+  const [task, setTask] = useDraft<Task>(`${collection.noun} ${place.database} ${place.name}`)
+  const [firstRevision] = useState(revision)
+  const cursor = cursors.at(-1) ?? ''
+  const client = clientOf(place.database)
+  const page = useLoad(cursor, (signal) =>
+    collection.page((words) => client.command(words, { signal }), bytesOf(place.name), cursor),
+  )
+  const next = page.value?.next ?? null
+  useEffect(() => void (revision !== firstRevision && page.reload()), [revision])
+  return (
+    <>
+      <Shown of={page}>
+        {({ elements }) =>
+          elements.length === 0 ? (
+            <Empty title="Nothing on this page" />
+          ) : (
+            <Table label="Elements" columns={columnsOf(collection, setTask)} rows={elements} />
+          )
+        }
+      </Shown>
+      <footer class="actions">
+        <small>Page {cursors.length}</small>
+        <Button isOff={cursors.length === 1} onClick={() => setCursors(cursors.slice(0, -1))}>
+          Previous
+        </Button>
+        <Button isOff={next === null} onClick={() => setCursors([...cursors, next ?? ''])}>
+          Next
+        </Button>
+        <Button kind="primary" onClick={() => setTask({ kind: 'add', name: '', value: '', old: '' })}>
+          Add {collection.noun}
+        </Button>
+      </footer>
+      {task && (
+        <TaskDialog
+          place={place}
+          collection={collection}
+          task={task}
+          onTask={setTask}
+          onChanged={onChanged}
+        />
+      )}
+    </>
+  )
+}
+
+function columnsOf(
+  { titles: [name, value], change }: Collection,
+  begin: (task: Task) => void,
+): TableColumn<Element>[] {
+  const button = (title: string, kind: Task['kind'], element: Element) => (
+    <Button
+      kind="quiet"
+      label={`${title} ${element.name.slice(0, 100)}`}
+      onClick={() => begin({ ...element, kind, old: element.value })}
+    >
+      {title}
+    </Button>
+  )
+  const actions = (element: Element) => (
+    <>
+      {change && element.value.length <= EDITED_BYTES && button('Edit', 'change', element)}
+      {button('Remove', 'remove', element)}
+    </>
+  )
+  return [
+    {
+      title: name,
+      kind: value === null ? 'wide' : 'code',
+      cell: (element) => <Text of={element.name} max={200} />,
+    },
+    ...(value === null
+      ? []
+      : [
+          {
+            title: value,
+            kind: 'wide',
+            cell: (one: Element) => <Text of={one.value} max={500} hasLines />,
+          } as const,
+        ]),
+    { title: 'Actions', kind: 'actions', cell: actions },
+  ]
+}
+
+interface TaskProps extends Omit<ElementsProps, 'revision'> {
+  readonly task: Task
+  readonly onTask: (task: Task | null) => void
+}
+
+function TaskDialog({ place, collection, task, onTask, onChanged }: TaskProps) {
+  const { noun, asked, add, change, remove } = collection
+  const key = bytesOf(place.name)
+  const seen = { name: task.name, value: task.old }
+  const onClose = (): void => onTask(null)
+  const give = (words: readonly Word[], refusal: string) => async (): Promise<void> => {
+    const reply = await clientOf(place.database).command(words)
+    onChanged()
+    if (reply === 0) throw new Error(refusal)
+  }
+  const stale = `Nothing was done: the ${noun} has changed or gone since it was shown`
+  if (task.kind === 'remove') {
+    return (
+      <ConfirmDialog
+        title={`Remove one ${noun}`}
+        name={task.name}
+        verb="Remove"
+        onClose={onClose}
+        onSubmit={give(remove(key, seen), stale)}
+      >
+        It is taken out of <Text of={place.name} max={100} />.
+      </ConfirmDialog>
+    )
+  }
+  const isNew = task.kind === 'add' || change === undefined
+  const submit = isNew
+    ? give(add(key, task), `There is such a ${noun} already`)
+    : give(change(key, seen, task.value), stale)
+  return (
+    <FormDialog
+      title={isNew ? `Add one ${noun}` : `Edit ${noun} ${task.name.slice(0, 100)}`}
+      verb="Save"
+      onClose={onClose}
+      onSubmit={submit}
+    >
+      <ElementFields
+        asked={isNew ? asked : [null, asked[1]]}
+        element={task}
+        onInput={(part) => onTask({ ...task, ...part })}
+      />
+    </FormDialog>
+  )
+}
+
+interface FieldsProps {
+  readonly asked: Collection['asked']
+  readonly element: Element
+  readonly onInput: (part: Partial<Element>) => void
+}
+
+export function ElementFields({ asked: [nameLabel, valueLabel], element, onInput }: FieldsProps) {
+  const form = valueLabel === 'Score' ? {} : ({ kind: 'lines', hint: '\\xNN stands for one byte.' } as const)
+  return (
+    <>
+      {nameLabel && <Field label={nameLabel} value={element.name} onInput={(name) => onInput({ name })} />}
+      {valueLabel && (
+        <Field label={valueLabel} {...form} value={element.value} onInput={(value) => onInput({ value })} />
+      )}
+    </>
+  )
+}

@@ -1,0 +1,76 @@
+/** Reading and writing one key as the bytes that it is. Names and values are text as text/bytes.ts writes it. */
+import type { ItemJson } from '../../../client/keys/entry.ts'
+import { keyJson } from '../../../client/keys/key.ts'
+import { durationOf } from '../../../client/keys/operations.ts'
+import { fromBase64, toBase64, utf8 } from '../../../client/link/bytes.ts'
+import { linkTo } from '../../cluster/api.ts'
+import { bytesOf } from '../../text/bytes.ts'
+
+/** A larger value is not edited here. */
+export const EDITED_BYTES = 256 * 1024
+
+export interface Place {
+  readonly database: number
+  readonly name: string
+}
+
+export interface Item extends ItemJson {
+  readonly bytes: Uint8Array
+  /** When its lifetime ends, by the clock of this browser. */
+  readonly endsAtMs: number | null
+}
+
+export interface Put {
+  readonly bytes: Uint8Array
+  readonly type: string | null
+  /** That the key must have; 0: it must not exist. */
+  readonly revision: number
+  /** Null: it keeps the lifetime that it has. */
+  readonly ttlMs: number | null
+}
+
+interface Reply {
+  readonly succeeded: boolean
+  readonly results: readonly { readonly item?: ItemJson | null }[]
+}
+
+export async function readItem({ database, name }: Place, signal?: AbortSignal): Promise<Item | null> {
+  const body = JSON.stringify({ then: [{ op: 'get', ...keyJson(bytesOf(name)) }] })
+  const { results } = await linkTo(database).ask<Reply>(
+    { path: `/v1/txn?db=${database}`, body, kind: 'read' },
+    { signal },
+  )
+  const item = results[0]?.item
+  return item ? { ...item, bytes: bytesIn(item), endsAtMs: endOf(item.ttl_ms) } : null
+}
+
+/** False: the key has another revision, and nothing was written. */
+export async function putItem(
+  { database, name }: Place,
+  { bytes, type, revision, ttlMs }: Put,
+): Promise<boolean> {
+  const key = keyJson(bytesOf(name))
+  const lifetime = ttlMs === null ? { keep_ttl: true } : { ttl: durationOf(ttlMs) }
+  const set = { op: 'set', ...key, value_base64: toBase64(bytes), type: type ?? undefined, ...lifetime }
+  const body = JSON.stringify({ compare: [{ ...key, revision }], then: [set] })
+  return (await linkTo(database).ask<Reply>({ path: `/v1/txn?db=${database}`, body, kind: 'once' })).succeeded
+}
+
+export function bytesIn({ value, value_base64 = '' }: ItemJson): Uint8Array {
+  return value === undefined ? fromBase64(value_base64) : utf8(value)
+}
+
+export function endOf(ttlMs: number | null): number | null {
+  return ttlMs === null ? null : Date.now() + ttlMs
+}
+
+/** As TYPE of Redis has it: of a string `type` is the media type. */
+export function typeOf({
+  type,
+  members,
+}: {
+  readonly type: string | null
+  readonly members?: number
+}): string {
+  return members === undefined ? 'string' : (type as string)
+}

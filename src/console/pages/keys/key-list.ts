@@ -1,0 +1,103 @@
+/** The keys that a search finds, in their order, as far as they were asked for; a watch keeps them true. */
+import type { Entry } from '../../../client/web.ts'
+import { clientOf } from '../../cluster/api.ts'
+import { bytesOf, written } from '../../text/bytes.ts'
+import { Store } from '../../ui/store.ts'
+import { endOf, typeOf } from './item.ts'
+
+/** One step ends when it has found so many, or looked at so many. */
+const STEP_ROWS = 100
+const STEP_KEYS = 50_000
+export const ROWS_MAX = 2_000
+
+export interface Search {
+  readonly database: number
+  /** The beginning of names; `*` stands for anything. */
+  readonly text: string
+  /** '' = all. */
+  readonly type: string
+}
+
+export interface KeyRow {
+  readonly name: string
+  readonly type: string
+  readonly endsAtMs: number | null
+}
+
+export interface Found {
+  readonly rows: readonly KeyRow[]
+  readonly looked: number
+  readonly isEnd: boolean
+  readonly isBusy: boolean
+  readonly error: unknown
+}
+
+/** What the node is asked for; the rest of a search is judged here. */
+export function prefixOf({ text }: Search): Uint8Array {
+  return bytesOf(text.split('*')[0] ?? '')
+}
+
+export function matches(text: string, name: string): boolean {
+  const [first = '', ...others] = text.split('*')
+  let at = name.startsWith(first) ? first.length : -1
+  for (const part of others) {
+    const found = at < 0 ? -1 : name.indexOf(part, at)
+    at = found < 0 ? -1 : found + part.length
+  }
+  return at >= 0
+}
+
+export class KeyList {
+  readonly found = new Store<Found>({ rows: [], looked: 0, isEnd: false, isBusy: true, error: null })
+  readonly #search: Search
+  #entries: AsyncGenerator<Entry<unknown>> | null = null
+
+  constructor(search: Search) {
+    this.#search = search
+  }
+
+  begin(signal: AbortSignal): Promise<void> {
+    const search = this.#search
+    this.#entries = clientOf(search.database).list({ prefix: prefixOf(search), keysOnly: true, signal })
+    return this.more()
+  }
+
+  async more(): Promise<void> {
+    const rows: KeyRow[] = []
+    let looked = 0
+    let isEnd = false
+    let error: unknown = null
+    this.found.set({ ...this.found.value, isBusy: true })
+    try {
+      while (!isEnd && rows.length < STEP_ROWS && looked < STEP_KEYS) {
+        const entry: Entry<unknown> | undefined = (await this.#entries?.next())?.value
+        isEnd = entry === undefined
+        if (entry === undefined) break
+        looked++
+        const row = { name: written(entry.key), type: typeOf(entry), endsAtMs: endOf(entry.ttlMs) }
+        if (this.#wants(row)) rows.push(row)
+      }
+    } catch (thrown) {
+      error = thrown
+    }
+    const before = this.found.value
+    const known = new Set(before.rows.map(({ name }) => name))
+    const all = [...before.rows, ...rows.filter(({ name }) => !known.has(name))]
+    this.found.set({ rows: all, looked: before.looked + looked, isEnd, isBusy: false, error })
+  }
+
+  /** Null: the key is gone. One that lies behind what is listed comes with a later step. */
+  note(name: string, row: KeyRow | null): void {
+    const found = this.found.value
+    const rows = found.rows.filter((one) => one.name !== name)
+    if (row !== null && this.#wants(row) && rows.length < ROWS_MAX) {
+      const at = found.rows.findIndex((one) => one.name >= name)
+      if (at >= 0 || found.isEnd) rows.splice(at < 0 ? rows.length : at, 0, row)
+    }
+    this.found.set({ ...found, rows })
+  }
+
+  #wants({ name, type }: KeyRow): boolean {
+    return matches(this.#search.text, name) && [type, ''].includes(this.#search.type)
+  }
+}

@@ -1,0 +1,143 @@
+/** The page of keys: a search and what it finds on one side, the chosen key and the watch on the other. */
+import { useMemo, useState } from 'preact/hooks'
+import { sleep } from '../../../client/link/scope.ts'
+import { view } from '../../cluster/monitor.ts'
+import { bestFigures } from '../../cluster/view.ts'
+import { compact } from '../../text/format.ts'
+import { useDraft } from '../../ui/drafts.ts'
+import { useTask } from '../../ui/hooks.ts'
+import { Button, Empty, PageHead } from '../../ui/parts.tsx'
+import { hrefWith, route, setParams } from '../../ui/route.ts'
+import { useStore } from '../../ui/store.ts'
+import { Detail } from './detail.tsx'
+import { FoundKeys } from './found-keys.tsx'
+import { KeyList, type Search } from './key-list.ts'
+import { BLANK_KEY, type KeyDraft, NewKey, TYPES } from './new-key.tsx'
+import { type Change, Watch } from './watch.tsx'
+
+const DATABASES = Array.from({ length: 16 }, (_, database) => database)
+/** Each listing pins a moment at the node: none is begun while somebody types. */
+const TYPING_MS = 250
+
+export function Keys() {
+  const { db, q: text = '', type = '', key: name, watch } = useStore(route).params
+  const database = DATABASES.find((one) => String(one) === db) ?? 0
+  const search: Search = { database, text, type }
+  const [round, setRound] = useState(0)
+  const [changes, setChanges] = useState(0)
+  const [draft, setDraft] = useDraft<KeyDraft>('new key')
+  const searched = JSON.stringify([search, round])
+  const list = useMemo(() => new KeyList(search), [searched])
+  useTask(searched, async (signal) => {
+    await sleep(text === '' ? 0 : TYPING_MS, signal)
+    if (!signal.aborted) await list.begin(signal)
+  })
+  const refresh = (): void => {
+    setRound((last) => last + 1)
+    setChanges((last) => last + 1)
+  }
+  const heard = (all: readonly Change[]): void => {
+    if (all.some((change) => change.name === null)) return refresh()
+    for (const change of all) list.note(change.name ?? '', change.row)
+    if (all.some((change) => change.name === name)) setChanges((last) => last + 1)
+  }
+  return (
+    <>
+      <PageHead title="Keys">
+        <Button onClick={refresh}>Refresh</Button>
+        <Button
+          isPressed={watch !== undefined}
+          onClick={() => setParams({ watch: watch === undefined ? '1' : undefined })}
+        >
+          Watch
+        </Button>
+        <Button kind="primary" onClick={() => setDraft(BLANK_KEY)}>
+          New key
+        </Button>
+      </PageHead>
+      <div class={name === undefined ? 'keys' : 'keys chosen'}>
+        <div class="card finder">
+          <SearchBar search={search} />
+          <FoundKeys list={list} search={search} chosen={name} onRetry={refresh} />
+        </div>
+        <div class="stack">
+          {name !== undefined && (
+            <Detail
+              key={`${database} ${name}`}
+              place={{ database, name }}
+              changes={changes}
+              onRead={(row) => list.note(name, row)}
+            />
+          )}
+          {watch !== undefined && <Watch key={`${database} ${text}`} search={search} onChanges={heard} />}
+          {name === undefined && watch === undefined && <Unchosen />}
+        </div>
+      </div>
+      {draft && (
+        <NewKey
+          database={database}
+          draft={draft}
+          onDraft={setDraft}
+          onMade={(key) => location.assign(hrefWith({ key }))}
+        />
+      )}
+    </>
+  )
+}
+
+function Unchosen() {
+  return (
+    <div class="card unchosen">
+      <Empty title="Choose a key">
+        <kbd>/</kbd> searches, <kbd>↓</kbd> and <kbd>Enter</kbd> open. Watch shows every change as it happens.
+      </Empty>
+    </div>
+  )
+}
+
+function SearchBar({ search }: { search: Search }) {
+  const keyspace = bestFigures(useStore(view))?.keyspace ?? []
+  const titleOf = (database: number): string => {
+    const keys = keyspace.find((one) => one.database === database)?.keys
+    return `Database ${database}${keys ? ` · ${compact(keys)}` : ''}`
+  }
+  const down = (event: KeyboardEvent): void => {
+    if (event.key !== 'ArrowDown' && event.key !== 'Enter') return
+    event.preventDefault()
+    document.querySelector<HTMLElement>('.found a')?.focus()
+  }
+  return (
+    <search>
+      <input
+        type="search"
+        aria-label="Search keys"
+        placeholder="Beginning of a name, or *part"
+        spellcheck={false}
+        value={search.text}
+        onKeyDown={down}
+        onInput={(event) => setParams({ q: event.currentTarget.value || undefined })}
+      />
+      <select
+        aria-label="Database"
+        value={search.database}
+        onInput={(event) => setParams({ db: event.currentTarget.value, key: undefined })}
+      >
+        {DATABASES.map((database) => (
+          <option key={database} value={database}>
+            {titleOf(database)}
+          </option>
+        ))}
+      </select>
+      <select
+        aria-label="Type"
+        value={search.type}
+        onInput={(event) => setParams({ type: event.currentTarget.value || undefined })}
+      >
+        <option value="">All types</option>
+        {TYPES.map((type) => (
+          <option key={type}>{type}</option>
+        ))}
+      </select>
+    </search>
+  )
+}

@@ -1,0 +1,75 @@
+/** Makes a key of any type, with its first value or element. It overwrites nothing. */
+import { clientOf } from '../../cluster/api.ts'
+import { bytesOf, written } from '../../text/bytes.ts'
+import { parseLifetime } from '../../text/format.ts'
+import { Field, FormDialog } from '../../ui/dialog.tsx'
+import { COLLECTIONS, type Element } from './collections.ts'
+import { ElementFields } from './elements.tsx'
+import { putItem, readItem } from './item.ts'
+
+export const TYPES = ['string', ...Object.keys(COLLECTIONS)]
+const JSON_TYPE = 'JSON'
+const TAKEN = 'There is a key of this name already'
+
+export interface KeyDraft extends Element {
+  readonly key: string
+  readonly type: string
+  readonly lifetime: string
+}
+
+export const BLANK_KEY: KeyDraft = { key: '', type: 'string', name: '', value: '', lifetime: '' }
+
+interface NewKeyProps {
+  readonly database: number
+  readonly draft: KeyDraft
+  readonly onDraft: (draft: KeyDraft | null) => void
+  readonly onMade: (name: string) => void
+}
+
+export function NewKey({ database, draft, onDraft, onMade }: NewKeyProps) {
+  const set = (part: Partial<KeyDraft>): void => onDraft({ ...draft, ...part })
+  const submit = () => make(database, draft).then(() => onMade(written(bytesOf(draft.key))))
+  return (
+    <FormDialog title="New key" verb="Create" onClose={() => onDraft(null)} onSubmit={submit}>
+      <Field label="Name" value={draft.key} onInput={(key) => set({ key })} isRequired />
+      <Field
+        label="Type"
+        choices={TYPES.toSpliced(1, 0, JSON_TYPE)}
+        value={draft.type}
+        onInput={(type) => set({ type })}
+      />
+      <ElementFields
+        asked={COLLECTIONS[draft.type]?.asked ?? [null, 'Value']}
+        element={draft}
+        onInput={set}
+      />
+      <Field
+        label="Lifetime"
+        value={draft.lifetime}
+        onInput={(lifetime) => set({ lifetime })}
+        hint="90s, 15m, 2h or 7d. Empty: it stays."
+      />
+    </FormDialog>
+  )
+}
+
+async function make(database: number, draft: KeyDraft): Promise<void> {
+  const place = { database, name: draft.key }
+  const ttlMs = parseLifetime(draft.lifetime)
+  const collection = COLLECTIONS[draft.type]
+  if (collection === undefined) {
+    const bytes = bytesOf(draft.value)
+    if (draft.type === JSON_TYPE) JSON.parse(new TextDecoder().decode(bytes))
+    const type = draft.type === JSON_TYPE ? 'application/json' : null
+    if (!(await putItem(place, { bytes, type, revision: 0, ttlMs }))) throw new Error(TAKEN)
+    return
+  }
+  if ((await readItem(place)) !== null) throw new Error(TAKEN)
+  const client = clientOf(database)
+  const key = bytesOf(draft.key)
+  if ((await client.command(collection.add(key, draft))) === 0) throw new Error(TAKEN)
+  if (ttlMs === null) return
+  await client.expire(key, ttlMs).catch((error: Error) => {
+    throw new Error(`The key was made, but may be without its lifetime: ${error.message}`)
+  })
+}

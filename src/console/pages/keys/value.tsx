@@ -1,0 +1,94 @@
+/**
+ * The editor of a string. It saves only over the revision that the edit began at, and keeps the lifetime and the media
+ * type. What is not changed is written back byte for byte.
+ */
+import { useMemo } from 'preact/hooks'
+import { changing } from '../../cluster/api.ts'
+import { bytesOf, ESCAPES, written } from '../../text/bytes.ts'
+import { size } from '../../text/format.ts'
+import { indented, isJson, isJsonMedia } from '../../text/json.ts'
+import { useDraft } from '../../ui/drafts.ts'
+import { useAction } from '../../ui/hooks.ts'
+import { Button, Problem } from '../../ui/parts.tsx'
+import { EDITED_BYTES, type Item, type Place, putItem } from './item.ts'
+
+interface Edit {
+  readonly text: string
+  readonly revision: number
+}
+
+export function Value({ place, item, reload }: { place: Place; item: Item; reload: () => void }) {
+  const [edit, setEdit] = useDraft<Edit>(`value ${place.database} ${place.name}`)
+  const action = useAction()
+  const isLarge = item.bytes.length > EDITED_BYTES
+  const stored = useMemo(() => written(isLarge ? beginning(item.bytes) : item.bytes, true), [item])
+  const { text, revision } = edit ?? { text: stored, revision: item.revision }
+  const isStale = revision < item.revision && text !== stored
+  const type = (next: string): void => setEdit(next === stored ? null : { text: next, revision })
+  const save = (over: number): void =>
+    action.run(async () => {
+      const bytes = bytesOf(text)
+      if (isJsonMedia(item.type)) JSON.parse(new TextDecoder().decode(bytes))
+      if (await changing(() => putItem(place, { bytes, type: item.type, revision: over, ttlMs: null })))
+        setEdit(null)
+      reload()
+    })
+  const pressed = (event: KeyboardEvent): void => {
+    if (event.key === 'Enter' && (event.ctrlKey || event.metaKey) && edit !== null) save(revision)
+  }
+  return (
+    <div class="value">
+      {isStale && (
+        <div class="notice warn" role="alert">
+          <div>
+            The key has changed since you began, and your edit is not saved. It holds now:
+            <pre>{stored.slice(0, 1_000)}</pre>
+          </div>
+          <Button onClick={() => save(item.revision)}>Overwrite</Button>
+        </div>
+      )}
+      <textarea
+        aria-label="Value"
+        spellcheck={false}
+        readOnly={isLarge || action.isBusy}
+        value={text}
+        onKeyDown={pressed}
+        onInput={(event) => type(event.currentTarget.value)}
+      />
+      <Problem error={action.error} />
+      <footer class="actions">
+        <small>
+          {isLarge ? `Too large to edit: these are its first ${size(EDITED_BYTES)}.` : noteOn(text)}
+        </small>
+        <Button onClick={() => download(item.bytes)}>Download</Button>
+        {!isLarge && /^\s*[[{]/.test(text) && isJson(text) && (
+          <Button onClick={() => type(indented(text))}>Indent</Button>
+        )}
+        <Button isOff={edit === null} onClick={() => setEdit(null)}>
+          Discard
+        </Button>
+        <Button kind="primary" isOff={edit === null || isStale} onClick={() => save(revision)}>
+          Save
+        </Button>
+      </footer>
+    </div>
+  )
+}
+
+function noteOn(text: string): string {
+  return ESCAPES.test(text) ? '\\xNN stands for one byte.' : ''
+}
+
+/** Not cut within a character, which would make all of it look like no text. */
+function beginning(bytes: Uint8Array): Uint8Array {
+  let end = EDITED_BYTES
+  while (end > EDITED_BYTES - 3 && ((bytes[end] ?? 0) & 0xc0) === 0x80) end--
+  return bytes.subarray(0, end)
+}
+
+/** Never under its own media type or name: a browser would run what it takes for a page. */
+function download(bytes: Uint8Array): void {
+  const href = URL.createObjectURL(new Blob([bytes.slice()], { type: 'application/octet-stream' }))
+  Object.assign(document.createElement('a'), { href, download: 'value.bin' }).click()
+  URL.revokeObjectURL(href)
+}

@@ -1,0 +1,143 @@
+/** Every change of the keys that are searched, as it happens. The newest ones are kept. */
+import { useRef, useState } from 'preact/hooks'
+import type { ItemJson } from '../../../client/keys/entry.ts'
+import { type KeyJson, keyIn, keyJson } from '../../../client/keys/key.ts'
+import { queryOf } from '../../../client/link/bytes.ts'
+import { follow, linkTo } from '../../cluster/api.ts'
+import { written } from '../../text/bytes.ts'
+import { count, counted, timeOfDay } from '../../text/format.ts'
+import { useTask } from '../../ui/hooks.ts'
+import { Badge, Card, Empty, Loading, Problem, Text } from '../../ui/parts.tsx'
+import { hrefWith } from '../../ui/route.ts'
+import { Table, type TableColumn } from '../../ui/table.tsx'
+import { bytesIn, endOf, typeOf } from './item.ts'
+import { type KeyRow, matches, prefixOf, type Search } from './key-list.ts'
+
+const KEPT = 200
+const SHOWN_CHARACTERS = 120
+/** Changes are shown so often, however many come. */
+const DRAW_MS = 250
+/** With more between two drawings the list of keys follows only the newest. */
+const PENDING_MAX = 1_000
+
+export interface Change {
+  readonly id: string
+  readonly atMs: number
+  readonly event: string
+  readonly revision: number
+  /** Null: all keys are gone, or are others. */
+  readonly name: string | null
+  /** Null: it is gone. */
+  readonly row: KeyRow | null
+  readonly value: string
+}
+
+interface EventJson extends KeyJson {
+  readonly id: string
+  readonly event: string
+  readonly revision: number
+  readonly item?: ItemJson
+}
+
+const COLUMNS: readonly TableColumn<Change>[] = [
+  { title: 'Seen', cell: ({ atMs }) => timeOfDay(atMs) },
+  { title: 'Change', cell: ({ event }) => <Badge tone={event === 'put' ? 'good' : 'warn'}>{event}</Badge> },
+  {
+    title: 'Key',
+    kind: 'code',
+    cell: ({ name }) =>
+      name !== null && (
+        <a href={hrefWith({ key: name })}>
+          <Text of={name || '(empty name)'} max={60} />
+        </a>
+      ),
+  },
+  { title: 'Value', kind: 'wide', cell: ({ value }) => <Text of={value} max={SHOWN_CHARACTERS} /> },
+  { title: 'Revision', kind: 'number', cell: ({ revision }) => count(revision) },
+]
+
+export function Watch({
+  search,
+  onChanges,
+}: {
+  search: Search
+  onChanges: (changes: readonly Change[]) => void
+}) {
+  const [feed, setFeed] = useState<{ changes: readonly Change[]; total: number } | null>(null)
+  const [error, setError] = useState<unknown>(null)
+  const tell = useRef(onChanges)
+  tell.current = onChanges
+  useTask('', async (signal) => {
+    let pending: Change[] = []
+    let total = 0
+    const timer = setInterval(() => {
+      const fresh = pending
+      pending = []
+      if (fresh.length === 0) return
+      setFeed((last) => ({
+        changes: [...fresh.toReversed(), ...(last?.changes ?? [])].slice(0, KEPT),
+        total,
+      }))
+      tell.current(fresh)
+    }, DRAW_MS)
+    try {
+      for await (const change of changesOf(search, signal, () => setFeed({ changes: [], total }))) {
+        total++
+        if (pending.push(change) > PENDING_MAX) pending.shift()
+      }
+    } catch (thrown) {
+      if (!signal.aborted) setError(thrown)
+    } finally {
+      clearInterval(timer)
+    }
+  })
+  const isOn = feed !== null && error === null
+  return (
+    <Card
+      title="Changes"
+      aside={isOn && <small class="dot good">Watching · {counted(feed.total, 'change')}</small>}
+    >
+      <Problem error={error} isRead />
+      {feed === null && error === null && <Loading />}
+      {isOn && feed.total === 0 && (
+        <Empty title="Nothing has changed yet">Writes, deletions and lifetimes that end show here.</Empty>
+      )}
+      {feed !== null && feed.total > 0 && (
+        <Table label="Changes" columns={COLUMNS} rows={feed.changes} keyOf={({ id }) => id} />
+      )}
+    </Card>
+  )
+}
+
+/** Not by the watch of the library, which would parse JSON and round its numbers. */
+async function* changesOf(search: Search, signal: AbortSignal, onReady: () => void): AsyncGenerator<Change> {
+  const { database: db, text } = search
+  const prefix = prefixOf(search)
+  const body = JSON.stringify({ compare: [{ ...keyJson(prefix), exists: true }] })
+  const now = await linkTo().ask<{ revision: number }>(
+    { path: `/v1/txn?db=${db}`, body, kind: 'read' },
+    { signal },
+  )
+  let after = String(now.revision)
+  onReady()
+  for await (const json of follow<EventJson>(() => `/v1/watch?${queryOf({ prefix, after, db })}`, signal)) {
+    if (json.revision >= Number.parseInt(after, 10)) after = json.id
+    if (json.event === 'progress') continue
+    const change = changeOf(json)
+    if (change.name === null || matches(text, change.name)) yield change
+  }
+}
+
+function changeOf(json: EventJson): Change {
+  const { id, event, revision, item } = json
+  const name = event === 'flush' || event === 'swap' ? null : written(keyIn(json))
+  const said = { id, event, revision, name, atMs: Date.now() }
+  if (name === null || !item) return { ...said, row: null, value: '' }
+  const type = typeOf(item)
+  const start =
+    item.value === undefined
+      ? bytesIn(item).subarray(0, SHOWN_CHARACTERS)
+      : [...item.value.slice(0, 4 * SHOWN_CHARACTERS)].slice(0, SHOWN_CHARACTERS + 1).join('')
+  const value = item.members === undefined ? written(start) : `${type} of ${count(item.members)}`
+  return { ...said, row: { name, type, endsAtMs: endOf(item.ttl_ms) }, value }
+}

@@ -1,0 +1,82 @@
+/** The members as rows of a table: what the leader says of each, and what each says of itself. */
+import { places } from '../cluster/boot.ts'
+import { sum } from '../cluster/rates.ts'
+import { bestFigures, type Seen, type View } from '../cluster/view.ts'
+import { count, latency, NONE, size, span } from '../text/format.ts'
+import { Badge, Text } from '../ui/parts.tsx'
+import type { TableColumn } from '../ui/table.tsx'
+import type { PeerFigures } from '../wire.ts'
+
+export interface MemberRow extends PeerFigures {
+  readonly leads: boolean
+  /** Undefined: it does not answer this browser. */
+  readonly seen: Seen | undefined
+}
+
+export function memberRows(view: View): MemberRow[] {
+  const best = bestFigures(view)
+  return (best?.peers ?? [])
+    .map((peer) => ({
+      ...peer,
+      leads: peer.name === best?.leader,
+      seen: view.members.find(({ node }) => node === peer.name),
+    }))
+    .sort((a, b) => a.name.localeCompare(b.name, 'en', { numeric: true }))
+}
+
+export const MEMBER_COLUMNS: readonly TableColumn<MemberRow>[] = [
+  { title: 'Member', cell: (row) => <Name row={row} /> },
+  { title: 'Role', cell: (row) => <Role row={row} /> },
+  { title: 'Lag', kind: 'number', cell: ({ lag }) => count(lag) },
+  { title: 'Round trip', kind: 'number', cell: ({ rttMs }) => latency(rttMs) },
+  {
+    title: 'Commands/s',
+    kind: 'number',
+    cell: ({ seen }) => count(seen?.rates && sum([...seen.rates.read, ...seen.rates.write])),
+  },
+  {
+    title: 'Up for',
+    kind: 'number',
+    cell: ({ seen }) => (seen?.figures ? span(seen.figures.uptimeMs) : NONE),
+  },
+  { title: 'Disk', cell: (row) => <Disk row={row} /> },
+]
+
+function Name({ row: { name, isUp, seen } }: { row: MemberRow }) {
+  return (
+    <b class={`dot ${!isUp ? 'bad' : seen?.isReady === false ? 'warn' : 'good'}`}>
+      <Text of={name} />
+    </b>
+  )
+}
+
+export function Role({ row: { isUp, leads, isVoter, seen } }: { row: MemberRow }) {
+  if (!isUp) return <Badge tone="bad">down</Badge>
+  if (seen?.isReady === false) return <Badge tone="warn">not ready</Badge>
+  return leads ? <Badge tone="accent">leader</Badge> : <Badge>{isVoter ? 'follower' : 'learner'}</Badge>
+}
+
+/** The bar is the share of the node's files in all that they have and may still take. */
+export function Disk({ row: { name, isUp, seen } }: { row: MemberRow }) {
+  if (!seen?.figures) {
+    const isKnown = places.some((place) => place.name === name)
+    return (
+      <small>
+        {!isUp ? NONE : isKnown ? 'This browser does not reach it' : 'Not known when this page was loaded'}
+      </small>
+    )
+  }
+  const { tableBytes, logBytes, freeBytes, space } = seen.figures
+  const used = tableBytes + logBytes
+  return (
+    <span class="disk">
+      <span class={`bar ${space}`}>
+        <i style={{ width: `${(100 * used) / (used + (freeBytes ?? Number.POSITIVE_INFINITY))}%` }} />
+      </span>
+      <span>
+        {size(used)} <small>used,</small> {size(freeBytes)} <small>free</small>
+      </span>
+      {space !== 'ok' && <Badge tone="bad">{space}</Badge>}
+    </span>
+  )
+}

@@ -1,0 +1,105 @@
+/**
+ * Each member in detail; handing over leadership, and removing one. Adding one makes the nodes call an address, which
+ * is left to the operator's command line.
+ */
+import type { ComponentChildren } from 'preact'
+import { useState } from 'preact/hooks'
+import { command } from '../cluster/api.ts'
+import { view } from '../cluster/monitor.ts'
+import { verdictOf } from '../cluster/view.ts'
+import { shown } from '../text/bytes.ts'
+import { count, counted, latency, NONE, size, span } from '../text/format.ts'
+import { ConfirmDialog, FormDialog } from '../ui/dialog.tsx'
+import { Button, Card, Empty, PageHead, Text } from '../ui/parts.tsx'
+import { useStore } from '../ui/store.ts'
+import { Disk, type MemberRow, memberRows, Role } from './member-rows.tsx'
+
+export function Members() {
+  const now = useStore(view)
+  const rows = memberRows(now)
+  const { title, text } = verdictOf(now)
+  return (
+    <>
+      <PageHead title="Members" text={rows.length === 0 ? '' : shown(text)} />
+      {rows.length === 0 && <Empty title={shown(title)}>{shown(text)}</Empty>}
+      <div class="members">
+        {rows.map((row) => (
+          <Member key={row.name} row={row} />
+        ))}
+      </div>
+      <small>
+        To add a member, start it without data and give <code>kvorum node add NAME HOST:PORT</code>
+      </small>
+    </>
+  )
+}
+
+function Member({ row }: { row: MemberRow }) {
+  const { name, leads, isUp, isVoter } = row
+  const [asked, setAsked] = useState<'lead' | 'remove' | null>(null)
+  const close = (): void => setAsked(null)
+  return (
+    <Card title={shown(name)} aside={<Role row={row} />}>
+      <dl class="facts">
+        {factsOf(row).map(([title, value]) => (
+          <div key={title}>
+            <dt>{title}</dt>
+            <dd>{value}</dd>
+          </div>
+        ))}
+      </dl>
+      <footer class="actions">
+        <Button
+          label={`Make leader: ${name}`}
+          isOff={leads || !isUp || !isVoter}
+          onClick={() => setAsked('lead')}
+        >
+          Make leader
+        </Button>
+        <Button kind="danger" label={`Remove ${name}`} onClick={() => setAsked('remove')}>
+          Remove
+        </Button>
+      </footer>
+      {asked === 'lead' && (
+        <FormDialog
+          title={`Let ${name} lead`}
+          verb="Hand over"
+          onClose={close}
+          onSubmit={() => command('KVORUM', 'LEADER', 'TRANSFER', name)}
+        >
+          <p>Writes wait for the moment that this takes. None is lost.</p>
+        </FormDialog>
+      )}
+      {asked === 'remove' && (
+        <ConfirmDialog
+          title="Remove a member"
+          name={name}
+          verb="Remove"
+          onClose={close}
+          onSubmit={() => command('KVORUM', 'NODE', 'REMOVE', name)}
+        >
+          It gets no more data and has no vote. To come back it has to be added anew, with an empty data
+          folder.
+        </ConfirmDialog>
+      )}
+    </Card>
+  )
+}
+
+function factsOf(row: MemberRow): (readonly [string, ComponentChildren])[] {
+  const figures = row.seen?.figures
+  return [
+    ['Redis', <Text of={row.redisAddress || NONE} />],
+    ['HTTP', <Text of={row.httpAddress || NONE} />],
+    ['Version', <Text of={figures?.version ?? NONE} />],
+    ['Up for', figures ? span(figures.uptimeMs) : NONE],
+    ['Applied entry', count(figures?.appliedIndex)],
+    ['Lag', row.lag === null ? NONE : counted(row.lag, 'entry', 'entries')],
+    ['Round trip', latency(row.rttMs)],
+    ['Clients', count(figures?.clients)],
+    ['Memory', size(figures?.memoryBytes)],
+    ['Tables', size(figures?.tableBytes)],
+    ['Log', size(figures?.logBytes)],
+    ['Disk', <Disk row={row} />],
+  ]
+}

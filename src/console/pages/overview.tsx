@@ -1,0 +1,139 @@
+/** The first page: how the cluster is, in words; its rates and latencies; its members and their disks. */
+import type { Point } from '../cluster/boot.ts'
+import { view } from '../cluster/monitor.ts'
+import { points } from '../cluster/points.ts'
+import { sum } from '../cluster/rates.ts'
+import { bestFigures, verdictOf } from '../cluster/view.ts'
+import { compact, count, latency, NONE, size } from '../text/format.ts'
+import { Chart, type Line } from '../ui/chart.tsx'
+import { Text, Tiles } from '../ui/parts.tsx'
+import { useStore } from '../ui/store.ts'
+import { Table } from '../ui/table.tsx'
+import type { Figures } from '../wire.ts'
+import { MEMBER_COLUMNS, type MemberRow, memberRows } from './member-rows.tsx'
+
+const RATES: readonly Line[] = [
+  { name: 'rate:read', label: 'reads' },
+  { name: 'rate:write', label: 'writes' },
+  { name: 'rate:sql', label: 'SQL' },
+]
+const LATENCIES = RATES.map(({ name, label }) => ({ name: name.replace('rate', 'p99'), label }))
+const WHOLE = Array.from({ length: 10 }, (_, power) => [1, 2, 5].map((step) => step * 10 ** power)).flat()
+const BINARY = Array.from({ length: 45 }, (_, power) => 2 ** power)
+
+export function Overview() {
+  const now = useStore(view)
+  const past = useStore(points)
+  const { tone, title, text, warnings } = verdictOf(now)
+  const best = bestFigures(now)
+  const rows = memberRows(now)
+  const unseen = rows.filter(({ isUp, seen }) => isUp && seen === undefined).map(({ name }) => name)
+  return (
+    <>
+      <header class="page-head verdict">
+        <div role="status">
+          <h1 class={`dot ${tone}`}>
+            <Text of={title} />
+          </h1>
+          <p>
+            <Text of={text} />
+          </p>
+        </div>
+      </header>
+      {warnings.length > 0 && (
+        <ul class="notice warn warnings">
+          {warnings.map((warning) => (
+            <li key={warning}>
+              <Text of={warning} />
+            </li>
+          ))}
+        </ul>
+      )}
+      {best !== null && <Figured best={best} rows={rows} past={past} />}
+      {unseen.length > 0 && (
+        <small>
+          <Text
+            of={`Rates, latencies and clients leave out ${unseen.join(', ')}, of which this browser hears nothing.`}
+          />
+        </small>
+      )}
+    </>
+  )
+}
+
+function Figured({
+  best,
+  rows,
+  past,
+}: {
+  best: Figures
+  rows: readonly MemberRow[]
+  past: readonly Point[]
+}) {
+  const last = past.at(-1)?.values ?? {}
+  const byMember = (what: string): Line[] =>
+    rows.map(({ name }) => ({ name: `${what}:${name}`, label: name }))
+  const total = (lines: readonly Line[]): string =>
+    lines.some(({ name }) => name in last) ? count(sum(lines.map(({ name }) => last[name] ?? 0))) : NONE
+  return (
+    <>
+      <Tiles
+        of={[
+          ['Leader', best.leader || NONE, `term ${best.term}`],
+          ['Requests', total(RATES), 'per second'],
+          ['Reads', latency(last['p50:read']), 'median'],
+          ['Writes', latency(last['p50:write']), 'median'],
+          ['Keys', count(sum(best.keyspace.map(({ keys }) => keys)))],
+          ['Clients', total(byMember('clients'))],
+        ]}
+      />
+      <div class="charts">
+        <Chart
+          title="Requests"
+          unit="per second"
+          lines={RATES}
+          points={past}
+          format={compact}
+          steps={WHOLE}
+        />
+        <Chart title="Latency" unit="99th percentile" lines={LATENCIES} points={past} format={latency} />
+        <Chart
+          title="Lag"
+          unit="entries behind"
+          lines={byMember('lag')}
+          points={past}
+          format={compact}
+          steps={WHOLE}
+        />
+      </div>
+      <div class="card">
+        <Table label="Members" columns={MEMBER_COLUMNS} rows={rows} />
+      </div>
+      <div class="charts">
+        <Chart
+          title="Disk sync"
+          unit="99th percentile"
+          lines={byMember('sync')}
+          points={past}
+          format={latency}
+        />
+        <Chart
+          title="Memory"
+          unit="resident"
+          lines={byMember('memory')}
+          points={past}
+          format={size}
+          steps={BINARY}
+        />
+        <Chart
+          title="Clients"
+          unit="connected"
+          lines={byMember('clients')}
+          points={past}
+          format={compact}
+          steps={WHOLE}
+        />
+      </div>
+    </>
+  )
+}

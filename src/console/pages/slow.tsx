@@ -1,0 +1,81 @@
+/** The slow log of the node that serves the page. */
+import { useState } from 'preact/hooks'
+import type { Key } from '../../client/web.ts'
+import { command } from '../cluster/api.ts'
+import { view } from '../cluster/monitor.ts'
+import { written } from '../text/bytes.ts'
+import { latency, moment } from '../text/format.ts'
+import { ConfirmDialog } from '../ui/dialog.tsx'
+import { useLoad } from '../ui/hooks.ts'
+import { Button, Empty, PageHead, Shown, Text } from '../ui/parts.tsx'
+import { Table, type TableColumn } from '../ui/table.tsx'
+import { NodeChoice } from './node-choice.tsx'
+
+const EVERY_MS = 3_000
+const ENTRIES_MAX = 1_000
+const THRESHOLD = 'slowlog-log-slower-than'
+
+type Entry = readonly [
+  id: number,
+  seconds: number,
+  micros: number,
+  words: readonly Key[],
+  peer: string,
+  name: Key,
+]
+
+const COLUMNS: readonly TableColumn<Entry>[] = [
+  { title: 'When', cell: ([, seconds]) => moment(seconds * 1_000) },
+  { title: 'Took', kind: 'number', cell: ([, , micros]) => latency(micros / 1_000) },
+  {
+    title: 'Command',
+    kind: 'wide',
+    cell: ([, , , words]) => <Text of={words.map((word) => written(word)).join(' ')} max={500} />,
+  },
+  { title: 'Client', kind: 'code', cell: ([, , , , peer, name]) => <Text of={`${peer} ${written(name)}`} /> },
+]
+
+export function Slow() {
+  const log = useLoad('log', () => command<Entry[]>('SLOWLOG', 'GET', ENTRIES_MAX), EVERY_MS)
+  const setting = useLoad('setting', () => command<Record<string, string>>('CONFIG', 'GET', THRESHOLD))
+  const [isAsked, setAsked] = useState(false)
+  const { own } = view.value
+  const micros = Number(setting.value?.[THRESHOLD])
+  const long = Number.isNaN(micros) ? 'long' : `${latency(micros / 1_000)} or more`
+  const text =
+    micros < 0 ? `None are noted: ${THRESHOLD} is negative.` : `What took ${long} to execute at ${own}.`
+  return (
+    <>
+      <PageHead title="Slow commands" text={text}>
+        <NodeChoice />
+        <Button kind="danger" isOff={!log.value?.length} onClick={() => setAsked(true)}>
+          Clear
+        </Button>
+      </PageHead>
+      <div class="card">
+        <Shown of={log}>
+          {(entries) =>
+            entries.length === 0 ? (
+              <Empty title="Nothing was slow">
+                <code>CONFIG SET {THRESHOLD}</code> says in microseconds what counts as that.
+              </Empty>
+            ) : (
+              <Table label="Slow commands" columns={COLUMNS} rows={entries} />
+            )
+          }
+        </Shown>
+      </div>
+      {isAsked && (
+        <ConfirmDialog
+          title="Clear the slow log"
+          name={own}
+          verb="Clear"
+          onClose={() => setAsked(false)}
+          onSubmit={() => command('SLOWLOG', 'RESET').then(log.reload)}
+        >
+          This node forgets its slow commands.
+        </ConfirmDialog>
+      )}
+    </>
+  )
+}

@@ -1,0 +1,140 @@
+/**
+ * The editor itself, loaded only with the page of SQL. It lives in a shadow root, where CodeMirror adopts its style
+ * sheets instead of writing elements that the policy of the page forbids. Tab leaves it, as it leaves any field.
+ */
+import {
+  acceptCompletion,
+  autocompletion,
+  type CompletionSource,
+  closeBrackets,
+  closeBracketsKeymap,
+  ifNotIn,
+} from '@codemirror/autocomplete'
+import { defaultKeymap, history, historyKeymap } from '@codemirror/commands'
+import { PostgreSQL, SQLDialect, sql } from '@codemirror/lang-sql'
+import { bracketMatching, HighlightStyle, syntaxHighlighting } from '@codemirror/language'
+import { Compartment } from '@codemirror/state'
+import { EditorView, highlightSpecialChars, keymap, lineNumbers, placeholder } from '@codemirror/view'
+import { tags } from '@lezer/highlight'
+import { quoted } from '../../text/statements.ts'
+
+/** Columns by table by namespace. */
+export type Catalog = ReadonlyMap<string, ReadonlyMap<string, readonly string[]>>
+
+export interface Editor {
+  /** What is selected, or else all. */
+  chosenText(): string
+  /** Adds a statement behind what is there, and selects it. */
+  append(text: string): void
+  setCatalog(catalog: Catalog): void
+  destroy(): void
+}
+
+export interface EditorOptions {
+  readonly text: string
+  readonly onInput: (text: string) => void
+  readonly onRun: () => void
+}
+
+/** Those that Kvorum has; PostgreSQL has a thousand. */
+const DIALECT = SQLDialect.define({
+  ...PostgreSQL.spec,
+  keywords:
+    'add all alter analyze and as asc begin between by cascade case cast check column commit conflict constraint ' +
+    'create default delete desc describe distinct do drop else end execute exists explain flush from group having ' +
+    'if ilike in index insert into is key like limit namespace namespaces not nothing offset on options or order ' +
+    'password primary rename returning role rollback schema select set shared show stream table tables then to ' +
+    'truncate unique update use user values when where with',
+  types:
+    'bigint boolean bytes date datetime decimal double embedding float int json serial smallint text time timestamp uuid varchar',
+  builtin:
+    'avg coalesce count current_user length lower max min now round snowflake_id sum ulid upper uuid_v7',
+})
+
+const COLOURS = HighlightStyle.define([
+  { tag: tags.keyword, color: 'var(--accent)' },
+  { tag: [tags.typeName, tags.standard(tags.name)], color: 'var(--violet)' },
+  { tag: tags.string, color: 'var(--good)' },
+  { tag: [tags.number, tags.bool, tags.null], color: 'var(--warn)' },
+  { tag: tags.comment, color: 'var(--muted)', fontStyle: 'italic' },
+])
+
+const THEME = EditorView.theme({
+  '&': { height: '100%' },
+  '&.cm-focused': { outline: 'none' },
+  '.cm-scroller': { fontFamily: 'var(--mono)', lineHeight: '1.6' },
+  '.cm-content': { padding: '10px 0', caretColor: 'var(--text)' },
+  '.cm-gutters': { background: 'none', border: 'none', color: 'var(--muted)', paddingLeft: '8px' },
+  '.cm-placeholder': { color: 'var(--muted)' },
+  '.cm-tooltip': { background: 'var(--surface)', border: '1px solid var(--edge)', borderRadius: '6px' },
+  '.cm-tooltip.cm-tooltip-autocomplete > ul': { fontFamily: 'var(--mono)' },
+  '.cm-tooltip.cm-tooltip-autocomplete > ul > li': { padding: '3px 10px' },
+  '.cm-tooltip-autocomplete ul li[aria-selected]': {
+    background: 'var(--accent-soft)',
+    color: 'var(--accent)',
+  },
+})
+
+export function openEditor(host: HTMLElement, { text, onInput, onRun }: EditorOptions): Editor {
+  const root = host.shadowRoot ?? host.attachShadow({ mode: 'open' })
+  const language = new Compartment()
+  const run = (): boolean => {
+    onRun()
+    return true
+  }
+  const own = [
+    { key: 'Mod-Enter', run },
+    { key: 'Tab', run: acceptCompletion },
+  ]
+  const extensions = [
+    keymap.of([...own, ...closeBracketsKeymap, ...defaultKeymap, ...historyKeymap]),
+    [history(), lineNumbers(), highlightSpecialChars(), bracketMatching(), closeBrackets()],
+    [autocompletion({ icons: false }), syntaxHighlighting(COLOURS), THEME, EditorView.lineWrapping],
+    placeholder('SELECT * FROM system.tables'),
+    language.of(languageOf(new Map())),
+    EditorView.contentAttributes.of({ 'aria-label': 'SQL', tabindex: '0' }),
+    EditorView.updateListener.of(({ docChanged, state }) => docChanged && onInput(state.doc.toString())),
+  ]
+  const view = new EditorView({ root, parent: root, doc: text, extensions })
+  return {
+    chosenText() {
+      const { from, to, empty } = view.state.selection.main
+      return empty ? view.state.doc.toString() : view.state.sliceDoc(from, to)
+    },
+    append(statement) {
+      const from = view.state.doc.length
+      const insert = `${from === 0 ? '' : '\n'}${statement}`
+      const selection = { anchor: from + insert.length - statement.length, head: from + insert.length }
+      view.dispatch({ changes: { from, insert }, selection, scrollIntoView: true })
+      view.focus()
+    },
+    setCatalog: (catalog) => view.dispatch({ effects: language.reconfigure(languageOf(catalog)) }),
+    destroy: () => view.destroy(),
+  }
+}
+
+function languageOf(catalog: Catalog) {
+  const schema = Object.fromEntries(
+    [...catalog].map(([namespace, tables]) => [namespace, Object.fromEntries(tables)]),
+  )
+  const support = sql({ dialect: DIALECT, schema, defaultSchema: 'default', upperCaseKeywords: true })
+  return [support, DIALECT.language.data.of({ autocomplete: columnsOfNamedTables(catalog) })]
+}
+
+/** CodeMirror offers columns only behind the name of their table; people write them alone. */
+function columnsOfNamedTables(catalog: Catalog): CompletionSource {
+  return (context) => {
+    const word = context.matchBefore(/[\w.]*/)
+    if (word === null || word.text.includes('.') || (word.text === '' && !context.explicit)) return null
+    const named = context.state.doc.toString().matchAll(/\b(?:from|into|update)\s+(?:(\w+)\.)?(\w+)/gi)
+    const columns = [...named].flatMap(
+      ([, namespace = 'default', table = '']) => catalog.get(namespace)?.get(table) ?? [],
+    )
+    const options = [...new Set(columns)].map((label) => ({ label, apply: quoted(label), boost: 1 }))
+    return ifNotIn(['String', 'LineComment', 'BlockComment'], () => ({
+      from: word.from,
+      options,
+      validFor: /^\w*$/,
+    }))(context)
+  }
+}

@@ -1,0 +1,75 @@
+/** What statements have answered: rows as a grid, a plan as its tree, all else as its message. */
+import type { Column } from '../../../client/web.ts'
+import { type Answer, cellText, type Result } from '../../cluster/sql.ts'
+import { shown } from '../../text/bytes.ts'
+import { counted, latency } from '../../text/format.ts'
+import { Card, Empty, Text } from '../../ui/parts.tsx'
+import { Table, type TableColumn } from '../../ui/table.tsx'
+
+const NUMBERS = /^(SmallInt|Int|BigInt|Float|Double|Decimal)$/
+
+export function Results({ answer: { results, tookMs } }: { answer: Answer }) {
+  const messages = results.filter(({ columns }) => columns.length === 0)
+  return (
+    <>
+      {messages.length > 0 && (
+        <Card title="Done" aside={<small>{latency(tookMs)}</small>}>
+          <ul class="messages">
+            {messages.map(({ message }) => (
+              <li>
+                <Text of={message} />
+              </li>
+            ))}
+          </ul>
+        </Card>
+      )}
+      {results.map(
+        (result, at) => result.columns.length > 0 && <Rows result={result} number={at + 1} tookMs={tookMs} />,
+      )}
+    </>
+  )
+}
+
+function Rows({
+  result: { columns, rows },
+  number,
+  tookMs,
+}: {
+  result: Result
+  number: number
+  tookMs: number
+}) {
+  const isPlan = columns.length === 1 && columns[0]?.name === 'plan'
+  return (
+    <Card title={isPlan ? 'Plan' : counted(rows.length, 'row')} aside={<small>{latency(tookMs)}</small>}>
+      {isPlan ? (
+        <pre class="plan">
+          <Text of={rows.join('\n')} hasLines max={100_000} />
+        </pre>
+      ) : (
+        <Table
+          label={`Result ${number}`}
+          columns={gridOf(columns, (row: Result['rows'][number], _name, at) => row[at])}
+          rows={rows}
+          isGrid
+        />
+      )}
+      {rows.length === 0 && <Empty title="No rows" />}
+    </Card>
+  )
+}
+
+export function gridOf<Row>(
+  columns: readonly Column[],
+  cellOf: (row: Row, name: string, at: number) => unknown,
+): TableColumn<Row>[] {
+  return columns.map((column, at) => ({
+    title: shown(column.name),
+    note: column.type.toLowerCase(),
+    kind: NUMBERS.test(column.type) ? 'number' : 'code',
+    cell: (row) => {
+      const text = cellText(column, cellOf(row, column.name, at))
+      return text === null ? <small>NULL</small> : <Text of={text} hasLines />
+    },
+  }))
+}

@@ -1,0 +1,34 @@
+/** JSON as text. It is never made anew from what was parsed, which would round large numbers and reorder members. */
+
+const MEDIA = /^application\/([^;]*\+)?json\s*(;|$)/i
+const TOKEN = /"[^"\\]*(?:\\.[^"\\]*)*"|\[\s*\]|\{\s*\}|[[\]{},:]|[^\s[\]{},:"]+/g
+/** Deeper levels are not indented further. */
+const DEPTH_MAX = 20
+
+export function isJsonMedia(type: string | null): boolean {
+  return MEDIA.test(type ?? '')
+}
+
+export function isJson(text: string): boolean {
+  try {
+    JSON.parse(text)
+    return true
+  } catch {
+    return false
+  }
+}
+
+/** Changes white space alone. */
+export function indented(json: string): string {
+  let depth = 0
+  const line = (): string => `\n${'  '.repeat(Math.min(depth, DEPTH_MAX))}`
+  const laidOut = (token: string): string => {
+    if (token === ',') return token + line()
+    if (token === ':') return ': '
+    if (token === '{' || token === '[') depth++
+    else if (token === '}' || token === ']') depth--
+    else return token
+    return token === '{' || token === '[' ? token + line() : line() + token
+  }
+  return (json.match(TOKEN) ?? []).map(laidOut).join('')
+}

@@ -1,0 +1,125 @@
+/** Dialogs, by the browser's own element, which keeps the focus inside and gives it back; and the fields in them. */
+import { useId, useLayoutEffect, useRef, useState } from 'preact/hooks'
+import { changing } from '../cluster/api.ts'
+import { shown } from '../text/bytes.ts'
+import { useAction } from './hooks.ts'
+import { Button, type Parent, Problem } from './parts.tsx'
+
+/** Of a longer name its beginning is asked for. */
+const TYPED_CHARACTERS = 48
+
+interface DialogProps extends Parent {
+  readonly title: string
+  readonly onClose: () => void
+}
+
+export function Dialog({ title, onClose, children }: DialogProps) {
+  const element = useRef<HTMLDialogElement>(null)
+  const id = useId()
+  useLayoutEffect(() => {
+    const dialog = element.current
+    dialog?.showModal()
+    return () => dialog?.close()
+  }, [])
+  return (
+    <dialog ref={element} aria-labelledby={id} onClose={onClose}>
+      <h2 id={id}>{shown(title)}</h2>
+      {children}
+    </dialog>
+  )
+}
+
+interface FormProps extends DialogProps {
+  readonly verb: string
+  /** The dialog closes when it has succeeded, and else says why not. */
+  readonly onSubmit: () => Promise<unknown>
+  readonly isDanger?: boolean
+  readonly isOff?: boolean
+}
+
+export function FormDialog({
+  verb,
+  onSubmit,
+  isDanger = false,
+  isOff = false,
+  children,
+  ...dialog
+}: FormProps) {
+  const action = useAction()
+  const submit = (event: Event): void => {
+    event.preventDefault()
+    action.run(() => changing(onSubmit).then(dialog.onClose))
+  }
+  return (
+    <Dialog {...dialog}>
+      <form method="post" onSubmit={submit}>
+        {children}
+        <Problem error={action.error} />
+        <div class="actions">
+          <Button onClick={dialog.onClose}>Cancel</Button>
+          <button
+            type="submit"
+            class={isDanger ? 'danger solid' : 'primary'}
+            disabled={isOff}
+            aria-busy={action.isBusy}
+          >
+            {verb}
+          </button>
+        </div>
+      </form>
+    </Dialog>
+  )
+}
+
+/** For what cannot be undone: its name has to be typed. */
+export function ConfirmDialog({ name, children, ...form }: FormProps & { name: string }) {
+  const [typed, setTyped] = useState('')
+  const wanted = [...shown(name)].slice(0, TYPED_CHARACTERS).join('').trim() || 'yes'
+  return (
+    <FormDialog {...form} isDanger isOff={typed.trim() !== wanted}>
+      <p>{children}</p>
+      <p>
+        To go on, type <code class="wanted">{wanted}</code>
+      </p>
+      <Field label="Name" value={typed} onInput={setTyped} />
+    </FormDialog>
+  )
+}
+
+interface FieldProps {
+  readonly label: string
+  readonly value: string
+  readonly onInput: (value: string) => void
+  readonly hint?: string
+  readonly kind?: 'lines' | 'username' | 'current-password' | 'new-password'
+  readonly choices?: readonly string[]
+  readonly isRequired?: boolean
+}
+
+export function Field({ label, value, onInput, hint, kind, choices, isRequired = false }: FieldProps) {
+  const id = useId()
+  const common = {
+    ...{ id, value, required: isRequired, 'aria-describedby': hint && `${id}-hint` },
+    onInput: (event: Event) => onInput((event.target as HTMLInputElement).value),
+  }
+  const typed = { ...common, spellcheck: false, autocapitalize: 'off' } as const
+  return (
+    <div class="field">
+      <label for={id}>{label}</label>
+      {choices !== undefined ? (
+        <select {...common}>
+          {choices.map((choice) => (
+            <option key={choice}>{choice}</option>
+          ))}
+        </select>
+      ) : kind === 'lines' ? (
+        <textarea {...typed} rows={6} />
+      ) : kind?.endsWith('password') ? (
+        <input {...typed} type="password" autocomplete={kind} />
+      ) : (
+        <input {...typed} type="text" autocomplete={kind ?? 'off'} />
+      )}
+      {hint && <small id={`${id}-hint`}>{hint}</small>}
+    </div>
+  )
+}

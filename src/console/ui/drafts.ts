@@ -1,0 +1,16 @@
+/** What was typed and not saved. It outlasts its page and a move to another node, in memory alone: no passwords here. */
+import { useState } from 'preact/hooks'
+import { carried } from '../cluster/boot.ts'
+
+export const drafts = new Map<string, unknown>(carried?.drafts)
+
+/** Null: there is none. */
+export function useDraft<T>(name: string): readonly [T | null, (draft: T | null) => void] {
+  const [, render] = useState({})
+  const set = (draft: T | null): void => {
+    if (draft === null) drafts.delete(name)
+    else drafts.set(name, draft)
+    render({})
+  }
+  return [(drafts.get(name) ?? null) as T | null, set]
+}

@@ -1,0 +1,75 @@
+/** Asking and acting from a page: what is under way, what came of it, and that it ends with the page. */
+import { useEffect, useRef, useState } from 'preact/hooks'
+import { sleep } from '../../client/link/scope.ts'
+
+/** Runs `task` anew whenever `name` is another one; the signal ends it. */
+export function useTask(name: string, task: (signal: AbortSignal) => unknown): void {
+  useEffect(() => {
+    const controller = new AbortController()
+    void task(controller.signal)
+    return () => controller.abort()
+  }, [name])
+}
+
+export interface Loaded<T> {
+  /** Undefined until it is there; it stays while it is loaded again. */
+  readonly value: T | undefined
+  readonly error: unknown
+  readonly reload: () => void
+}
+
+/** `name` says what `load` loads. With `everyMs` it goes on while the page is seen, until it fails. */
+export function useLoad<T>(name: string, load: (signal: AbortSignal) => Promise<T>, everyMs = 0): Loaded<T> {
+  const [state, setState] = useState<{ name: string; value?: T; error?: unknown }>({ name })
+  const [round, setRound] = useState(0)
+  useTask(`${round} ${name}`, async (signal) => {
+    try {
+      do {
+        const value = await load(signal)
+        if (!signal.aborted) setState({ name, value })
+        do await sleep(everyMs, signal)
+        while (everyMs > 0 && document.hidden && !signal.aborted)
+      } while (everyMs > 0 && !signal.aborted)
+    } catch (error) {
+      if (!signal.aborted) setState({ name, error })
+    }
+  })
+  const { value, error = null } = state.name === name ? state : {}
+  return { value, error, reload: () => setRound((last) => last + 1) }
+}
+
+export interface Action {
+  readonly isBusy: boolean
+  readonly error: unknown
+  /** Does nothing while the one before is under way. */
+  readonly run: (work: () => Promise<unknown>) => void
+}
+
+export function useAction(): Action {
+  const [state, setState] = useState<Omit<Action, 'run'>>({ isBusy: false, error: null })
+  const isUnderWay = useRef(false)
+  const run = async (work: () => Promise<unknown>): Promise<void> => {
+    if (isUnderWay.current) return
+    isUnderWay.current = true
+    setState({ isBusy: true, error: null })
+    let error: unknown = null
+    try {
+      await work()
+    } catch (thrown) {
+      error = thrown
+    }
+    isUnderWay.current = false
+    setState({ isBusy: false, error })
+  }
+  return { ...state, run }
+}
+
+/** Renders again each second, for what counts down. */
+export function useNow(): number {
+  const [, render] = useState({})
+  useEffect(() => {
+    const timer = setInterval(() => render({}), 1_000)
+    return () => clearInterval(timer)
+  }, [])
+  return Date.now()
+}

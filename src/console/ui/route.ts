@@ -1,0 +1,33 @@
+/** Which page is shown, and of what: in the fragment, which is sent to no server. `#/keys?key=cart:1` */
+import { Store } from './store.ts'
+
+export interface Route {
+  readonly page: string
+  readonly params: Readonly<Record<string, string>>
+}
+
+type Params = Readonly<Record<string, string | undefined>>
+
+export const route = new Store(current())
+addEventListener('hashchange', () => route.set(current()))
+
+export function hrefOf(page: string, params: Params = {}): string {
+  const given = Object.entries(params).filter((pair): pair is [string, string] => pair[1] !== undefined)
+  return `#/${page}${given.length === 0 ? '' : `?${new URLSearchParams(given)}`}`.replaceAll('%3A', ':')
+}
+
+/** The present page with other parameters. */
+export function hrefWith(params: Params): string {
+  return hrefOf(route.value.page, { ...route.value.params, ...params })
+}
+
+/** Without a step in the history of the browser. */
+export function setParams(params: Params): void {
+  history.replaceState(null, '', hrefWith(params))
+  route.set(current())
+}
+
+function current(): Route {
+  const [, page = '', query = ''] = /^#\/(\w*)\??(.*)$/.exec(location.hash) ?? []
+  return { page: page || 'overview', params: Object.fromEntries(new URLSearchParams(query)) }
+}

@@ -1,0 +1,32 @@
+/** A value that several parts of the page show. */
+import { useLayoutEffect, useState } from 'preact/hooks'
+
+export class Store<T> {
+  #value: T
+  readonly #listeners = new Set<() => void>()
+
+  constructor(value: T) {
+    this.#value = value
+  }
+
+  get value(): T {
+    return this.#value
+  }
+
+  set(value: T): void {
+    this.#value = value
+    for (const listener of this.#listeners) listener()
+  }
+
+  /** The result ends it. */
+  listen(listener: () => void): () => void {
+    this.#listeners.add(listener)
+    return () => void this.#listeners.delete(listener)
+  }
+}
+
+export function useStore<T>(store: Store<T>): T {
+  const [, render] = useState({})
+  useLayoutEffect(() => store.listen(() => render({})), [store])
+  return store.value
+}

@@ -1,0 +1,75 @@
+/**
+ * What lies in the place that the operator has configured for backups; no client names one. However many ask, the place
+ * is read by one listing at a time: a mount that hangs holds one thread of this process, and no more.
+ */
+import type { BackupPlan } from '../../cluster/backups/plan.ts'
+import type { BackupListing, ListedBackup } from '../../console/wire.ts'
+import type { Clock } from '../../lib/clock.ts'
+import { listBackups, type StoredBackup } from '../../storage/backup/list-backups.ts'
+
+/** So long a listing is told again. */
+const FRESH_MS = 2_000
+/** So long a client waits for the place. */
+const WAIT_MS = 8_000
+/** The newest ones are told. */
+const LISTED_MAX = 1_000
+
+type Done = (listed: BackupListing | null | Error) => void
+
+export class BackupList {
+  readonly #clock: Clock
+  readonly #plan: () => BackupPlan | null
+  readonly #waiting = new Set<Done>()
+  #isReading = false
+  #last: { readonly plan: BackupPlan; readonly atMs: number; readonly listed: BackupListing | Error } | null =
+    null
+
+  constructor(clock: Clock, plan: () => BackupPlan | null) {
+    this.#clock = clock
+    this.#plan = plan
+  }
+
+  /** `done` runs in a later turn; null: no place is configured. */
+  read(done: Done): void {
+    const plan = this.#plan()
+    if (plan === null) return this.#clock.defer(() => done(null))
+    const last = this.#last
+    if (last?.plan === plan && this.#clock.monotonicMs() - last.atMs < FRESH_MS) {
+      return this.#clock.defer(() => done(last.listed))
+    }
+    const timer = this.#clock.setTimer(WAIT_MS, () => answer(new Error(`${plan.place} does not answer`)))
+    const answer: Done = (listed) => {
+      timer.cancel()
+      this.#waiting.delete(answer)
+      done(listed)
+    }
+    this.#waiting.add(answer)
+    if (!this.#isReading) this.#list(plan)
+  }
+
+  #list(plan: BackupPlan): void {
+    const end = (listed: BackupListing | Error): void => {
+      this.#isReading = false
+      this.#last = { plan, atMs: this.#clock.monotonicMs(), listed }
+      for (const answer of [...this.#waiting]) answer(listed)
+    }
+    this.#isReading = true
+    plan.open((error, target) => {
+      if (error !== null) return end(error)
+      listBackups(target, (failure, { backups, unreadable }) => {
+        if (failure !== null) return end(failure)
+        const { place, everyMs, keep, log } = plan
+        end({
+          ...{ place, everyMs, keep, log },
+          backups: backups.slice(-LISTED_MAX).map(listed).reverse(),
+          unreadable: unreadable.slice(-LISTED_MAX).map(({ id }) => id),
+        })
+      })
+    })
+  }
+}
+
+function listed({ id, madeMs, bytes, head }: StoredBackup): ListedBackup {
+  const { clusterId, node, revision, keys, rows } = head
+  return { id, madeMs, bytes, clusterId, node, revision, keys, rows }
+}

@@ -1,0 +1,45 @@
+/** What the console shows of one node: a part of what /metrics and INFO tell, small enough to be asked each second. */
+import type { NodeStatus } from '../../cluster/execute.ts'
+import type { Figures, PeerFigures } from '../../console/wire.ts'
+import { Histogram } from '../../lib/histogram.ts'
+import type { Door } from '../door.ts'
+
+const SQL_ROUTE = '/v1/api/sql'
+const NOTHING_YET = new Histogram()
+
+export function figuresOf(door: Door, status: NodeStatus): Figures {
+  const { bootId, version, role, term, leader, quorum, appliedIndex, space, reasons, keyspace, counters } =
+    status
+  const { backups, logSync, peers } = door.executor.measurements()
+  const { read, write } = door.commands.durations
+  const sql = [...door.stats.http.durations()].find(([[route]]) => route === SQL_ROUTE)?.[1] ?? NOTHING_YET
+  const free = counters.disk_free_bytes ?? Number.MAX_SAFE_INTEGER
+  return {
+    ...{ bootId, version, role, term, leader, quorum, appliedIndex, space, reasons, keyspace, backups },
+    uptimeMs: door.clock.monotonicMs() - door.startedAtMs,
+    peers: peersOf(status, new Map(peers.map(({ name, rttMs }) => [name, rttMs]))),
+    freeBytes: free === Number.MAX_SAFE_INTEGER ? null : free,
+    tableBytes: counters.table_bytes ?? 0,
+    logBytes: counters.log_bytes ?? 0,
+    memoryBytes: process.memoryUsage.rss(),
+    clients: door.clients.all.size,
+    durations: {
+      read: [...read.counts],
+      write: [...write.counts],
+      sql: [...sql.counts],
+      sync: [...logSync.counts],
+    },
+  }
+}
+
+function peersOf(status: NodeStatus, rtts: ReadonlyMap<string, number>): PeerFigures[] {
+  return status.peers.map(({ member, voter, reachable, matchIndex, redisAddress, httpAddress }) => {
+    const isSelf = member.peerId === status.peerId
+    const behind = isSelf ? 0 : Math.max(0, status.lastIndex - matchIndex)
+    return {
+      ...{ name: member.name, isVoter: voter, isUp: isSelf || reachable, redisAddress, httpAddress },
+      lag: status.role === 'leader' ? behind : null,
+      rttMs: (reachable && rtts.get(member.name)) || null,
+    }
+  })
+}

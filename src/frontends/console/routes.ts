@@ -1,0 +1,41 @@
+/**
+ * /console: its files, which are for everyone, and the ways into and out of a session. All else it asks by the public
+ * routes. Every route here judges by itself who asks.
+ */
+import type { FastifyInstance } from 'fastify'
+import type { Door } from '../door.ts'
+import { type Call, type HttpCalls, takeRawBodies } from '../http/call.ts'
+import { fail } from '../http/v1/answer.ts'
+import { ConsoleFiles } from './files.ts'
+import { sendPage } from './page.ts'
+import { logIn, logOut, renew } from './session.ts'
+import { leave, look, takeOver } from './tickets.ts'
+
+const BODY_BYTES = 16 * 1024
+/** A hand-over brings unsaved edits and the charts along. */
+const HANDOVER_BYTES = 4 * 1024 * 1024
+
+type Handle = (call: Call) => Promise<void>
+
+export function consoleRoutes(app: FastifyInstance, door: Door, calls: HttpCalls): void {
+  const files = new ConsoleFiles(door.config.consoleFolder)
+  const get = (url: string, handle: Handle): void =>
+    void app.get(url, { config: { isLogin: true } }, calls.handler(handle, fail))
+  const post = (url: string, handle: Handle, takesTicket = false, bodyLimit = BODY_BYTES): void =>
+    void app.post(url, { bodyLimit, config: { isLogin: true, takesTicket } }, calls.handler(handle, fail))
+  const page: Handle = async (call) => sendPage(call, await files.page(), null)
+  const handedOver: Handle = async (call) => sendPage(call, await files.page(), await takeOver(call))
+
+  takeRawBodies(app)
+  get('/console', page)
+  get('/console/', page)
+  get('/console/files/:name', ({ request, reply }) =>
+    files.send(reply, (request.params as { name: string }).name),
+  )
+  post('/console/login', logIn)
+  post('/console/session', renew)
+  post('/console/logout', logOut)
+  post('/console/look', look, true)
+  post('/console/leave', leave, true)
+  post('/console', handedOver, true, HANDOVER_BYTES)
+}

@@ -1,0 +1,94 @@
+/** Logging in and out at the node that served the page, and keeping its session alive. */
+import type { Session } from '../../console/wire.ts'
+import { errors } from '../../protocol/errors.ts'
+import { peerOf } from '../connection/ends.ts'
+import type { Call } from '../http/call.ts'
+import { ProblemError } from '../http/problem.ts'
+import type { Refusal } from '../http/safety.ts'
+import { sendEmpty, sendJson } from '../http/v1/answer.ts'
+import { Fields } from '../http/v1/fields.ts'
+import { jsonBody } from '../http/v1/txn.ts'
+import { authorizePassword, type Signing, signingFor } from '../security/authorization.ts'
+import { isFromConsole, type Visitor } from '../security/console-session.ts'
+import type { Identity } from '../security/identity.ts'
+import { recordLogin } from '../security/login-record.ts'
+import { ROOT_USER } from '../security/tokens.ts'
+
+export async function logIn(call: Call): Promise<void> {
+  requireOwnPage(call)
+  const { door, request } = call
+  const fields = new Fields('the body', jsonBody(call), ['user', 'password'])
+  const user = fields.text('user') || ROOT_USER.name
+  const password = Buffer.from(fields.text('password') ?? '')
+  const client = peerOf(request.raw.socket)
+  const who = await granted<Identity>((done) => authorizePassword(door, user, password, client, done))
+  await recordLogin(call, who)
+  door.log('info', 'Logged in to the console', { client, user })
+  await sendSession(call, door.consoleSessions.begin(who))
+}
+
+/** Answers null to who is not logged in. */
+export async function renew(call: Call): Promise<void> {
+  const visitor = await visitorOf(call)
+  return visitor === null ? sendJson(call, null) : sendSession(call, visitor)
+}
+
+export async function logOut(call: Call): Promise<void> {
+  const { consoleSessions } = call.door
+  const visitor = await visitorOf(call)
+  if (visitor !== null) consoleSessions.end(visitor)
+  call.reply.header('set-cookie', consoleSessions.cookie('', isSecure(call)))
+  sendEmpty(call, 204)
+}
+
+/** Sets the cookie, where there is a password that it stands for. */
+export async function setCookie(call: Call, visitor: Visitor): Promise<Signing> {
+  const { door, reply } = call
+  const signing = await granted<Signing>((done) => signingFor(door, visitor, done))
+  const token = door.consoleSessions.issue('session', visitor.session, signing)
+  if (door.hasPassword) reply.header('set-cookie', door.consoleSessions.cookie(token, isSecure(call)))
+  return signing
+}
+
+/** What `ask` gives; a refusal is thrown. */
+export function granted<T extends object>(ask: (done: (result: T | Refusal) => void) => void): Promise<T> {
+  return new Promise((resolve, reject) =>
+    ask((result) =>
+      'code' in result ? reject(new ProblemError(result.code, result.detail)) : resolve(result),
+    ),
+  )
+}
+
+async function sendSession(call: Call, visitor: Visitor): Promise<void> {
+  const { consoleSessions, executor, hasPassword } = call.door
+  const signing = await setCookie(call, visitor)
+  const claims = { ...visitor.session, origin: call.header('origin') ?? '' }
+  const { name, role } = signing[0] ?? ROOT_USER
+  const session: Session = {
+    ...{ user: name, role, hasPassword, clusterId: executor.status().clusterId },
+    lookTicket: consoleSessions.issue('look', claims, signing),
+    handoverTicket: consoleSessions.issue('handover', claims, signing),
+  }
+  sendJson(call, session)
+}
+
+/** Null: the cookie is missing, or does not hold any more. */
+async function visitorOf(call: Call): Promise<Visitor | null> {
+  requireOwnPage(call)
+  try {
+    return await granted<Visitor>((done) => call.door.consoleSessions.authorize(call.request.raw, done))
+  } catch (error) {
+    if (error instanceof ProblemError && errors[error.code].http === 401) return null
+    throw error
+  }
+}
+
+/** Not even pages of --cors-origins. */
+function requireOwnPage({ request }: Call): void {
+  if (!isFromConsole(request.headers)) throw new ProblemError('CROSS_SITE', 'only the console asks this')
+}
+
+/** Also where a proxy in front of the node has ended TLS. */
+function isSecure(call: Call): boolean {
+  return call.request.protocol === 'https' || call.header('origin')?.startsWith('https:') === true
+}

@@ -1,0 +1,70 @@
+/** What the page of one member may ask of the others, which its cookie does not reach: by a ticket in the body. */
+import type { Look } from '../../console/wire.ts'
+import { peerOf } from '../connection/ends.ts'
+import { denialOf } from '../gate/judge.ts'
+import type { Call } from '../http/call.ts'
+import { readinessReport } from '../http/health/readiness.ts'
+import { ProblemError } from '../http/problem.ts'
+import { sendEmpty, sendJson } from '../http/v1/answer.ts'
+import { asSeenFrom } from '../replication.ts'
+import type { Visitor } from '../security/console-session.ts'
+import { figuresOf } from './figures.ts'
+import { granted, setCookie } from './session.ts'
+
+/** Whether this node serves; and its figures, for who may give INFO. */
+export async function look(call: Call): Promise<void> {
+  const { door } = call
+  const { socket } = call.request.raw
+  const { principal } = await looker(call)
+  const status = asSeenFrom(socket.localAddress, door.executor.status())
+  // Not asked of the gate, which would note a denial each second.
+  const info = door.commands.find('info')?.spec
+  const mayKnow = info !== undefined && denialOf(principal, info, []) === null
+  const answer: Look = {
+    node: status.name,
+    clusterId: status.clusterId,
+    isReady: readinessReport(door).isOk,
+    figures: mayKnow ? figuresOf(door, status) : null,
+  }
+  sendJson(call, answer)
+}
+
+/** Its session was logged out at another member. */
+export async function leave(call: Call): Promise<void> {
+  call.door.consoleSessions.end(await looker(call))
+  sendEmpty(call, 204)
+}
+
+/**
+ * A page moves here, by a form. Resolves with what it carries, once the session has its cookie at this host; with null
+ * when the ticket does not hold, and the page that is sent asks for the password.
+ */
+export async function takeOver(call: Call): Promise<string | null> {
+  const form = new URLSearchParams(call.body.toString())
+  try {
+    const visitor = await holder(call, form.get('ticket') ?? '', 'handover')
+    await setCookie(call, visitor)
+    const client = peerOf(call.request.raw.socket)
+    call.door.log('info', 'A console has moved here', { client, user: visitor.principal.name })
+    return form.get('carried')
+  } catch (error) {
+    if (error instanceof ProblemError) return null
+    throw error
+  }
+}
+
+/** The answer may be read by every page: without a ticket it is a refusal. */
+function looker(call: Call): Promise<Visitor> {
+  call.reply.header('access-control-allow-origin', '*')
+  return holder(call, call.body.toString(), 'look')
+}
+
+/** A ticket counts only from the origin that it was given to. */
+async function holder(call: Call, ticket: string, kind: 'look' | 'handover'): Promise<Visitor> {
+  const { door, request } = call
+  const visitor = await granted<Visitor>((done) =>
+    door.consoleSessions.check(request.raw, ticket, kind, done),
+  )
+  if (visitor.session.origin === call.header('origin')) return visitor
+  throw new ProblemError('CROSS_SITE', 'the ticket was given to another page')
+}

@@ -1,0 +1,110 @@
+/**
+ * Sessions of the console. One is a token in a cookie that scripts cannot read, which counts only on requests that a
+ * page of this very origin has made. Cookies do not reach other hosts, so the page is also given two short-lived
+ * tickets: one to look at the other members, one to move to one of them. All three end with the password.
+ */
+import { randomBytes } from 'node:crypto'
+import type { IncomingHttpHeaders, IncomingMessage } from 'node:http'
+import { peerOf } from '../connection/ends.ts'
+import type { Door } from '../door.ts'
+import { CONSOLE_HEADER } from '../http/problem.ts'
+import { isCrossSiteChange, type Refusal } from '../http/safety.ts'
+import { authRefusal } from './auth-failures.ts'
+import { authorizeToken, type Signing } from './authorization.ts'
+import type { Identity } from './identity.ts'
+import { type ConsoleKind, claimsOf } from './tokens.ts'
+
+const MINUTE_MS = 60_000
+/** From the login on, whatever is renewed or handed over. */
+const SESSION_MS = 12 * 60 * MINUTE_MS
+/** An open page renews all three each minute. */
+const LIFE_MS: Readonly<Record<ConsoleKind, number>> = {
+  session: 30 * MINUTE_MS,
+  look: 5 * MINUTE_MS,
+  handover: 5 * MINUTE_MS,
+}
+/** Sessions that are remembered as logged out; the oldest goes first. */
+const ENDED_MAX = 10_000
+const NO_SESSION: Refusal = { ...authRefusal('MISSING_AUTHORIZATION'), detail: 'log in to the console' }
+
+/** The claims that all tokens of a session have. */
+export interface SessionClaims {
+  readonly sid: string
+  readonly untilMs: number
+  /** Of the page that the tickets were given to. */
+  readonly origin: string
+}
+
+export interface Visitor extends Identity {
+  readonly session: SessionClaims
+}
+
+/**
+ * SameSite lets the cookie come from every port of this host, and from its sibling domains. Their pages cannot send
+ * the header, and browsers tell of them besides.
+ */
+export function isFromConsole(headers: IncomingHttpHeaders): boolean {
+  return CONSOLE_HEADER in headers && !isCrossSiteChange('POST', headers)
+}
+
+export class ConsoleSessions {
+  readonly #door: Door
+  readonly #ended = new Set<string>()
+
+  constructor(door: Door) {
+    this.#door = door
+  }
+
+  begin(who: Identity): Visitor {
+    const untilMs = this.#door.clock.wallMs() + SESSION_MS
+    return { ...who, session: { sid: randomBytes(16).toString('base64url'), untilMs, origin: '' } }
+  }
+
+  /** Its cookie and tickets open nothing at this node any more. */
+  end({ session }: Visitor): void {
+    this.#ended.add(session.sid)
+    if (this.#ended.size > ENDED_MAX) this.#ended.delete(this.#ended.values().next().value as string)
+  }
+
+  /** By the cookie of a request that isFromConsole(). Without a password everybody is root. */
+  authorize(request: IncomingMessage, done: (who: Visitor | Refusal) => void): void {
+    if (!this.#door.hasPassword) return done(this.begin(this.#door.newcomer))
+    const start = `${this.#cookieName()}=`
+    const cookie = request.headers.cookie?.split(/;\s*/).find((text) => text.startsWith(start))
+    if (cookie === undefined) return done(NO_SESSION)
+    this.check(request, cookie.slice(start.length), 'session', done)
+  }
+
+  check(
+    request: IncomingMessage,
+    token: string,
+    kind: ConsoleKind,
+    done: (who: Visitor | Refusal) => void,
+  ): void {
+    const door = this.#door
+    // Without a password the id of the cluster is all that strangers do not know of the key.
+    if (!door.hasPassword && door.executor.status().clusterId === '') return done(NO_SESSION)
+    authorizeToken(door, token, peerOf(request.socket), kind, (who) => {
+      if (!('principal' in who)) return done(who)
+      const { sid, untilMs, origin } = claimsOf(token) as unknown as SessionClaims
+      done(this.#ended.has(sid) ? NO_SESSION : { ...who, session: { sid, untilMs, origin } })
+    })
+  }
+
+  issue(kind: ConsoleKind, session: SessionClaims, signing: Signing): string {
+    const lifeMs = Math.min(LIFE_MS[kind], session.untilMs - this.#door.clock.wallMs())
+    return this.#door.tokens.issueOn({ kind, lifeMs, more: session }, ...signing).text
+  }
+
+  /** The value of Set-Cookie; an empty token removes it. */
+  cookie(token: string, isSecure: boolean): string {
+    const seconds = token === '' ? 0 : LIFE_MS.session / 1000
+    const attributes = `Path=/; Max-Age=${seconds}; HttpOnly; SameSite=Strict${isSecure ? '; Secure' : ''}`
+    return `${this.#cookieName()}=${token}; ${attributes}`
+  }
+
+  /** Clusters that share a host share its cookies. */
+  #cookieName(): string {
+    return `kvorum_console_${this.#door.executor.status().clusterId.slice(0, 8)}`
+  }
+}

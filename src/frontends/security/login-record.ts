@@ -1,0 +1,27 @@
+/** What is written down when somebody logs in over HTTP for longer than a request. */
+import type { LiveAccount } from '../../cluster/accounts/accounts.ts'
+import { isAtLeast } from '../../engine/accounts/account.ts'
+import type { Call } from '../http/call.ts'
+import type { Identity } from './identity.ts'
+import { ROOT_USER } from './tokens.ts'
+
+/** How long a login waits for its record. */
+const RECORD_WAIT_MS = 1_000
+
+/** Admins find their logins in system.audit_log; without a majority, none is written, and they come in all the same. */
+export function recordLogin({ door, request }: Call, { principal }: Identity): Promise<void> {
+  const { account } = principal
+  if (!isAdmin(account)) return Promise.resolve()
+  const nowMs = door.clock.monotonicMs()
+  const deadlineMs = nowMs + RECORD_WAIT_MS
+  const options = { ...door.gate.executeOptions(door.visitors, principal, nowMs), deadlineMs }
+  const user = account?.name ?? ROOT_USER.name
+  const address = request.raw.socket.remoteAddress ?? ''
+  const note = { action: 'LOGIN', actor: user, subject: user, target: user, details: '', address }
+  return new Promise((resolve) => door.executor.accounts.audit(note, options, () => resolve()))
+}
+
+/** Pages for operators are for these. */
+export function isAdmin(account: LiveAccount | null): boolean {
+  return account === null || isAtLeast(account.now?.role ?? 'user', 'dba')
+}
