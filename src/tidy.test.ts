@@ -65,7 +65,7 @@ const LAYERS: Readonly<Record<string, readonly string[]>> = {
   ],
 }
 /**
- * Types may cross here: transport/network.ts and storage/disk.ts share the shape of a callback, and console/wire.ts says
+ * Types may cross here: transport/network.ts and storage/disk.ts share the shape of a callback; console/wire.ts says
  * what the routes of the console answer.
  */
 const TYPES_BESIDE: Readonly<Record<string, readonly string[]>> = {

@@ -3,8 +3,10 @@
  * something. It guards against slips; what an account may do is judged by the node.
  */
 
-const TOKEN =
-  /--[^\n]*|\/\*[\s\S]*?(?:\*\/|$)|e'(?:\\.|''|[^'\\])*'|'(?:''|[^'])*'|\$(\w*)\$[\s\S]*?\$\1\$|(?:"(?:""|[^"])*"|`[^`]*`|[\p{L}\p{N}_.$])+|\S/giu
+const COMMENT_OR_TEXT =
+  /--[^\n]*|\/\*[\s\S]*?(?:\*\/|$)|e'(?:\\.|''|[^'\\])*'|'(?:''|[^'])*'|\$(\w*)\$[\s\S]*?\$\1\$/u
+const NAME_OR_SIGN = /(?:"(?:""|[^"])*"|`[^`]*`|[\p{L}\p{N}_.$])+|\S/u
+const TOKEN = new RegExp(`${COMMENT_OR_TEXT.source}|${NAME_OR_SIGN.source}`, 'giu')
 /** Stand between DROP, TRUNCATE, DELETE or UPDATE and the name. */
 const BEFORE_NAME =
   /^(table|namespace|schema|index|storage|column|constraint|user|shared|stream|if|exists|from|only)$/i

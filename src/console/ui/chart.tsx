@@ -78,7 +78,7 @@ function optionsOf(
   const across: uPlot.Axis = { ...axis, size: 22, gap: 6, space: 84, grid: { show: false } }
   const up: uPlot.Axis = { ...axis, size: 60, gap: 6, space: 26, grid, ...(steps && { incrs: [...steps] }) }
   return {
-    ...{ width: element.clientWidth, height: HEIGHT, padding: [8, 14, 0, 0], legend: { show: false } },
+    ...{ width: element.clientWidth, height: HEIGHT, padding: [8, 26, 0, 0], legend: { show: false } },
     cursor: { y: false, drag: { x: false }, points: { size: 6 } },
     hooks: { setCursor: [({ cursor }) => onPoint(cursor.idx ?? null)] },
     scales: {

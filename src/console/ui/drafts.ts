@@ -1,4 +1,4 @@
-/** What was typed and not saved. It outlasts its page and a move to another node, in memory alone: no passwords here. */
+/** What was typed and not saved. It outlasts its page and a move to another node: no passwords here. */
 import { useState } from 'preact/hooks'
 import { carried } from '../cluster/boot.ts'
 

@@ -1,4 +1,4 @@
-/** Light or dark: as the system has it, until somebody chooses. That choice is all that the console keeps in storage. */
+/** Light or dark: as the system has it, until somebody chooses. Nothing else is kept in storage. */
 
 const STORED = 'kvorum-theme'
 const { dataset } = document.documentElement

@@ -1,4 +1,4 @@
-/** The elements of a hash, list, set, sorted set or stream: a page of them, and dialogs that add, edit and remove one. */
+/** The elements of a collection: a page of them, and dialogs that add, edit and remove one. */
 import { useEffect, useState } from 'preact/hooks'
 import type { Word } from '../../../client/web.ts'
 import { clientOf } from '../../cluster/api.ts'
