@@ -8,7 +8,7 @@ import { type Key, sentKey } from './key.ts'
 export type Word = Key | number | bigint
 
 /** Run by the node that is asked and not by the cluster, which therefore cannot tell a repeat from a first time. */
-const UNREPEATABLE = /^(s?publish|sort|kvorum|acl|config|slowlog|latency)$/i
+const UNREPEATABLE = /^(s?publish|sort|kvorum|acl|client|config|slowlog|latency)$/i
 
 export async function command<T>(link: Link, words: readonly Word[], options: ReadOptions = {}): Promise<T> {
   const query = queryOf({ once: 'writes', db: link.settings.database, consistency: options.consistency })

@@ -2,12 +2,13 @@
  * The public routes of the own node, through the client library. Where the library would turn values into those of
  * JavaScript, and so round numbers and forget media types, pages ask by its link.
  */
-import { Client } from '../../client/client.ts'
 import type { Word } from '../../client/keys/command.ts'
+import { type KeyClient, keyClient } from '../../client/keys/key-client.ts'
 import { KvorumError } from '../../client/link/error.ts'
 import { Link } from '../../client/link/link.ts'
 import { settingsOf } from '../../client/link/settings.ts'
 import { Subscriptions } from '../../client/link/subscriptions.ts'
+import { type SqlClient, sqlClient } from '../../client/sql/sql-client.ts'
 import { asConsole, renewSession } from './session.ts'
 
 /** So long a change whose outcome is unknown is mentioned after a move. */
@@ -23,8 +24,10 @@ export function linkTo(database = 0): Link {
   return link
 }
 
-export function clientOf(database = 0): Client {
-  return new Client(linkTo(database))
+export function clientOf(database = 0): KeyClient & SqlClient {
+  const link = linkTo(database)
+  const subscriptions = new Subscriptions(link)
+  return { ...keyClient(link, subscriptions), ...sqlClient(link, subscriptions) }
 }
 
 export function command<T>(...words: readonly Word[]): Promise<T> {

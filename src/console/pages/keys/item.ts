@@ -1,7 +1,7 @@
 /** Reading and writing one key as the bytes that it is. Names and values are text as text/bytes.ts writes it. */
 import type { ItemJson } from '../../../client/keys/entry.ts'
 import { keyJson } from '../../../client/keys/key.ts'
-import { durationOf } from '../../../client/keys/operations.ts'
+import { wholeMs } from '../../../client/keys/operations.ts'
 import { fromBase64, toBase64, utf8 } from '../../../client/link/bytes.ts'
 import { linkTo } from '../../cluster/api.ts'
 import { bytesOf } from '../../text/bytes.ts'
@@ -50,7 +50,7 @@ export async function putItem(
   { bytes, type, revision, ttlMs }: Put,
 ): Promise<boolean> {
   const key = keyJson(bytesOf(name))
-  const lifetime = ttlMs === null ? { keep_ttl: true } : { ttl: durationOf(ttlMs) }
+  const lifetime = ttlMs === null ? { keep_ttl: true } : { ttl: `${wholeMs(ttlMs)}ms` }
   const set = { op: 'set', ...key, value_base64: toBase64(bytes), type: type ?? undefined, ...lifetime }
   const body = JSON.stringify({ compare: [{ ...key, revision }], then: [set] })
   return (await linkTo(database).ask<Reply>({ path: `/v1/txn?db=${database}`, body, kind: 'once' })).succeeded
