@@ -105,6 +105,7 @@ export class Door {
       turn: this.turn,
       flushes: this.flushes,
       statsOf: (name) => this.commands.find(name)?.stats ?? null,
+      durationsOf: (kind) => this.commands.durations.of(kind),
       pace: (snapshot) => this.httpReplies.turns.pace(snapshot),
       onPause: () => this.#pauseChanged(),
     })

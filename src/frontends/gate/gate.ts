@@ -18,10 +18,12 @@ import type { SqlAnswer, SqlRequest } from '../../cluster/queries/request.ts'
 import type { WaitDone, WaitRequest } from '../../cluster/waiting/waiting.ts'
 import type { Watch, WatchOptions } from '../../cluster/watches/watch.ts'
 import type { Denial } from '../../engine/accounts/acl/denial.ts'
-import { internalCommands } from '../../engine/commands/command-table.ts'
+import { commandRow, internalCommands } from '../../engine/commands/command-table.ts'
 import type { Clock } from '../../lib/clock.ts'
+import type { Histogram } from '../../lib/histogram.ts'
 import { argumentBytes, type Command, type CommandSpec } from '../../protocol/commands.ts'
 import { limits } from '../../protocol/limits.ts'
+import { decodeOnce } from '../../protocol/once.ts'
 import type { BackupSource } from '../../storage/backup/types.ts'
 import type { Callback } from '../../storage/disk.ts'
 import type { Client, ConnectedClient } from '../connection/client.ts'
@@ -51,6 +53,7 @@ export interface GateOptions {
   readonly turn: TurnClock
   readonly flushes: FlushList
   readonly statsOf: (name: string) => CommandStats | null
+  readonly durationsOf: (kind: CommandSpec['kind']) => Histogram
   /** The same snapshot; its pages are read in turns. */
   readonly pace: (snapshot: PinnedSnapshot) => PinnedSnapshot
   /** CLIENT PAUSE began or ended. */
@@ -128,7 +131,8 @@ export class Gate {
   execute(command: Command, options: ExecuteOptions, peer: string, done: ExecuteDone): void {
     const { spec, args } = command
     const sinceMs = this.#options.turn.nowMs()
-    const stats = this.#options.statsOf(spec.name)
+    const asked = askedFor(command)
+    const stats = this.#options.statsOf(asked.spec.name)
     const { principal } = options
     const denial = innerDenialOf(principal, spec, args)
     if (denial !== null) {
@@ -139,7 +143,10 @@ export class Gate {
     if (stats !== null) stats.calls++
     const counted = this.#counted(command, (result) => {
       const author = { peer, name: '', user: options.principal.name, takeWorkMs: this.#takeWorkMs }
-      stats?.answered(result.reply, sinceMs, author, args)
+      // What HTTP asks of keys has no name among the commands, and is a read or a write all the same.
+      if (stats === null)
+        this.#options.durationsOf(spec.kind).record((this.#options.turn.nowMs() - sinceMs) / 1000)
+      else stats.answered(result.reply, sinceMs, author, asked.args)
       done(result)
     })
     const judged = judgedAgain(command, options, counted)
@@ -248,4 +255,11 @@ export class Gate {
       done(result)
     }
   }
+}
+
+/** A command under an idempotency key counts as itself. */
+function askedFor(command: Command): Pick<Command, 'spec' | 'args'> {
+  if (command.spec.code !== internalCommands.once.code) return command
+  const { code, args } = decodeOnce(command.args).command
+  return { spec: commandRow(code), args }
 }
