@@ -1,82 +1,131 @@
-/** The console in Chromium, at three nodes on hosts of their own. KVORUM_SCREENSHOTS names a folder for pictures. */
+/** The console in Chromium at three nodes: every page, what those about the cluster do, and the loss of its node. */
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
-import { chromium, type Page } from 'playwright-core'
-import { type TestCluster, withCluster } from '../processes/cluster.ts'
-import { findProgram, lacksPrograms } from '../processes/programs.ts'
+import { after, before, describe, test } from 'node:test'
+import type { Browser, Page } from 'playwright-core'
+import { connect } from '../../client/web.ts'
+import { until } from '../processes/wait.ts'
+import { openSample, PAGES, type Sample } from './sample.ts'
+import { openBrowser, originOf, PASSWORD, skipWithoutBrowser, Visit } from './visit.ts'
 
-const PASSWORD = 'a long password'
-const PAGES = {
-  overview: 'resident',
-  members: 'Applied entry',
-  'keys?key=<b>k': 'for ever',
-  sql: 'information_schema',
-  accounts: '+@all',
-  backups: 'No backups are made',
-  slow: 'to execute at n1',
-  clients: 'connections? at n1',
-}
+describe('the console', { skip: skipWithoutBrowser }, () => {
+  let browser: Browser
+  let sample: Sample
+  let visit: Visit
+  let page: Page
 
-test('the console shows every page, and outlasts its node', {
-  skip: lacksPrograms('chromium') ?? false,
-}, async () => {
-  const places = [1, 2, 3].map((last) => ({ host: `127.0.0.${last}`, prefix: [] }))
-  await withCluster({ places, flags: { password: PASSWORD } }, async (cluster) => {
-    const args = ['--disable-background-networking', '--disable-component-update']
-    const browser = await chromium.launch({ executablePath: findProgram('chromium') ?? '', args })
-    try {
-      await walk(await browser.newPage(), cluster)
-    } finally {
-      await browser.close()
+  before(async () => {
+    ;[browser, sample] = await Promise.all([openBrowser(), openSample()])
+    visit = await Visit.begin(browser, sample.cluster)
+    page = visit.page
+    await visit.logIn()
+  })
+
+  after(async () => {
+    await browser.close()
+    await sample.close()
+  })
+
+  const press = (name: string): Promise<void> => page.getByRole('button', { name, exact: true }).click()
+
+  /** The verb is off until the name is typed. */
+  async function confirm(name: string, verb: string): Promise<void> {
+    const dialog = page.getByRole('dialog')
+    await dialog.getByLabel('Name').fill(`${name}x`)
+    assert(await dialog.getByRole('button', { name: verb }).isDisabled())
+    await dialog.getByLabel('Name').fill(name)
+    await page.keyboard.press('Enter')
+    await dialog.waitFor({ state: 'detached' })
+  }
+
+  test('shows every page at 390 pixels, accessibly', async () => {
+    await page.setViewportSize({ width: 390, height: 800 })
+    await page.emulateMedia({ colorScheme: 'dark' })
+    for (const [place, text] of Object.entries(PAGES)) {
+      await visit.go(place)
+      await page.getByText(text).first().waitFor()
+      await visit.audit()
     }
+    await page.setViewportSize({ width: 1280, height: 800 })
+  })
+
+  test('is gone through by keyboard, and keeps the theme that was chosen', async () => {
+    const background = (): Promise<string> => page.evaluate('getComputedStyle(document.body).backgroundColor')
+    const dark = await background()
+    await page.getByRole('button', { name: 'Theme' }).press('Enter')
+    await page.reload()
+    await page.getByRole('navigation').waitFor()
+    assert.notEqual(await background(), dark)
+    await until('the shortcut', async () => {
+      await page.keyboard.type('gb')
+      return page.url().endsWith('#/backups')
+    })
+    await page.getByRole('region', { name: 'Backups' }).waitFor()
+    await page.keyboard.press('?')
+    await page.getByRole('dialog', { name: 'Keyboard' }).waitFor()
+    await page.keyboard.press('Escape')
+    await page.getByRole('dialog').waitFor({ state: 'detached' })
+  })
+
+  test('charts the writes of any member, and shows the disks of all', async () => {
+    await visit.go('overview')
+    const client = await connect(originOf(sample.cluster.node(2)), { password: PASSWORD, timeoutMs: 100_000 })
+    const writes = page.getByRole('listitem').filter({ hasText: 'writes' })
+    await until('a rate and a latency', async (saw) => {
+      await client.set('count', 1)
+      const texts = await writes.allInnerTexts()
+      saw(texts)
+      return texts.length === 2 && texts.every((text) => /[1-9]/.test(text))
+    })
+    await until('three disks', async () => (await page.getByText(/used, .* free/).count()) === 3)
+  })
+
+  test('tells slow commands and clients as text, and clears or cuts off by name', async () => {
+    await visit.go('slow')
+    await page.getByRole('cell', { name: 'SET <b>key \\x1b[31m<img src=x>' }).waitFor()
+    await press('Clear')
+    await confirm('n1', 'Clear')
+    await page.getByText('Nothing was slow').waitFor()
+    const connection = await sample.cluster.node(0).connect(PASSWORD)
+    await connection.command('CLIENT', 'SETNAME', '<i>worker')
+    await visit.go('clients')
+    await page.getByRole('row', { name: '<i>worker' }).getByRole('button').click()
+    await confirm('<i>worker', 'Disconnect')
+    await assert.rejects(connection.command('PING'))
+  })
+
+  test('gives an account no more than it may', async () => {
+    const hers = await Visit.begin(browser, sample.cluster)
+    await hers.logIn(PASSWORD, 'ann')
+    await hers.page.getByText('are for accounts that may give INFO').waitFor()
+    for (const place of ['backups', 'slow', 'clients']) {
+      await hers.go(place)
+      await hers.page.getByRole('heading', { name: new RegExp(place, 'i') }).waitFor()
+      await hers.page.getByText('This account may not see this').waitFor()
+    }
+    await hers.end()
+  })
+
+  test('hands leadership over, goes on at another host when its node dies, and removes that node', async () => {
+    const { cluster } = sample
+    const { leader } = JSON.parse(await sample.client.command(['KVORUM', 'STATUS']))
+    const next = leader === 'n1' ? 'n2' : 'n1'
+    await visit.go('members')
+    await press(`Make leader: ${next}`)
+    await press('Hand over')
+    await page.getByText(`${next} leads`).waitFor()
+    await visit.go('sql')
+    await page.getByRole('textbox', { name: 'SQL' }).fill('SELECT 6 * 7 AS answer')
+    await cluster.node(0).kill()
+    await page.getByText('n1 stopped answering').waitFor()
+    assert(!page.url().startsWith(originOf(cluster.node(0))))
+    await page.getByText('AS answer').waitFor()
+    await press('Run')
+    await page.getByRole('cell', { name: '42' }).waitFor()
+    await visit.go('members')
+    await page.getByText('Serving without n1').waitFor()
+    await press('Remove n1')
+    await confirm('n1', 'Remove')
+    await page.getByText('2 of 2 voters up').waitFor()
+    await visit.end()
   })
 })
-
-async function walk(page: Page, cluster: TestCluster): Promise<void> {
-  const origins = cluster.nodes.map(({ options }) => `http://${options.host}:${options.httpPort}`)
-  const faults: string[] = []
-  page.on('pageerror', (error) => faults.push(error.message))
-  page.on('console', (message) => message.type() === 'error' && faults.push(message.text()))
-  page.on(
-    'request',
-    (request) => origins.includes(new URL(request.url()).origin) || faults.push(request.url()),
-  )
-  const connection = await cluster.node(0).connect(PASSWORD)
-  await connection.command('SET', '<b>k', '\x1b[31m<img src=x>')
-  await page.goto(`${origins[0]}/console`)
-  await page.getByLabel('Password').fill(PASSWORD)
-  await page.keyboard.press('Enter')
-  await page.getByRole('navigation').waitFor()
-  for (const [place, text] of Object.entries(PAGES)) {
-    await page.goto(`${origins[0]}/console#/${place}`)
-    await page
-      .getByText(new RegExp(text.replace('+', '\\+')))
-      .first()
-      .waitFor()
-    for (const [width, colorScheme] of [
-      [390, 'dark'],
-      [1280, 'light'],
-    ] as const) {
-      await page.setViewportSize({ width, height: 800 })
-      await page.emulateMedia({ colorScheme })
-      const folder = process.env.KVORUM_SCREENSHOTS
-      if (folder) await page.screenshot({ path: `${folder}/${place.split('?')[0]}-${width}.png` })
-      if (Number(await page.evaluate('document.documentElement.scrollWidth')) > width)
-        faults.push(`${place} scrolls`)
-    }
-  }
-  await page.goto(`${origins[0]}/console#/keys?key=<b>k`)
-  assert.equal(await page.getByLabel('Value').inputValue(), '\\x1b[31m<img src=x>')
-  await page.getByLabel('Value').fill('\\x00new')
-  await page.keyboard.press('Control+Enter')
-  await page.getByText('4 B', { exact: true }).waitFor()
-  connection.close()
-  await page.goto(`${origins[0]}/console#/sql`)
-  await page.getByRole('textbox', { name: 'SQL' }).fill('SELECT 6 * 7 AS answer')
-  assert.deepEqual(faults, [])
-  await cluster.node(0).kill()
-  await page.getByText('n1 stopped answering').waitFor()
-  await page.getByText('AS answer').waitFor()
-  await page.getByRole('button', { name: 'Run', exact: true }).click()
-  await page.getByRole('cell', { name: '42' }).waitFor()
-}

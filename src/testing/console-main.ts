@@ -1,0 +1,65 @@
+/**
+ * `npm run test:console [-- FOLDER]`: every page of the console at three nodes under load, in both widths and themes.
+ * Each is judged by axe-core and saved as a picture, in .tmp/console unless told otherwise. `overview.png` there is
+ * docs/console.png.
+ */
+import { mkdirSync } from 'node:fs'
+import { join } from 'node:path'
+import { openSample, PAGES } from './console/sample.ts'
+import { openBrowser, PASSWORD, Visit } from './console/visit.ts'
+import type { NodeProcess } from './processes/node-process.ts'
+import { pause } from './processes/wait.ts'
+
+/** Until the charts are full. */
+const LOAD_MS = 32_000
+const STEP_MS = 20
+
+/** Swells and ebbs, so that there is something to see. */
+async function load(node: NodeProcess, untilMs: number): Promise<void> {
+  const connection = await node.connect(PASSWORD)
+  for (let step = 0; performance.now() < untilMs; step++) {
+    const count = 30 + 18 * Math.sin(performance.now() / 3_000)
+    const command = (_: unknown, i: number): Promise<unknown> =>
+      i % 4 === 0
+        ? connection.command('SET', `visit:${(step * 61 + i) % 20_000}`, step)
+        : connection.command('GET', `visit:${i}`)
+    await Promise.all([...Array.from({ length: count }, command), pause(STEP_MS)])
+  }
+  connection.close()
+}
+
+const folder = process.argv[2] ?? join('.tmp', 'console')
+mkdirSync(folder, { recursive: true })
+const [browser, sample] = await Promise.all([openBrowser(), openSample()])
+try {
+  const visit = await Visit.begin(browser, sample.cluster)
+  const { page } = visit
+  const untilMs = performance.now() + LOAD_MS
+  const loads = sample.cluster.nodes.map((node) => load(node, untilMs + 2_000))
+  await page.screenshot({ path: join(folder, 'login.png') })
+  await visit.audit()
+  await visit.logIn()
+  while (performance.now() < untilMs)
+    await Promise.all([sample.client.sql`SELECT * FROM shop.items`, pause(STEP_MS)])
+  await page.screenshot({ path: join(folder, 'overview.png') })
+  await Promise.all(loads)
+  for (const [place, text] of Object.entries(PAGES)) {
+    await visit.go(place)
+    await page.getByText(text).first().waitFor()
+    for (const width of [1280, 390]) {
+      for (const colorScheme of ['light', 'dark'] as const) {
+        await page.setViewportSize({ width, height: 800 })
+        await page.emulateMedia({ colorScheme })
+        await visit.audit()
+        await page.screenshot({ path: join(folder, `${place.split('?')[0]}-${width}-${colorScheme}.png`) })
+      }
+    }
+  }
+  await visit.end()
+  console.log(
+    `${Object.keys(PAGES).length} pages in 2 widths and 2 themes have no fault; their pictures are in ${folder}`,
+  )
+} finally {
+  await browser.close()
+  await sample.close()
+}

@@ -1,0 +1,54 @@
+/** A cluster with something on every page of the console, and what each page then shows. */
+import { mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { type Client, connect } from '../../client/web.ts'
+import { NO_REFUSALS, openCluster, type TestCluster } from '../processes/cluster.ts'
+import { originOf, PASSWORD } from './visit.ts'
+
+export const PAGES: Readonly<Record<string, RegExp>> = {
+  overview: /resident/,
+  members: /Applied entry/,
+  'keys?key=user:1': /London/,
+  sql: /items/,
+  accounts: /~cart:\*/,
+  backups: /In the place/,
+  slow: /HSET user:1/i,
+  clients: /connections? at n/,
+}
+
+export interface Sample {
+  readonly cluster: TestCluster
+  readonly client: Client
+  close(): Promise<void>
+}
+
+/** Its nodes are on hosts of their own, which share no cookie. Beside root there is `ann`, of the role `user`. */
+export async function openSample(): Promise<Sample> {
+  const backups = await mkdtemp(join(tmpdir(), 'kvorum-backups-'))
+  const cluster = await openCluster({
+    places: [1, 2, 3].map((last) => ({ host: `127.0.0.${last}`, prefix: [] })),
+    flags: { ...NO_REFUSALS, password: PASSWORD, 'backup-to': backups },
+  })
+  const client = await connect(cluster.nodes.map(originOf), { password: PASSWORD, timeoutMs: 100_000 })
+  await client.query(`CREATE NAMESPACE shop; CREATE TABLE shop.items (id BIGINT PRIMARY KEY, name TEXT);
+    CREATE USER 'ann' WITH PASSWORD '${PASSWORD}'`)
+  const threshold = (micros: number) => ['CONFIG', 'SET', 'slowlog-log-slower-than', micros]
+  for (const words of [
+    ['ACL', 'SETUSER', 'ann', '~cart:*', '+@read', '+@write'],
+    ['SET', 'session:42', 'ada', 'EX', 3_600],
+    ['RPUSH', 'jobs', 'mail', 'invoice'],
+    threshold(0),
+    ['HSET', 'user:1', 'name', 'Ada', 'city', 'London'],
+    ['SET', '<b>key', '\x1b[31m<img src=x>'],
+    threshold(1_000_000),
+  ]) {
+    await client.command(words)
+  }
+  const close = async (): Promise<void> => {
+    await client.close()
+    await cluster.close()
+    await rm(backups, { recursive: true, force: true })
+  }
+  return { cluster, client, close }
+}
