@@ -9,7 +9,8 @@ import { toHex, utf8 } from '../../client/link/bytes.ts'
 export const ESCAPES = /((?:\\x[\da-fA-F]{2}){1,1000})/
 const UNSEEN = /[\p{Cc}\p{Bidi_Control}\u200b\u2028\u2029\ufeff]/gu
 const LIKE_ESCAPE = /\\(?=x[\da-fA-F]{2})/g
-const NOT_ASCII = /[\x80-\xff]/g
+const NOT_PRINTED = /[^ -~]/g
+const BYTE_ESCAPES = Array.from({ length: 256 }, (_, byte) => toHex(Uint8Array.of(byte), '\\x'))
 const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
 
 /** For what is only read. `hasLines`: line feeds and tabs stay. */
@@ -25,8 +26,21 @@ export function written(value: Key, hasLines = false): string {
     return shown(guarded(decoder.decode(bytes)), hasLines)
   } catch {
     const latin = Array.from(bytes, (byte) => String.fromCharCode(byte)).join('')
-    return shown(guarded(latin).replace(NOT_ASCII, (one) => `\\x${one.charCodeAt(0).toString(16)}`))
+    return guarded(latin).replace(NOT_PRINTED, (one) => BYTE_ESCAPES[one.charCodeAt(0)] as string)
   }
+}
+
+/** Not cut within a character, which would make all of it look like no text. */
+export function beginning(value: Key, maxBytes: number): Uint8Array {
+  const bytes = keyBytes(value)
+  let end = maxBytes
+  while (end > maxBytes - 3 && ((bytes[end] ?? 0) & 0xc0) === 0x80) end--
+  return bytes.subarray(0, end)
+}
+
+/** More than so many characters of it, if it has them, at a cost that its length does not decide. */
+export function glimpse(value: Key, characters: number, hasLines = false): string {
+  return written(beginning(value, 4 * (characters + 2)), hasLines)
 }
 
 export function bytesOf(text: string): Uint8Array<ArrayBuffer> {

@@ -18,6 +18,14 @@ export function isJson(text: string): boolean {
   }
 }
 
+export function requireJson(bytes: Uint8Array): void {
+  try {
+    JSON.parse(new TextDecoder('utf-8', { fatal: true }).decode(bytes))
+  } catch (error) {
+    throw new Error(`Not saved, since this is not JSON: ${(error as Error).message}`)
+  }
+}
+
 /** Changes white space alone. */
 export function indented(json: string): string {
   let depth = 0

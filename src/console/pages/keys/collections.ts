@@ -4,17 +4,28 @@
  */
 import { randomId } from '../../../client/link/bytes.ts'
 import type { Key, Word } from '../../../client/web.ts'
-import { bytesOf, written } from '../../text/bytes.ts'
+import { bytesOf, glimpse, written } from '../../text/bytes.ts'
 
 const PAGE = 50
+export const SHOWN_CHARACTERS = 500
+/** A search for names asks so often for one page, and looks at so many each time. */
+const SCANS_MAX = 50
+const SCANNED = 1_000
+const GLOB_BYTES = [...bytesOf('*?[]\\')]
 
 export interface Element {
   readonly name: string
   readonly value: string
 }
 
+/** An element as it was read. Its value may be large: it becomes text only as far as it is needed. */
+export interface Row {
+  readonly name: string
+  readonly value: Key
+}
+
 export interface Page {
-  readonly elements: readonly Element[]
+  readonly rows: readonly Row[]
   /** Null at the end. */
   readonly next: string | null
 }
@@ -28,20 +39,33 @@ export interface Collection {
   readonly titles: readonly [name: string, value: string | null]
   /** The same of what a new element is made of. */
   readonly asked: readonly [name: string | null, value: string | null]
-  /** `cursor`: '' for the first page. */
-  readonly page: (ask: Ask, key: Key, cursor: string) => Promise<Page>
+  /** What `sought` means. */
+  readonly finder: string
+  /** `cursor`: '' for the first page; `sought`: '' for all. */
+  readonly page: (ask: Ask, key: Key, cursor: string, sought: string) => Promise<Page>
   readonly add: (key: Key, element: Element) => Word[]
   readonly change?: (key: Key, old: Element, value: string) => Word[]
   readonly remove: (key: Key, element: Element) => Word[]
 }
 
+// A script that is refused half way is not undone. So each gives its last command first, too, where it changes nothing.
 const SET_FIELD = `if redis.call('HGET', KEYS[1], ARGV[1]) ~= ARGV[2] then return 0 end
 local ends = redis.call('HPEXPIRETIME', KEYS[1], 'FIELDS', 1, ARGV[1])[1]
+local function keep()
+  if ends > 0 then redis.call('HPEXPIREAT', KEYS[1], string.format('%.0f', ends), 'FIELDS', 1, ARGV[1]) end
+end
+keep()
 redis.call('HSET', KEYS[1], ARGV[1], ARGV[3])
-if ends > 0 then redis.call('HPEXPIREAT', KEYS[1], string.format('%.0f', ends), 'FIELDS', 1, ARGV[1]) end
+keep()
 return 1`
 const SET_ITEM = `if redis.call('LINDEX', KEYS[1], ARGV[1]) ~= ARGV[2] then return 0 end
-redis.call('LSET', KEYS[1], ARGV[1], ARGV[3])`
+redis.call('LSET', KEYS[1], ARGV[1], ARGV[3])
+return 1`
+/** Lists remove by value: the item is given one that no other has. */
+const REMOVE_ITEM = `if redis.call('LINDEX', KEYS[1], ARGV[1]) ~= ARGV[2] then return 0 end
+redis.call('LREM', KEYS[1], 1, ARGV[3])
+redis.call('LSET', KEYS[1], ARGV[1], ARGV[3])
+return redis.call('LREM', KEYS[1], 1, ARGV[3])`
 const SET_SCORE = `local score = redis.call('ZSCORE', KEYS[1], ARGV[1])
 if not score or (score ~= ARGV[2] and tonumber(score) ~= tonumber(ARGV[2])) then return 0 end
 redis.call('ZADD', KEYS[1], ARGV[3], ARGV[1])
@@ -62,7 +86,8 @@ export const COLLECTIONS: Readonly<Record<string, Collection>> = {
     noun: 'field',
     titles: ['Field', 'Value'],
     asked: ['Field', 'Value'],
-    page: (ask, key, cursor) => scanned(ask(['HSCAN', key, cursor || 0, 'COUNT', PAGE]), pairsOf),
+    finder: 'Part of a field',
+    page: scan('HSCAN', pairsOf),
     add: (key, { name, value }) => ['HSETNX', key, bytesOf(name), bytesOf(value)],
     change: script(SET_FIELD),
     remove: (key, { name }) => ['HDEL', key, bytesOf(name)],
@@ -71,32 +96,26 @@ export const COLLECTIONS: Readonly<Record<string, Collection>> = {
     noun: 'item',
     titles: ['Index', 'Value'],
     asked: [null, 'Value'],
-    page: async (ask, key, cursor) => {
-      const from = Number(cursor)
+    finder: 'From index',
+    page: async (ask, key, cursor, sought) => {
+      if (!/^\d*$/.test(sought)) throw new Error('An index is a whole number, from 0 on')
+      const from = Number(cursor || sought)
       const values = await ask<Key[]>(['LRANGE', key, from, from + PAGE])
       return paged(
-        values.map((value, at) => elementOf(String(from + at), value)),
+        values.map((value, at) => rowOf(String(from + at), value)),
         () => String(from + PAGE),
       )
     },
     add: (key, { value }) => ['RPUSH', key, bytesOf(value)],
-    change: script(`${SET_ITEM}\nreturn 1`),
-    // Lists remove by value: the item is given one that no other has.
-    remove: (key, element) =>
-      script(`${SET_ITEM}\nreturn redis.call('LREM', KEYS[1], 1, ARGV[3])`)(
-        key,
-        element,
-        `removed ${randomId()}`,
-      ),
+    change: script(SET_ITEM),
+    remove: (key, element) => script(REMOVE_ITEM)(key, element, `removed ${randomId()}`),
   },
   set: {
     noun: 'member',
     titles: ['Member', null],
     asked: ['Member', null],
-    page: (ask, key, cursor) =>
-      scanned(ask(['SSCAN', key, cursor || 0, 'COUNT', PAGE]), (names) =>
-        names.map((name) => elementOf(name, '')),
-      ),
+    finder: 'Part of a member',
+    page: scan('SSCAN', (names) => names.map((name) => rowOf(name, ''))),
     add: (key, { name }) => ['SADD', key, bytesOf(name)],
     remove: (key, { name }) => ['SREM', key, bytesOf(name)],
   },
@@ -104,11 +123,13 @@ export const COLLECTIONS: Readonly<Record<string, Collection>> = {
     noun: 'member',
     titles: ['Member', 'Score'],
     asked: ['Member', 'Score'],
-    page: async (ask, key, cursor) => {
+    finder: 'Part of a member',
+    page: async (ask, key, cursor, sought) => {
+      if (sought !== '') return scan('ZSCAN', pairsOf)(ask, key, cursor, sought)
       const from = Number(cursor)
       const pairs = await ask<[Key, number | string][]>(['ZRANGE', key, from, from + PAGE, 'WITHSCORES'])
       return paged(
-        pairs.map(([name, score]) => elementOf(name, String(score))),
+        pairs.map(([name, score]) => rowOf(name, String(score))),
         () => String(from + PAGE),
       )
     },
@@ -120,9 +141,18 @@ export const COLLECTIONS: Readonly<Record<string, Collection>> = {
     noun: 'entry',
     titles: ['Id, newest first', 'Fields'],
     asked: ['Field', 'Value'],
-    page: async (ask, key, cursor) => {
-      const entries = await ask<[string, Key[]][]>(['XREVRANGE', key, cursor || '+', '-', 'COUNT', PAGE + 1])
-      const lines = (words: Key[]): string[] => pairsOf(words).map(({ name, value }) => `${name}: ${value}`)
+    finder: 'From id',
+    page: async (ask, key, cursor, sought) => {
+      const entries = await ask<[string, Key[]][]>([
+        'XREVRANGE',
+        key,
+        cursor || sought || '+',
+        '-',
+        'COUNT',
+        PAGE + 1,
+      ])
+      const lines = (words: Key[]): string[] =>
+        pairsOf(words).map(({ name, value }) => `${name}: ${glimpse(value, SHOWN_CHARACTERS)}`)
       return paged(
         entries.map(([name, words]) => ({ name, value: lines(words).join('\n') })),
         ({ name }) => name,
@@ -133,24 +163,36 @@ export const COLLECTIONS: Readonly<Record<string, Collection>> = {
   },
 }
 
-function elementOf(name: Key, value: Key): Element {
-  return { name: written(name), value: written(value, true) }
+function rowOf(name: Key, value: Key): Row {
+  return { name: written(name), value }
 }
 
-function pairsOf(words: readonly Key[]): Element[] {
-  return words.flatMap((name, at) => (at % 2 === 0 ? [elementOf(name, words[at + 1] ?? '')] : []))
+function pairsOf(words: readonly Key[]): Row[] {
+  return words.flatMap((name, at) => (at % 2 === 0 ? [rowOf(name, words[at + 1] ?? '')] : []))
 }
 
-async function scanned(
-  reply: Promise<[string, Key[]]>,
-  elementsOf: (words: Key[]) => Element[],
-): Promise<Page> {
-  const [cursor, words] = await reply
-  return { elements: elementsOf(words), next: cursor === '0' ? null : cursor }
+function scan(command: string, rowsOf: (words: Key[]) => Row[]): Collection['page'] {
+  return async (ask, key, cursor, sought) => {
+    const options = sought === '' ? ['COUNT', PAGE] : ['MATCH', containing(sought), 'COUNT', SCANNED]
+    let next = cursor || '0'
+    for (let scans = 0; scans < SCANS_MAX; scans++) {
+      const [after, words] = await ask<[string, Key[]]>([command, key, next, ...options])
+      if (after === '0') return { rows: rowsOf(words), next: null }
+      if (words.length > 0) return { rows: rowsOf(words), next: after }
+      next = after
+    }
+    return { rows: [], next }
+  }
+}
+
+/** The glob pattern of all names that have this part. */
+function containing(part: string): Uint8Array {
+  const literal = [...bytesOf(part)].flatMap((byte) => (GLOB_BYTES.includes(byte) ? [0x5c, byte] : [byte]))
+  return Uint8Array.from([0x2a, ...literal, 0x2a])
 }
 
 /** One more than a page was asked for: it is the first of the next one. */
-function paged(elements: readonly Element[], cursorAt: (first: Element) => string): Page {
-  const beyond = elements[PAGE]
-  return { elements: elements.slice(0, PAGE), next: beyond === undefined ? null : cursorAt(beyond) }
+function paged(rows: readonly Row[], cursorAt: (first: Row) => string): Page {
+  const beyond = rows[PAGE]
+  return { rows: rows.slice(0, PAGE), next: beyond === undefined ? null : cursorAt(beyond) }
 }

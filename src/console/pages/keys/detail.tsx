@@ -11,7 +11,7 @@ import { COLLECTIONS } from './collections.ts'
 import { Elements } from './elements.tsx'
 import { type Item, type Place, readItem, typeOf } from './item.ts'
 import type { KeyRow } from './key-list.ts'
-import { Value } from './value.tsx'
+import { StrandedEdit, Value } from './value.tsx'
 
 interface DetailProps {
   readonly place: Place
@@ -55,6 +55,7 @@ export function Detail({ place, changes, onRead }: DetailProps) {
           </Button>
         </div>
       </header>
+      {item !== undefined && (item === null || typeOf(item) !== 'string') && <StrandedEdit place={place} />}
       <Shown of={loaded}>{(found) => <Content place={place} item={found} reload={reload} />}</Shown>
       {asked === 'lifetime' && item && <Lifetime place={place} item={item} onClose={close} onDone={reload} />}
       {asked === 'delete' && (
@@ -82,6 +83,7 @@ function Content({ place, item, reload }: { place: Place; item: Item | null; rel
         <Elements
           key={type}
           place={place}
+          type={type}
           collection={collection}
           revision={item.revision}
           onChanged={reload}
@@ -127,7 +129,8 @@ function Lifetime({
 }) {
   const [text, setText] = useState(item.endsAtMs === null ? '' : span(item.endsAtMs - Date.now()))
   const save = async (): Promise<void> => {
-    await clientOf(place.database).expire(bytesOf(place.name), parseLifetime(text))
+    const wasThere = await clientOf(place.database).expire(bytesOf(place.name), parseLifetime(text))
+    if (!wasThere) throw new Error('Nothing was done: the key is gone')
     onDone()
   }
   return (

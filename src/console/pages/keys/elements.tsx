@@ -2,13 +2,13 @@
 import { useEffect, useState } from 'preact/hooks'
 import type { Word } from '../../../client/web.ts'
 import { clientOf } from '../../cluster/api.ts'
-import { bytesOf } from '../../text/bytes.ts'
+import { bytesOf, glimpse, written } from '../../text/bytes.ts'
 import { ConfirmDialog, Field, FormDialog } from '../../ui/dialog.tsx'
 import { useDraft } from '../../ui/drafts.ts'
 import { useLoad } from '../../ui/hooks.ts'
 import { Button, Empty, Shown, Text } from '../../ui/parts.tsx'
 import { Table, type TableColumn } from '../../ui/table.tsx'
-import type { Collection, Element } from './collections.ts'
+import { type Collection, type Element, type Row, SHOWN_CHARACTERS } from './collections.ts'
 import { EDITED_BYTES, type Place } from './item.ts'
 
 interface Task extends Element {
@@ -19,31 +19,50 @@ interface Task extends Element {
 
 interface ElementsProps {
   readonly place: Place
+  readonly type: string
   readonly collection: Collection
   readonly revision: number
   readonly onChanged: () => void
 }
 
-export function Elements({ place, collection, revision, onChanged }: ElementsProps) {
+export function Elements({ place, type, collection, revision, onChanged }: ElementsProps) {
   /** Of the pages before this one, and of this one. */
   const [cursors, setCursors] = useState<readonly string[]>([''])
-  const [task, setTask] = useDraft<Task>(`${collection.noun} ${place.database} ${place.name}`)
+  const [task, setTask] = useDraft<Task>(`${type} ${place.database} ${place.name}`)
+  const [sought, setSought] = useState('')
   const [firstRevision] = useState(revision)
   const cursor = cursors.at(-1) ?? ''
   const client = clientOf(place.database)
-  const page = useLoad(cursor, (signal) =>
-    collection.page((words) => client.command(words, { signal }), bytesOf(place.name), cursor),
+  const page = useLoad(`${cursor} ${sought}`, (signal) =>
+    collection.page((words) => client.command(words, { signal }), bytesOf(place.name), cursor, sought),
   )
   const next = page.value?.next ?? null
   useEffect(() => void (revision !== firstRevision && page.reload()), [revision])
+  const seek = (text: string): void => {
+    setSought(text)
+    setCursors([''])
+  }
   return (
     <>
+      <div class="actions elements-bar">
+        <input
+          type="search"
+          aria-label={collection.finder}
+          placeholder={collection.finder}
+          spellcheck={false}
+          value={sought}
+          onInput={(event) => seek(event.currentTarget.value)}
+        />
+        <Button kind="primary" onClick={() => setTask({ kind: 'add', name: '', value: '', old: '' })}>
+          Add {collection.noun}
+        </Button>
+      </div>
       <Shown of={page}>
-        {({ elements }) =>
-          elements.length === 0 ? (
-            <Empty title="Nothing on this page" />
+        {({ rows }) =>
+          rows.length === 0 ? (
+            <Empty title={next === null ? 'Nothing here' : 'Nothing so far: Next looks further'} />
           ) : (
-            <Table label="Elements" columns={columnsOf(collection, setTask)} rows={elements} />
+            <Table label="Elements" columns={columnsOf(collection, setTask)} rows={rows} />
           )
         }
       </Shown>
@@ -54,9 +73,6 @@ export function Elements({ place, collection, revision, onChanged }: ElementsPro
         </Button>
         <Button isOff={next === null} onClick={() => setCursors([...cursors, next ?? ''])}>
           Next
-        </Button>
-        <Button kind="primary" onClick={() => setTask({ kind: 'add', name: '', value: '', old: '' })}>
-          Add {collection.noun}
         </Button>
       </footer>
       {task && (
@@ -75,17 +91,21 @@ export function Elements({ place, collection, revision, onChanged }: ElementsPro
 function columnsOf(
   { titles: [name, value], change }: Collection,
   begin: (task: Task) => void,
-): TableColumn<Element>[] {
-  const button = (title: string, kind: Task['kind'], element: Element) => (
+): TableColumn<Row>[] {
+  const taskOf = (kind: Task['kind'], row: Row): Task => {
+    const old = written(row.value, true)
+    return { kind, name: row.name, value: kind === 'change' ? old : '', old }
+  }
+  const button = (title: string, kind: Task['kind'], element: Row) => (
     <Button
       kind="quiet"
       label={`${title} ${element.name.slice(0, 100)}`}
-      onClick={() => begin({ ...element, kind, old: element.value })}
+      onClick={() => begin(taskOf(kind, element))}
     >
       {title}
     </Button>
   )
-  const actions = (element: Element) => (
+  const actions = (element: Row) => (
     <>
       {change && element.value.length <= EDITED_BYTES && button('Edit', 'change', element)}
       {button('Remove', 'remove', element)}
@@ -103,14 +123,16 @@ function columnsOf(
           {
             title: value,
             kind: 'wide',
-            cell: (one: Element) => <Text of={one.value} max={500} hasLines />,
+            cell: (one: Row) => (
+              <Text of={glimpse(one.value, SHOWN_CHARACTERS, true)} max={SHOWN_CHARACTERS} hasLines />
+            ),
           } as const,
         ]),
     { title: 'Actions', kind: 'actions', cell: actions },
   ]
 }
 
-interface TaskProps extends Omit<ElementsProps, 'revision'> {
+interface TaskProps extends Omit<ElementsProps, 'revision' | 'type'> {
   readonly task: Task
   readonly onTask: (task: Task | null) => void
 }
@@ -129,13 +151,17 @@ function TaskDialog({ place, collection, task, onTask, onChanged }: TaskProps) {
   if (task.kind === 'remove') {
     return (
       <ConfirmDialog
-        title={`Remove one ${noun}`}
+        title={`Remove ${noun}`}
         name={task.name}
         verb="Remove"
         onClose={onClose}
         onSubmit={give(remove(key, seen), stale)}
       >
-        It is taken out of <Text of={place.name} max={100} />.
+        It is taken out of <Text of={place.name} max={100} />
+        {task.old === '' ? '.' : ': '}
+        <code>
+          <Text of={task.old} max={200} />
+        </code>
       </ConfirmDialog>
     )
   }
@@ -145,7 +171,7 @@ function TaskDialog({ place, collection, task, onTask, onChanged }: TaskProps) {
     : give(change(key, seen, task.value), stale)
   return (
     <FormDialog
-      title={isNew ? `Add one ${noun}` : `Edit ${noun} ${task.name.slice(0, 100)}`}
+      title={isNew ? `Add ${noun}` : `Edit ${noun} ${task.name.slice(0, 100)}`}
       verb="Save"
       onClose={onClose}
       onSubmit={submit}

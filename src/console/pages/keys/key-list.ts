@@ -50,6 +50,8 @@ export function matches(text: string, name: string): boolean {
 export class KeyList {
   readonly found = new Store<Found>({ rows: [], looked: 0, isEnd: false, isBusy: true, error: null })
   readonly #search: Search
+  /** Changes of keys behind what is listed: the listing shows an earlier moment, and does not know them. */
+  readonly #ahead = new Map<string, KeyRow | null>()
   #entries: AsyncGenerator<Entry<unknown>> | null = null
 
   constructor(search: Search) {
@@ -84,17 +86,24 @@ export class KeyList {
     const known = new Set(before.rows.map(({ name }) => name))
     const all = [...before.rows, ...rows.filter(({ name }) => !known.has(name))]
     this.found.set({ rows: all, looked: before.looked + looked, isEnd, isBusy: false, error })
+    const ahead = [...this.#ahead]
+    this.#ahead.clear()
+    for (const [name, row] of ahead) this.note(name, row)
   }
 
   /** Null: the key is gone. One that lies behind what is listed comes with a later step. */
   note(name: string, row: KeyRow | null): void {
     const found = this.found.value
-    const rows = found.rows.filter((one) => one.name !== name)
-    if (row !== null && this.#wants(row) && rows.length < ROWS_MAX) {
-      const at = found.rows.findIndex((one) => one.name >= name)
-      if (at >= 0 || found.isEnd) rows.splice(at < 0 ? rows.length : at, 0, row)
+    const { rows, isEnd } = found
+    const wanted = row !== null && this.#wants(row) ? [row] : []
+    const known = rows.findIndex((one) => one.name === name)
+    const at = known >= 0 ? known : rows.findIndex((one) => one.name > name)
+    if (at < 0 && !isEnd) {
+      if (this.#ahead.size < ROWS_MAX || this.#ahead.has(name)) this.#ahead.set(name, row)
+    } else if (known >= 0 || rows.length < ROWS_MAX) {
+      const changed = rows.toSpliced(at < 0 ? rows.length : at, known < 0 ? 0 : 1, ...wanted)
+      this.found.set({ ...found, rows: changed })
     }
-    this.found.set({ ...found, rows })
   }
 
   #wants({ name, type }: KeyRow): boolean {

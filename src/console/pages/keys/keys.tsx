@@ -3,6 +3,7 @@ import { useMemo, useState } from 'preact/hooks'
 import { sleep } from '../../../client/link/scope.ts'
 import { view } from '../../cluster/monitor.ts'
 import { bestFigures } from '../../cluster/view.ts'
+import { bytesOf, written } from '../../text/bytes.ts'
 import { compact } from '../../text/format.ts'
 import { useDraft } from '../../ui/drafts.ts'
 import { useTask } from '../../ui/hooks.ts'
@@ -20,7 +21,8 @@ const DATABASES = Array.from({ length: 16 }, (_, database) => database)
 const TYPING_MS = 250
 
 export function Keys() {
-  const { db, q: text = '', type = '', key: name, watch } = useStore(route).params
+  const { db, q: text = '', type = '', key, watch } = useStore(route).params
+  const name = key && written(bytesOf(key))
   const database = DATABASES.find((one) => String(one) === db) ?? 0
   const search: Search = { database, text, type }
   const [round, setRound] = useState(0)
@@ -69,7 +71,9 @@ export function Keys() {
               onRead={(row) => list.note(name, row)}
             />
           )}
-          {watch !== undefined && <Watch key={`${database} ${text}`} search={search} onChanges={heard} />}
+          {watch !== undefined && (
+            <Watch key={`${database} ${text}`} search={search} onReady={refresh} onChanges={heard} />
+          )}
           {name === undefined && watch === undefined && <Unchosen />}
         </div>
       </div>
@@ -78,7 +82,7 @@ export function Keys() {
           database={database}
           draft={draft}
           onDraft={setDraft}
-          onMade={(key) => location.assign(hrefWith({ key }))}
+          onMade={(made) => (made === name ? refresh() : location.assign(hrefWith({ key: made })))}
         />
       )}
     </>

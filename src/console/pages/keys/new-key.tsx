@@ -1,7 +1,9 @@
 /** Makes a key of any type, with its first value or element. It overwrites nothing. */
+import { wholeMs } from '../../../client/keys/operations.ts'
 import { clientOf } from '../../cluster/api.ts'
 import { bytesOf, written } from '../../text/bytes.ts'
 import { parseLifetime } from '../../text/format.ts'
+import { requireJson } from '../../text/json.ts'
 import { Field, FormDialog } from '../../ui/dialog.tsx'
 import { COLLECTIONS, type Element } from './collections.ts'
 import { ElementFields } from './elements.tsx'
@@ -10,6 +12,11 @@ import { putItem, readItem } from './item.ts'
 export const TYPES = ['string', ...Object.keys(COLLECTIONS)]
 const JSON_TYPE = 'JSON'
 const TAKEN = 'There is a key of this name already'
+/** In one step, so that no lifetime is given to the key of somebody else. The first PEXPIRE tries the right to it. */
+const MAKE_WITH_LIFETIME = `if redis.call('EXISTS', KEYS[1]) == 1 then return 0 end
+redis.call('PEXPIRE', KEYS[1], ARGV[1])
+redis.call(unpack(ARGV, 2))
+return redis.call('PEXPIRE', KEYS[1], ARGV[1])`
 
 export interface KeyDraft extends Element {
   readonly key: string
@@ -59,17 +66,14 @@ async function make(database: number, draft: KeyDraft): Promise<void> {
   const collection = COLLECTIONS[draft.type]
   if (collection === undefined) {
     const bytes = bytesOf(draft.value)
-    if (draft.type === JSON_TYPE) JSON.parse(new TextDecoder().decode(bytes))
+    if (draft.type === JSON_TYPE) requireJson(bytes)
     const type = draft.type === JSON_TYPE ? 'application/json' : null
     if (!(await putItem(place, { bytes, type, revision: 0, ttlMs }))) throw new Error(TAKEN)
     return
   }
   if ((await readItem(place)) !== null) throw new Error(TAKEN)
-  const client = clientOf(database)
   const key = bytesOf(draft.key)
-  if ((await client.command(collection.add(key, draft))) === 0) throw new Error(TAKEN)
-  if (ttlMs === null) return
-  await client.expire(key, ttlMs).catch((error: Error) => {
-    throw new Error(`The key was made, but may be without its lifetime: ${error.message}`)
-  })
+  const add = collection.add(key, draft)
+  const words = ttlMs === null ? add : ['EVAL', MAKE_WITH_LIFETIME, 1, key, wholeMs(ttlMs), ...add]
+  if ((await clientOf(database).command(words)) === 0) throw new Error(TAKEN)
 }

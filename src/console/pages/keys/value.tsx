@@ -4,9 +4,9 @@
  */
 import { useMemo } from 'preact/hooks'
 import { changing } from '../../cluster/api.ts'
-import { bytesOf, ESCAPES, written } from '../../text/bytes.ts'
+import { beginning, bytesOf, ESCAPES, written } from '../../text/bytes.ts'
 import { size } from '../../text/format.ts'
-import { indented, isJson, isJsonMedia } from '../../text/json.ts'
+import { indented, isJson, isJsonMedia, requireJson } from '../../text/json.ts'
 import { useDraft } from '../../ui/drafts.ts'
 import { useAction } from '../../ui/hooks.ts'
 import { Button, Problem } from '../../ui/parts.tsx'
@@ -17,18 +17,41 @@ interface Edit {
   readonly revision: number
 }
 
+function useEdit({ database, name }: Place) {
+  return useDraft<Edit>(`value ${database} ${name}`)
+}
+
+/** An edit whose string is gone stays in sight, so that it can be copied. */
+export function StrandedEdit({ place }: { place: Place }) {
+  const [edit, setEdit] = useEdit(place)
+  if (edit === null) return null
+  return (
+    <div class="value">
+      <div class="notice warn" role="alert">
+        <div>Your edit is not saved: the key holds no string any more.</div>
+        <Button onClick={() => setEdit(null)}>Discard</Button>
+      </div>
+      <textarea aria-label="Your edit" readOnly value={edit.text} />
+    </div>
+  )
+}
+
 export function Value({ place, item, reload }: { place: Place; item: Item; reload: () => void }) {
-  const [edit, setEdit] = useDraft<Edit>(`value ${place.database} ${place.name}`)
+  const [draft, setEdit] = useEdit(place)
   const action = useAction()
   const isLarge = item.bytes.length > EDITED_BYTES
-  const stored = useMemo(() => written(isLarge ? beginning(item.bytes) : item.bytes, true), [item])
+  const stored = useMemo(
+    () => written(isLarge ? beginning(item.bytes, EDITED_BYTES) : item.bytes, true),
+    [item],
+  )
+  const edit = draft?.text === stored ? null : draft
   const { text, revision } = edit ?? { text: stored, revision: item.revision }
-  const isStale = revision < item.revision && text !== stored
+  const isStale = revision !== item.revision
   const type = (next: string): void => setEdit(next === stored ? null : { text: next, revision })
   const save = (over: number): void =>
     action.run(async () => {
       const bytes = bytesOf(text)
-      if (isJsonMedia(item.type)) JSON.parse(new TextDecoder().decode(bytes))
+      if (isJsonMedia(item.type)) requireJson(bytes)
       if (await changing(() => putItem(place, { bytes, type: item.type, revision: over, ttlMs: null })))
         setEdit(null)
       reload()
@@ -77,13 +100,6 @@ export function Value({ place, item, reload }: { place: Place; item: Item; reloa
 
 function noteOn(text: string): string {
   return ESCAPES.test(text) ? '\\xNN stands for one byte.' : ''
-}
-
-/** Not cut within a character, which would make all of it look like no text. */
-function beginning(bytes: Uint8Array): Uint8Array {
-  let end = EDITED_BYTES
-  while (end > EDITED_BYTES - 3 && ((bytes[end] ?? 0) & 0xc0) === 0x80) end--
-  return bytes.subarray(0, end)
 }
 
 /** Never under its own media type or name: a browser would run what it takes for a page. */

@@ -4,10 +4,10 @@ import type { ItemJson } from '../../../client/keys/entry.ts'
 import { type KeyJson, keyIn, keyJson } from '../../../client/keys/key.ts'
 import { queryOf } from '../../../client/link/bytes.ts'
 import { follow, linkTo } from '../../cluster/api.ts'
-import { written } from '../../text/bytes.ts'
+import { glimpse, written } from '../../text/bytes.ts'
 import { count, counted, timeOfDay } from '../../text/format.ts'
 import { useTask } from '../../ui/hooks.ts'
-import { Badge, Card, Empty, Loading, Problem, Text } from '../../ui/parts.tsx'
+import { Badge, Button, Card, Empty, Loading, Problem, Text } from '../../ui/parts.tsx'
 import { hrefWith } from '../../ui/route.ts'
 import { Table, type TableColumn } from '../../ui/table.tsx'
 import { bytesIn, endOf, typeOf } from './item.ts'
@@ -56,18 +56,22 @@ const COLUMNS: readonly TableColumn<Change>[] = [
   { title: 'Revision', kind: 'number', cell: ({ revision }) => count(revision) },
 ]
 
-export function Watch({
-  search,
-  onChanges,
-}: {
-  search: Search
-  onChanges: (changes: readonly Change[]) => void
-}) {
+interface WatchProps {
+  readonly search: Search
+  /** No change from now on is missed: what was read before is to be read again. */
+  readonly onReady: () => void
+  readonly onChanges: (changes: readonly Change[]) => void
+}
+
+export function Watch({ search, onReady, onChanges }: WatchProps) {
+  const [round, setRound] = useState(0)
   const [feed, setFeed] = useState<{ changes: readonly Change[]; total: number } | null>(null)
   const [error, setError] = useState<unknown>(null)
   const tell = useRef(onChanges)
   tell.current = onChanges
-  useTask('', async (signal) => {
+  useTask(String(round), async (signal) => {
+    setError(null)
+    setFeed(null)
     let pending: Change[] = []
     let total = 0
     const timer = setInterval(() => {
@@ -80,8 +84,12 @@ export function Watch({
       }))
       tell.current(fresh)
     }, DRAW_MS)
+    const ready = (): void => {
+      setFeed({ changes: [], total })
+      onReady()
+    }
     try {
-      for await (const change of changesOf(search, signal, () => setFeed({ changes: [], total }))) {
+      for await (const change of changesOf(search, signal, ready)) {
         total++
         if (pending.push(change) > PENDING_MAX) pending.shift()
       }
@@ -97,7 +105,9 @@ export function Watch({
       title="Changes"
       aside={isOn && <small class="dot good">Watching · {counted(feed.total, 'change')}</small>}
     >
-      <Problem error={error} isRead />
+      <Problem error={error} isRead>
+        <Button onClick={() => setRound(round + 1)}>Watch again</Button>
+      </Problem>
       {feed === null && error === null && <Loading />}
       {isOn && feed.total === 0 && (
         <Empty title="Nothing has changed yet">Writes, deletions and lifetimes that end show here.</Empty>
@@ -134,10 +144,9 @@ function changeOf(json: EventJson): Change {
   const said = { id, event, revision, name, atMs: Date.now() }
   if (name === null || !item) return { ...said, row: null, value: '' }
   const type = typeOf(item)
-  const start =
-    item.value === undefined
-      ? bytesIn(item).subarray(0, SHOWN_CHARACTERS)
-      : [...item.value.slice(0, 4 * SHOWN_CHARACTERS)].slice(0, SHOWN_CHARACTERS + 1).join('')
-  const value = item.members === undefined ? written(start) : `${type} of ${count(item.members)}`
+  const value =
+    item.members === undefined
+      ? glimpse(bytesIn(item), SHOWN_CHARACTERS)
+      : `${type} of ${count(item.members)}`
   return { ...said, row: { name, type, endsAtMs: endOf(item.ttl_ms) }, value }
 }
