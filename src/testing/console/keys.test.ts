@@ -54,6 +54,8 @@ async function submit(opener: string, fields: Record<string, string>, refusal?: 
     await page.keyboard.press('Escape')
   }
   await dialog.waitFor({ state: 'detached' })
+  // Its close event comes with the next frame, and would end a dialog that is opened before.
+  await page.evaluate('new Promise((done) => requestAnimationFrame(() => setTimeout(done)))')
 }
 
 async function append(text: string): Promise<void> {
@@ -107,10 +109,15 @@ function testFinding(): void {
   test('finds keys by name, type and database, step by step', async () => {
     await redis('MSET', ...numbered('user:', 130).flatMap((key) => [key, 'v']))
     await redis('SADD', 'user:set', 'a')
-    await visit.go('keys?q=user:')
+    await visit.go('keys?q=user:&watch=1')
+    await sees('Nothing has changed yet')
     await sees('100 keys so far')
+    await redis('DEL', 'user:1110', 'user:1111')
+    await redis('SET', 'user:2', 'v')
+    await sees('3 changes')
     await press('More')
-    await sees('131 keys')
+    await sees('130 keys')
+    await press('Watch')
     await field('Search keys').fill('*:112')
     await sees(/^10 keys/)
     await field('Search keys').fill('')
@@ -292,6 +299,7 @@ function testWatchAndRights(): void {
     await sees('Nothing has changed yet')
     await redis('SET', 'live', HOSTILE)
     await page.getByRole('cell', { name: HOSTILE_SHOWN }).waitFor()
+    await sees(`${HOSTILE.length} B`)
     assert.equal(await field('Value').inputValue(), HOSTILE_SHOWN)
     await page.locator('.found').getByText('live').waitFor()
     await picture('watch')
@@ -312,6 +320,7 @@ function testWatchAndRights(): void {
     await visit.go('keys?key=secret&watch=1')
     await sees('may not list')
     await sees('may not see this')
+    await sees('may not watch')
     await picture('refused')
     await field('Search keys').fill('app:')
     await sees('Nothing has changed yet')

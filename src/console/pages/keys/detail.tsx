@@ -2,7 +2,7 @@
 import { useEffect, useState } from 'preact/hooks'
 import { clientOf } from '../../cluster/api.ts'
 import { bytesOf } from '../../text/bytes.ts'
-import { count, moment, parseLifetime, size, span } from '../../text/format.ts'
+import { count, counted, moment, parseLifetime, size, span } from '../../text/format.ts'
 import { ConfirmDialog, Field, FormDialog } from '../../ui/dialog.tsx'
 import { useLoad, useNow } from '../../ui/hooks.ts'
 import { Button, Empty, Shown, Text } from '../../ui/parts.tsx'
@@ -95,9 +95,13 @@ function Content({ place, item, reload }: { place: Place; item: Item | null; rel
 
 function Facts({ item }: { item: Item }) {
   const leftMs = (item.endsAtMs ?? Number.POSITIVE_INFINITY) - useNow()
+  const noun = COLLECTIONS[typeOf(item)]?.noun ?? ''
   const facts = {
     Type: item.members === undefined && item.type !== null ? item.type : typeOf(item),
-    Size: item.members === undefined ? size(item.bytes.length) : count(item.members),
+    Size:
+      item.members === undefined
+        ? size(item.bytes.length)
+        : counted(item.members, noun, `${noun.replace(/y$/, 'ie')}s`),
     Lifetime: item.endsAtMs === null ? 'for ever' : leftMs > 0 ? `${span(leftMs)} left` : 'ended',
     Revision: count(item.revision),
     Changed: moment(Date.parse(item.updated_at)),
@@ -127,10 +131,14 @@ function Lifetime({
   onClose: () => void
   onDone: () => void
 }) {
-  const [text, setText] = useState(item.endsAtMs === null ? '' : span(item.endsAtMs - Date.now()))
+  const [left] = useState(item.endsAtMs === null ? '' : span(item.endsAtMs - Date.now()))
+  const [text, setText] = useState(left)
   const save = async (): Promise<void> => {
-    const wasThere = await clientOf(place.database).expire(bytesOf(place.name), parseLifetime(text))
-    if (!wasThere) throw new Error('Nothing was done: the key is gone')
+    // What is shown is rounded down: to set it would end the key early.
+    if (text === left) return
+    const ttlMs = parseLifetime(text)
+    const isChanged = await clientOf(place.database).expire(bytesOf(place.name), ttlMs)
+    if (!isChanged && ttlMs !== null) throw new Error('Nothing was done: the key is gone')
     onDone()
   }
   return (

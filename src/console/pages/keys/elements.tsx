@@ -66,15 +66,17 @@ export function Elements({ place, type, collection, revision, onChanged }: Eleme
           )
         }
       </Shown>
-      <footer class="actions">
-        <small>Page {cursors.length}</small>
-        <Button isOff={cursors.length === 1} onClick={() => setCursors(cursors.slice(0, -1))}>
-          Previous
-        </Button>
-        <Button isOff={next === null} onClick={() => setCursors([...cursors, next ?? ''])}>
-          Next
-        </Button>
-      </footer>
+      {(next !== null || cursors.length > 1) && (
+        <footer class="actions">
+          <small>Page {cursors.length}</small>
+          <Button isOff={cursors.length === 1} onClick={() => setCursors(cursors.slice(0, -1))}>
+            Previous
+          </Button>
+          <Button isOff={next === null} onClick={() => setCursors([...cursors, next ?? ''])}>
+            Next
+          </Button>
+        </footer>
+      )}
       {task && (
         <TaskDialog
           place={place}
@@ -141,10 +143,13 @@ function TaskDialog({ place, collection, task, onTask, onChanged }: TaskProps) {
   const { noun, asked, add, change, remove } = collection
   const key = bytesOf(place.name)
   const seen = { name: task.name, value: task.old }
-  const onClose = (): void => onTask(null)
+  // The key is read again only now: if it is gone, so is this dialog with what was typed and why it failed.
+  const onClose = (): void => {
+    onTask(null)
+    onChanged()
+  }
   const give = (words: readonly Word[], refusal: string) => async (): Promise<void> => {
     const reply = await clientOf(place.database).command(words)
-    onChanged()
     if (reply === 0) throw new Error(refusal)
   }
   const stale = `Nothing was done: the ${noun} has changed or gone since it was shown`

@@ -7,7 +7,7 @@ import { follow, linkTo } from '../../cluster/api.ts'
 import { glimpse, written } from '../../text/bytes.ts'
 import { count, counted, timeOfDay } from '../../text/format.ts'
 import { useTask } from '../../ui/hooks.ts'
-import { Badge, Button, Card, Empty, Loading, Problem, Text } from '../../ui/parts.tsx'
+import { Badge, Button, Card, Empty, isForbidden, Loading, Problem, Text } from '../../ui/parts.tsx'
 import { hrefWith } from '../../ui/route.ts'
 import { Table, type TableColumn } from '../../ui/table.tsx'
 import { bytesIn, endOf, typeOf } from './item.ts'
@@ -105,9 +105,13 @@ export function Watch({ search, onReady, onChanges }: WatchProps) {
       title="Changes"
       aside={isOn && <small class="dot good">Watching · {counted(feed.total, 'change')}</small>}
     >
-      <Problem error={error} isRead>
-        <Button onClick={() => setRound(round + 1)}>Watch again</Button>
-      </Problem>
+      {isForbidden(error) ? (
+        <Empty title="This account may not watch all of these">Search for keys that its rules open.</Empty>
+      ) : (
+        <Problem error={error} isRead>
+          <Button onClick={() => setRound(round + 1)}>Watch again</Button>
+        </Problem>
+      )}
       {feed === null && error === null && <Loading />}
       {isOn && feed.total === 0 && (
         <Empty title="Nothing has changed yet">Writes, deletions and lifetimes that end show here.</Empty>
