@@ -14,6 +14,8 @@ const TEST_TIMEOUT_MS = 600_000
 const AT_ONCE = 4
 /** More files than this do not fail because a machine stood still. */
 const RUN_AGAIN = 3
+/** They take long, and have an `npm run` of their own: here they run only when a word names them. */
+const ELSEWHERE = { 'dist/testing/deploy/cluster-script.test.js': 'test:deploy' }
 const skipList = join(ROOT, '.tmp', 'skipped-tests')
 const failureReport = join(ROOT, '.tmp', 'failed-tests')
 const durationList = join(ROOT, '.tmp', 'test-durations')
@@ -30,7 +32,9 @@ process.exit(runTests())
 
 function runTests() {
   const files = filesUnder('dist').filter(
-    (file) => file.endsWith('.test.js') && (words.length === 0 || words.some((word) => file.includes(word))),
+    (file) =>
+      file.endsWith('.test.js') &&
+      (words.length === 0 ? !(file in ELSEWHERE) : words.some((word) => file.includes(word))),
   )
   if (files.length === 0) {
     say(`no test file matches ${words.join(' ')}`)

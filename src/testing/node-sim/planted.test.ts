@@ -124,10 +124,10 @@ function tryAll(mistakes: Planted, params: Partial<NodeSimParams>): void {
 /** Mistakes of live queries, which their copies find. */
 const plantedForLive: Planted = [
   ['memberTooLate', [2, 8, 14], /A copy from|Row \d+ was/],
-  ['changesToldAgain', [64], /is told behind/],
+  ['changesToldAgain', [38], /is told behind/],
   ['oldImageNotJudged', [1, 2, 3], /A copy from|Row \d+ was/],
   ['birthNotKept', [1, 2, 3], /A copy from/],
-  ['floorNotAsked', [2, 3, 4], /A copy from/],
+  ['floorNotAsked', [6], /A copy from/],
   ['oldestLost', [1, 2, 3], /A copy from|Row \d+ was/],
   ['schemaNotTold', [2, 26], /A copy from|copies are whole/],
 ]
@@ -157,7 +157,7 @@ const PEOPLE: Partial<NodeSimParams> = {
 
 /** Found where a node gets the state of another while people are logged in at it. */
 const plantedForSnapshots: Planted = [
-  ['accountsOutliveSnapshot', [24], /although incarnation|live queries end|who may not hear/],
+  ['accountsOutliveSnapshot', [9], /although incarnation|live queries end|who may not hear/],
 ]
 const LAGGING: Partial<NodeSimParams> = {
   ...PEOPLE,
