@@ -1,11 +1,26 @@
 /** Statements and their results as the node tells them: every result, and every cell with all its digits. */
 import { toHex } from '../../client/link/bytes.ts'
+import { KvorumError, type Outcome } from '../../client/link/error.ts'
+import { Link } from '../../client/link/link.ts'
 import { type Column, type ColumnJson, columnsOf, rowOf } from '../../client/sql/cells.ts'
-import { onlyReads } from '../text/statements.ts'
+import { isRead, onlyReads, statementsOf } from '../text/statements.ts'
 import { changing, linkTo } from './api.ts'
 
 /** As long as nodes let a request run, unless they are told otherwise. */
 const TIMEOUT_MS = 60_000
+const TEXT_OR_LONG_NUMBER = /"[^"\\]*(?:\\.[^"\\]*)*"|(?<=[[,])-?\d{16,}(?=[,\]])/g
+const MICROS = 1_000_000n
+
+/** Moments are counted in microseconds, which JSON.parse() rounds from the year 2255 on: they get quotes before. */
+const link = new Link({
+  ...linkTo().settings,
+  async fetch(url, init) {
+    const response = await linkTo().fetch(url, init)
+    if (!response.ok) return response
+    const json = await response.text()
+    return new Response(json.replace(TEXT_OR_LONG_NUMBER, (one) => (one[0] === '"' ? one : `"${one}"`)))
+  },
+})
 
 export interface Result {
   readonly columns: readonly Column[]
@@ -16,6 +31,8 @@ export interface Result {
 export interface Answer {
   readonly results: readonly Result[]
   readonly tookMs: number
+  /** One of the statements was an EXPLAIN. */
+  readonly hasPlan: boolean
 }
 
 interface AnswerJson {
@@ -26,10 +43,12 @@ interface AnswerJson {
 export async function runSql(sql: string, signal?: AbortSignal): Promise<Answer> {
   const kind = onlyReads(sql) ? 'read' : 'once'
   const request = { path: '/v1/api/sql', body: JSON.stringify({ sql }), kind, timeoutMs: TIMEOUT_MS } as const
-  const ask = (): Promise<AnswerJson> => linkTo().ask(request, { signal })
+  const ask = (): Promise<AnswerJson> =>
+    link.ask<AnswerJson>(request, { signal }).catch((error) => Promise.reject(weighed(error, sql)))
   const { took, results } = await (kind === 'read' ? ask() : changing(ask))
   return {
     tookMs: took,
+    hasPlan: statementsOf(sql).some(([verb]) => verb === 'explain'),
     results: results.map(({ schema = [], rows = [], message = '' }) => ({
       columns: columnsOf(schema),
       rows,
@@ -38,13 +57,28 @@ export async function runSql(sql: string, signal?: AbortSignal): Promise<Answer>
   }
 }
 
+/** Of the statements before one that failed, those that read and those of its transaction have left nothing. */
+function weighed(error: unknown, sql: string): unknown {
+  if (!(error instanceof KvorumError) || error.outcome !== 'partial') return error
+  const before = statementsOf(sql).slice(0, Number(/\d+/.exec(error.message)) - 1)
+  const last = before.findLastIndex(([verb = '']) => /^(begin|start|commit|end|rollback|abort)$/.test(verb))
+  const isOpen = /^(begin|start)$/.test(before[last]?.[0] ?? '')
+  const retold = (outcome: Outcome, more: string) =>
+    new KvorumError(error.code, error.message + more, { ...error, outcome })
+  const rolledBack = isOpen ? '. Its transaction was rolled back.' : ''
+  if ((isOpen ? before.slice(0, last) : before).every(isRead)) return retold('none', rolledBack)
+  // Most rights are judged before the first statement runs, but not all, and the answer does not tell which.
+  if (error.code === 'PERMISSION_DENIED') return retold('unknown', '. The statements before it may have run.')
+  return retold('partial', rolledBack)
+}
+
 /** Null stands for NULL. Moments are in UTC. */
 export function cellText(column: Column, cell: unknown): string | null {
   if (cell === null || cell === undefined) return null
   switch (column.type) {
     case 'Timestamp':
     case 'DateTime':
-      return momentText(Number(cell))
+      return momentText(cell as number | string)
     case 'Date':
     case 'Time':
       return rowOf<Record<string, string>>([column], () => cell)[column.name] as string
@@ -55,8 +89,12 @@ export function cellText(column: Column, cell: unknown): string | null {
   }
 }
 
-function momentText(micros: number): string {
-  const seconds = Math.floor(micros / 1e6)
-  const fraction = `.${String(micros - seconds * 1e6).padStart(6, '0')}`.replace(/\.?0*$/, '')
-  return new Date(seconds * 1_000).toISOString().replace('T', ' ').replace('.000Z', `${fraction}Z`)
+function momentText(cell: number | string): string {
+  // Live queries come as numbers, which are rounded by then.
+  const about = typeof cell === 'number' && !Number.isSafeInteger(cell) ? '≈ ' : ''
+  const micros = ((BigInt(cell) % MICROS) + MICROS) % MICROS
+  const whole = new Date(Number((BigInt(cell) - micros) / 1_000n))
+  if (Number.isNaN(whole.getTime())) return String(cell)
+  const fraction = `.${String(micros).padStart(6, '0')}`.replace(/\.?0*$/, '')
+  return about + whole.toISOString().replace('T', ' ').replace('.000Z', `${fraction}Z`)
 }

@@ -1,6 +1,7 @@
 /** Making, changing and dropping an account: one statement or command each, so that none is half done. */
 import { useState } from 'preact/hooks'
 import { command } from '../cluster/api.ts'
+import { session } from '../cluster/session.ts'
 import { runSql } from '../cluster/sql.ts'
 import { bytesOf } from '../text/bytes.ts'
 import { literal } from '../text/statements.ts'
@@ -16,8 +17,8 @@ export interface Account {
   readonly role: string
   /** Null for who may not read them. */
   readonly rules: string | null
-  /** Why it cannot log in now, or ''. */
-  readonly bar: string
+  /** What is amiss with its logins, or ''. */
+  readonly warning: string
 }
 
 export type AccountTask =
@@ -63,9 +64,10 @@ function Create({ onClose, onDone }: Ends) {
 function Role({ account, onClose, onDone }: Ends & { account: Account }) {
   const [role, setRole] = useState(account.role)
   const save = () => runSql(`ALTER USER ${literal(account.name)} SET ROLE ${role}`).then(onDone)
+  const hint = `${ROLE_HINT} A role of the other pair ends the present rules.`
   return (
     <FormDialog title={`Role of ${account.name}`} verb="Save" onClose={onClose} onSubmit={save}>
-      <Field label="Role" choices={ROLES} value={role} onInput={setRole} hint={ROLE_HINT} />
+      <Field label="Role" choices={ROLES} value={role} onInput={setRole} hint={hint} />
     </FormDialog>
   )
 }
@@ -90,7 +92,8 @@ function Password({ name, onClose, onDone }: Ends & { name: string }) {
   const [password, setPassword] = useState('')
   const [again, setAgain] = useState('')
   const save = () => runSql(`ALTER USER ${literal(name)} SET PASSWORD ${literal(password)}`).then(onDone)
-  const hint = 'Whoever came by the old one is cut off, this console too.'
+  const cut = `Whoever came by the old one is cut off${name === session.value?.user ? ', this console too' : ''}.`
+  const hint = password.startsWith(again) ? cut : 'The two differ.'
   return (
     <FormDialog
       title={`Password of ${name}`}

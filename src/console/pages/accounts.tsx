@@ -109,9 +109,9 @@ function columnsOf(begin: (task: AccountTask) => void): TableColumn<Account>[] {
     },
     {
       title: 'Role',
-      cell: ({ role, bar }) => (
+      cell: ({ role, warning }) => (
         <>
-          <Badge>{role}</Badge> {bar && <Badge tone="bad">{bar}</Badge>}
+          <Badge>{role}</Badge> {warning && <Badge tone="bad">{warning}</Badge>}
         </>
       ),
     },
@@ -135,6 +135,8 @@ async function listAccounts(signal: AbortSignal): Promise<Account[]> {
     const words = acl.get(name === ROOT ? 'default' : written(name))
     const rules = words?.filter((word) => !/^(on|off|nopass|resetchannels|#.*)$/.test(word)).join(' ') ?? null
     const isLocked = (lockedUntil?.getTime() ?? 0) > Date.now()
-    return { name, role, rules, bar: words?.includes('off') ? 'off' : isLocked ? 'locked' : '' }
+    const isOpen = words?.includes('nopass') === true
+    const warning = words?.includes('off') ? 'off' : isLocked ? 'locked' : isOpen ? 'no password' : ''
+    return { name, role, rules, warning }
   })
 }

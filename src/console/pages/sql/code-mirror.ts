@@ -8,22 +8,34 @@ import {
   type CompletionSource,
   closeBrackets,
   closeBracketsKeymap,
+  closeCompletion,
   ifNotIn,
 } from '@codemirror/autocomplete'
 import { defaultKeymap, history, historyKeymap } from '@codemirror/commands'
 import { PostgreSQL, SQLDialect, sql } from '@codemirror/lang-sql'
 import { bracketMatching, HighlightStyle, syntaxHighlighting } from '@codemirror/language'
-import { Compartment } from '@codemirror/state'
-import { EditorView, highlightSpecialChars, keymap, lineNumbers, placeholder } from '@codemirror/view'
+import { Compartment, StateEffect, StateField } from '@codemirror/state'
+import {
+  Decoration,
+  type DecorationSet,
+  EditorView,
+  highlightSpecialChars,
+  keymap,
+  lineNumbers,
+  placeholder,
+} from '@codemirror/view'
 import { tags } from '@lezer/highlight'
 import { quoted } from '../../text/statements.ts'
+import type { Chosen } from './place.ts'
 
 /** Columns by table by namespace. */
 export type Catalog = ReadonlyMap<string, ReadonlyMap<string, readonly string[]>>
 
 export interface Editor {
   /** What is selected, or else all. */
-  chosenText(): string
+  chosen(): Chosen
+  /** Underlines the word at an offset until the next change; null takes that back. The selection stays. */
+  markFault(offset: number | null): void
   /** Adds a statement behind what is there, and selects it. */
   append(text: string): void
   setCatalog(catalog: Catalog): void
@@ -65,6 +77,7 @@ const THEME = EditorView.theme({
   '.cm-scroller': { fontFamily: 'var(--mono)', lineHeight: '1.6' },
   '.cm-content': { padding: '10px 0', caretColor: 'var(--text)' },
   '.cm-gutters': { background: 'none', border: 'none', color: 'var(--muted)', paddingLeft: '8px' },
+  '.fault': { textDecoration: 'underline wavy var(--bad)', textUnderlineOffset: '3px' },
   '.cm-placeholder': { color: 'var(--muted)' },
   '.cm-tooltip': { background: 'var(--surface)', border: '1px solid var(--edge)', borderRadius: '6px' },
   '.cm-tooltip.cm-tooltip-autocomplete > ul': { fontFamily: 'var(--mono)' },
@@ -75,10 +88,26 @@ const THEME = EditorView.theme({
   },
 })
 
+const setFault = StateEffect.define<DecorationSet>()
+const FAULT = StateField.define<DecorationSet>({
+  create: () => Decoration.none,
+  update: (marks, { docChanged, effects }) =>
+    effects.find((effect) => effect.is(setFault))?.value ?? (docChanged ? Decoration.none : marks),
+  provide: (field) => EditorView.decorations.from(field),
+})
+
+function faultAt({ state }: EditorView, offset: number | null): DecorationSet {
+  if (offset === null || state.doc.length === 0) return Decoration.none
+  const from = Math.min(offset, state.doc.length - 1)
+  const to = Math.max(from + 1, state.wordAt(from)?.to ?? 0)
+  return Decoration.set(Decoration.mark({ class: 'fault' }).range(from, to))
+}
+
 export function openEditor(host: HTMLElement, { text, onInput, onRun }: EditorOptions): Editor {
   const root = host.shadowRoot ?? host.attachShadow({ mode: 'open' })
   const language = new Compartment()
-  const run = (): boolean => {
+  const run = (view: EditorView): boolean => {
+    closeCompletion(view)
     onRun()
     return true
   }
@@ -89,18 +118,21 @@ export function openEditor(host: HTMLElement, { text, onInput, onRun }: EditorOp
   const extensions = [
     keymap.of([...own, ...closeBracketsKeymap, ...defaultKeymap, ...historyKeymap]),
     [history(), lineNumbers(), highlightSpecialChars(), bracketMatching(), closeBrackets()],
-    [autocompletion({ icons: false }), syntaxHighlighting(COLOURS), THEME, EditorView.lineWrapping],
-    placeholder('SELECT * FROM system.tables'),
+    [autocompletion({ icons: false }), syntaxHighlighting(COLOURS), THEME, FAULT, EditorView.lineWrapping],
+    placeholder('SELECT NOW(), CURRENT_USER()'),
+    EditorView.domEventHandlers({ beforeinput: typeOverSelection }),
     language.of(languageOf(new Map())),
     EditorView.contentAttributes.of({ 'aria-label': 'SQL', tabindex: '0' }),
     EditorView.updateListener.of(({ docChanged, state }) => docChanged && onInput(state.doc.toString())),
   ]
   const view = new EditorView({ root, parent: root, doc: text, extensions })
   return {
-    chosenText() {
+    chosen() {
       const { from, to, empty } = view.state.selection.main
-      return empty ? view.state.doc.toString() : view.state.sliceDoc(from, to)
+      if (empty) return { before: '', text: view.state.doc.toString() }
+      return { before: view.state.sliceDoc(0, from), text: view.state.sliceDoc(from, to) }
     },
+    markFault: (offset) => view.dispatch({ effects: setFault.of(faultAt(view, offset)) }),
     append(statement) {
       const from = view.state.doc.length
       const insert = `${from === 0 ? '' : '\n'}${statement}`
@@ -113,10 +145,29 @@ export function openEditor(host: HTMLElement, { text, onInput, onRun }: EditorOp
   }
 }
 
+/** Left to itself Chromium gives the new text the colour of the old by an inline style, which the policy forbids. */
+function typeOverSelection({ inputType, data }: InputEvent, view: EditorView): boolean {
+  const { state } = view
+  const { from, to, empty } = state.selection.main
+  if (inputType !== 'insertText' || data === null || empty) return false
+  const insert = () =>
+    state.update(state.replaceSelection(data), { userEvent: 'input.type', scrollIntoView: true })
+  const isTaken = state.facet(EditorView.inputHandler).some((take) => take(view, from, to, data, insert))
+  if (!isTaken) view.dispatch(insert())
+  return true
+}
+
 function languageOf(catalog: Catalog) {
-  const schema = Object.fromEntries(
-    [...catalog].map(([namespace, tables]) => [namespace, Object.fromEntries(tables)]),
-  )
+  // CodeMirror would not double a quote within a name, and takes a dot in a key for a step down.
+  const entry = (label: string) => ({ label, apply: quoted(label) })
+  const level = <T, Children>(named: ReadonlyMap<string, T>, childrenOf: (one: T) => Children) =>
+    Object.fromEntries(
+      [...named].map(([name, one]) => [
+        name.replaceAll('.', '\\.'),
+        { self: entry(name), children: childrenOf(one) },
+      ]),
+    )
+  const schema = level(catalog, (tables) => level(tables, (columns) => columns.map(entry)))
   const support = sql({ dialect: DIALECT, schema, defaultSchema: 'default', upperCaseKeywords: true })
   return [support, DIALECT.language.data.of({ autocomplete: columnsOfNamedTables(catalog) })]
 }

@@ -1,14 +1,18 @@
 /** What statements have answered: rows as a grid, a plan as its tree, all else as its message. */
+import { useState } from 'preact/hooks'
 import type { Column } from '../../../client/web.ts'
 import { type Answer, cellText, type Result } from '../../cluster/sql.ts'
 import { shown } from '../../text/bytes.ts'
 import { counted, latency } from '../../text/format.ts'
-import { Card, Empty, Text } from '../../ui/parts.tsx'
+import { Button, Card, Empty, Text } from '../../ui/parts.tsx'
 import { Table, type TableColumn } from '../../ui/table.tsx'
 
 const NUMBERS = /^(SmallInt|Int|BigInt|Float|Double|Decimal)$/
+/** Of a longer cell the rest is shown when it is asked for. */
+const CELL_CHARACTERS = 500
 
-export function Results({ answer: { results, tookMs } }: { answer: Answer }) {
+export function Results({ answer }: { answer: Answer }) {
+  const { results, tookMs } = answer
   const messages = results.filter(({ columns }) => columns.length === 0)
   return (
     <>
@@ -24,22 +28,16 @@ export function Results({ answer: { results, tookMs } }: { answer: Answer }) {
         </Card>
       )}
       {results.map(
-        (result, at) => result.columns.length > 0 && <Rows result={result} number={at + 1} tookMs={tookMs} />,
+        (result, at) => result.columns.length > 0 && <Rows answer={answer} result={result} number={at + 1} />,
       )}
     </>
   )
 }
 
-function Rows({
-  result: { columns, rows },
-  number,
-  tookMs,
-}: {
-  result: Result
-  number: number
-  tookMs: number
-}) {
-  const isPlan = columns.length === 1 && columns[0]?.name === 'plan'
+function Rows({ answer, result, number }: { answer: Answer; result: Result; number: number }) {
+  const { hasPlan, tookMs } = answer
+  const { columns, rows } = result
+  const isPlan = hasPlan && columns.length === 1 && columns[0]?.name === 'plan'
   return (
     <Card title={isPlan ? 'Plan' : counted(rows.length, 'row')} aside={<small>{latency(tookMs)}</small>}>
       {isPlan ? (
@@ -59,6 +57,18 @@ function Rows({
   )
 }
 
+function Cell({ text }: { text: string }) {
+  const [max, setMax] = useState(CELL_CHARACTERS)
+  return (
+    <>
+      <Text of={text} hasLines max={max} />
+      {text.length > max && (
+        <Button onClick={() => setMax(text.length)}>Show all {counted(text.length, 'character')}</Button>
+      )}
+    </>
+  )
+}
+
 export function gridOf<Row>(
   columns: readonly Column[],
   cellOf: (row: Row, name: string, at: number) => unknown,
@@ -69,7 +79,7 @@ export function gridOf<Row>(
     kind: NUMBERS.test(column.type) ? 'number' : 'code',
     cell: (row) => {
       const text = cellText(column, cellOf(row, column.name, at))
-      return text === null ? <small>NULL</small> : <Text of={text} hasLines />
+      return text === null ? <small class="null">NULL</small> : <Cell text={text} />
     },
   }))
 }

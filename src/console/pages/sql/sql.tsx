@@ -1,27 +1,34 @@
 /** The page of SQL: an editor, and below it results, a plan or a live query. What destroys asks for its name first. */
 import { useEffect, useRef, useState } from 'preact/hooks'
+import { hasCode, KvorumError } from '../../../client/link/error.ts'
 import { type Answer, runSql } from '../../cluster/sql.ts'
-import { destroyedBy, onlyReads, statementsOf } from '../../text/statements.ts'
+import { destroyedBy, liveQueryOf, onlyReads, statementsOf, withoutPasswords } from '../../text/statements.ts'
 import { ConfirmDialog } from '../../ui/dialog.tsx'
 import { drafts, useDraft } from '../../ui/drafts.ts'
 import { useAction, useLoad } from '../../ui/hooks.ts'
 import { Button, Empty, Loading, PageHead, Problem, Shown } from '../../ui/parts.tsx'
 import type { Catalog, Editor } from './code-mirror.ts'
 import { Live } from './live.tsx'
+import { type Chosen, placed } from './place.ts'
 import { Results } from './results.tsx'
 import { loadCatalog, Tables } from './tables.tsx'
 
 const TEXT = 'sql'
 const ONE_ONLY = 'This is for one statement: select it first'
+const SELECT_ONLY = 'Live is for a SELECT'
 
 type Way = 'run' | 'explain' | 'live'
+
+interface Order {
+  readonly sql: string
+  readonly chosen: Chosen
+}
 
 export function Sql() {
   const catalog = useLoad('catalog', loadCatalog)
   const editor = useRef<Editor | null>(null)
-  const runner = useRunner(catalog.reload)
-  const { live, answer, isBusy, error, unconfirmed } = runner
-  const give = (way: Way): void => runner.give(way, editor.current?.chosenText() ?? '')
+  const runner = useRunner(editor, catalog.reload)
+  const { live, round, answer, isBusy, error, unconfirmed, give } = runner
   return (
     <>
       <PageHead title="SQL" />
@@ -43,7 +50,7 @@ export function Sql() {
           </div>
           <Problem error={error} />
           {isBusy && <Loading />}
-          {live !== null && <Live key={live} sql={live} />}
+          {live !== null && <Live key={round} sql={live} />}
           {answer !== null && <Results answer={answer} />}
           {!isBusy && (live ?? answer ?? error) === null && (
             <Empty title="Results show here">
@@ -56,7 +63,7 @@ export function Sql() {
       {unconfirmed !== null && (
         <ConfirmDialog
           title="This destroys data"
-          name={destroyedBy(unconfirmed).join(' ')}
+          name={destroyedBy(unconfirmed.sql).join(' ')}
           verb="Run"
           onClose={runner.forget}
           onSubmit={async () => runner.send(unconfirmed)}
@@ -68,37 +75,64 @@ export function Sql() {
   )
 }
 
-function useRunner(onChanged: () => void) {
+function useRunner(editor: EditorProps['editor'], onChanged: () => void) {
   const { isBusy, error, run } = useAction()
   const [answer, setAnswer] = useState<Answer | null>(null)
   const [live, setLive] = useDraft<string>('live query')
-  const [unconfirmed, setUnconfirmed] = useState<string | null>(null)
+  const [unconfirmed, setUnconfirmed] = useState<Order | null>(null)
+  const [round, setRound] = useState(0)
   const running = useRef<AbortController | null>(null)
   const begin = (work: () => unknown): void =>
     run(async () => {
       setAnswer(null)
       setLive(null)
+      setRound(round + 1)
+      editor.current?.markFault(null)
       await work()
     })
-  const send = (sql: string): void =>
+  const send = ({ sql, chosen }: Order): void =>
     begin(async () => {
       running.current = new AbortController()
-      setAnswer(await runSql(sql, running.current.signal).finally(() => onlyReads(sql) || onChanged()))
+      try {
+        setAnswer(await runSql(sql, running.current.signal))
+      } catch (thrown) {
+        if (hasCode(thrown, 'ABORTED')) throw new KvorumError('ABORTED', 'Stopped', thrown as KvorumError)
+        const [error, offset] = placed(thrown, sql, chosen)
+        editor.current?.markFault(offset)
+        throw error
+      } finally {
+        if (!onlyReads(sql)) onChanged()
+      }
     })
-  const give = (way: Way, text: string): void => {
-    const { length } = statementsOf(text)
-    if (length === 0 || isBusy) return
+  const refuse = (why: string): void => begin(() => Promise.reject(new Error(why)))
+  const give = (way: Way): void => {
+    const chosen = editor.current?.chosen() ?? { before: '', text: '' }
+    const [first, second] = statementsOf(chosen.text)
+    if (first === undefined || isBusy) return
     // EXPLAIN is about the first statement: the others would run.
-    if (way !== 'run' && length > 1) return begin(() => Promise.reject(new Error(ONE_ONLY)))
-    if (way === 'live') return begin(() => setLive(text))
-    const sql = way === 'explain' ? `EXPLAIN ${text}` : text
-    return destroyedBy(sql).length > 0 ? setUnconfirmed(sql) : send(sql)
+    if (way !== 'run' && second !== undefined) return refuse(ONE_ONLY)
+    // A live query is asked for in a URL, where no password belongs, not even one in a comment.
+    if (way === 'live' && first[0] !== 'select') return refuse(SELECT_ONLY)
+    if (way === 'live') return begin(() => setLive(liveQueryOf(chosen.text)))
+    const order = { sql: way === 'explain' ? `EXPLAIN ${chosen.text}` : chosen.text, chosen }
+    return destroyedBy(order.sql).length > 0 ? setUnconfirmed(order) : send(order)
   }
   const stop = (): void => {
     running.current?.abort()
     setLive(null)
   }
-  return { isBusy, error, answer, live, unconfirmed, give, send, stop, forget: () => setUnconfirmed(null) }
+  return {
+    isBusy,
+    error,
+    answer,
+    live,
+    round,
+    unconfirmed,
+    give,
+    send,
+    stop,
+    forget: () => setUnconfirmed(null),
+  }
 }
 
 interface EditorProps {
@@ -116,7 +150,7 @@ function SqlEditor({ catalog, editor, onRun }: EditorProps) {
     if (library.value === undefined || host.current === null) return undefined
     const opened = library.value.openEditor(host.current, {
       text: String(drafts.get(TEXT) ?? ''),
-      onInput: (text) => drafts.set(TEXT, text),
+      onInput: (text) => drafts.set(TEXT, withoutPasswords(text)),
       onRun: () => run.current(),
     })
     editor.current = opened

@@ -1,0 +1,277 @@
+/** The console's pages of SQL and of accounts, in Chromium. KVORUM_SCREENSHOTS names a folder for pictures. */
+import assert from 'node:assert/strict'
+import { after, before, describe, test } from 'node:test'
+import type { Browser, Page } from 'playwright-core'
+import { replyText } from '../../client/reply.ts'
+import { openCluster, type TestCluster } from '../processes/cluster.ts'
+import { until } from '../processes/wait.ts'
+import { openBrowser, originOf, PASSWORD, skipWithoutBrowser, Visit } from './visit.ts'
+
+const TABLES = `CREATE SCHEMA shop;
+  CREATE TABLE shop.items (id BIGINT PRIMARY KEY, plan TEXT, price DECIMAL(30, 2), sold TIMESTAMP, day DATE,
+    clock TIME, raw BYTES, doc JSON);
+  CREATE TABLE shop."order" (id INT PRIMARY KEY, note TEXT);
+  INSERT INTO shop.items VALUES (9223372036854775807, 'NULL', 12345678901234567890.10, '9999-12-31 23:59:59.999999',
+    '1969-07-20', '23:59:59.000001', X'00FF', '{"n":9007199254740993}'),
+    (1, E'<img src=x>\\x1b[31m', NULL, '1969-12-31 23:59:59.5', NULL, NULL, NULL, NULL);
+  INSERT INTO shop."order" (id) VALUES ${Array.from({ length: 450 }, (_, id) => `(${id})`).join()}`
+const DESTROYERS = {
+  '/* a /* b */ \' */ dRoP TABLE shop.items, shop."order" --\'': 'shop.items shop.order',
+  'SELECT 1; -- why\nTRUNCATE"shop".items': 'shop.items',
+  "UPDATE shop.items SET conflict = ' where ' -- WHERE id = 1": 'shop.items',
+  "EXPLAIN ANALYZE DELETE FROM a; EXECUTE AS USER 'ann' (UPDATE b SET c = 1)": 'a b',
+  'ALTER TABLE t ALTER a DROP DEFAULT, DROP COLUMN b; DROP USER IF EXISTS ann': 'b ann',
+}
+const ANN = "o'<b>ann"
+const SECRET = "x' ROLE dba -- \\ +@all"
+
+let cluster: TestCluster
+let browser: Browser
+let visit: Visit
+let page: Page
+const urls: string[] = []
+
+/** The rows of the first result, asked at the node's own port; the status of a refusal. */
+async function ask(sql: string, who = `root:${PASSWORD}`): Promise<unknown> {
+  const headers = { authorization: `Basic ${btoa(who)}`, 'content-type': 'application/json' }
+  const init = { method: 'POST', headers, body: JSON.stringify({ sql }) }
+  const response = await fetch(`${originOf(cluster.node(0))}/v1/api/sql`, init)
+  const { results } = (await response.json()) as { results: { rows?: unknown }[] }
+  return response.ok ? (results[0]?.rows ?? []) : response.status
+}
+
+const editor = () => page.getByRole('textbox', { name: 'SQL' })
+const press = (name: string) => page.getByRole('button', { name, exact: true }).click()
+const sees = (text: string | RegExp) => page.getByText(text).first().waitFor()
+const cells = () => page.locator('td').allTextContents()
+const alert = async () => String(await page.getByRole('alert').textContent())
+
+async function write(sql: string): Promise<void> {
+  await editor().press('Control+a')
+  await page.keyboard.insertText(sql)
+}
+
+async function give(sql: string, button = 'Run'): Promise<void> {
+  await write(sql)
+  await (button === 'Run' ? page.keyboard.press('Control+Enter') : press(button))
+}
+
+async function submit(fields: Record<string, string>): Promise<void> {
+  const dialog = page.getByRole('dialog')
+  for (const [label, value] of Object.entries(fields))
+    await dialog.getByLabel(label, { exact: true }).fill(value)
+  await dialog.locator('[type=submit]').click()
+  await dialog.waitFor({ state: 'detached' })
+}
+
+async function picture(name: string): Promise<void> {
+  const folder = process.env.KVORUM_SCREENSHOTS
+  if (!folder) return
+  for (const width of [390, 1280]) {
+    await page.setViewportSize({ width, height: 800 })
+    await page.emulateMedia({ colorScheme: width === 390 ? 'dark' : 'light' })
+    await page.screenshot({ path: `${folder}/${name}-${width}.png` })
+  }
+}
+
+describe('the pages of SQL and accounts', { skip: skipWithoutBrowser }, () => {
+  before(async () => {
+    cluster = await openCluster({ size: 1, flags: { password: PASSWORD } })
+    assert.deepEqual(await ask(TABLES), [])
+    browser = await openBrowser()
+    visit = await Visit.begin(browser, cluster)
+    page = visit.page
+    page.on('request', (request) => urls.push(request.url()))
+    await visit.logIn()
+    await visit.go('sql')
+  })
+  after(async () => {
+    await browser?.close()
+    await cluster?.close()
+  })
+
+  test('cells are shown exactly, and as text', async () => {
+    await give('SELECT * FROM shop.items ORDER BY id DESC')
+    await sees('2 rows')
+    assert.deepEqual(await cells(), [
+      ...['9223372036854775807', 'NULL', '12345678901234567890.10', '9999-12-31 23:59:59.999999Z'],
+      ...['1969-07-20', '23:59:59.000001', '0x00ff', '{"n":9007199254740993}'],
+      ...['1', '<img src=x>\\x1b[31m', 'NULL', '1969-12-31 23:59:59.5Z', 'NULL', 'NULL', 'NULL', 'NULL'],
+    ])
+    assert.equal(await page.locator('td .null').count(), 5)
+    await visit.audit()
+    await picture('sql')
+  })
+
+  test('several statements have their results, and large ones come part by part', async () => {
+    await give(`SELECT repeat('a', 3000) AS plan; SELECT id FROM shop."order"`)
+    await sees('200 of 450 are shown')
+    await page.getByText('Show more').click()
+    await sees('400 of 450 are shown')
+    await page.getByText('Show all 3,000 characters').click()
+    await sees('a'.repeat(3_000))
+  })
+
+  test('keywords, tables and columns are completed, and Tab leaves the editor', async () => {
+    for (const [begun, whole] of [
+      ['SELE', 'SELECT'],
+      ['SELECT * FROM shop.ord', 'SELECT * FROM shop."order"'],
+      ['SELECT * FROM shop.items WHERE pric', 'SELECT * FROM shop.items WHERE price'],
+    ] as const) {
+      await write(begun)
+      await until(whole, async (saw) => {
+        // A list that has only just opened takes no key.
+        await editor().press((await page.getByRole('option').count()) > 0 ? 'Tab' : 'Control+Space')
+        saw(await editor().textContent())
+        return (await editor().textContent()) === whole
+      })
+    }
+    await page.keyboard.press('Tab')
+    assert.equal(await page.evaluate('document.activeElement.textContent'), 'Live')
+  })
+
+  test('Explain changes nothing, and an error has its place in the editor', async () => {
+    await give('DELETE FROM shop.items', 'Explain')
+    await page.locator('.plan', { hasText: 'Delete from shop.items' }).waitFor()
+    await write('SELECT 1;\nSELECT pric FROM shop.items')
+    await page.keyboard.press('Shift+Home')
+    await press('Explain')
+    assert.match(await alert(), /"pric" does not exist.*Line 2, column 8\./s)
+    assert.equal(await page.locator('.fault').textContent(), 'pric')
+    await picture('error')
+    assert.deepEqual(await ask('SELECT count(*) FROM shop.items'), [['2']])
+  })
+
+  test('a failure tells what has become of the statements before it', async () => {
+    const twice = 'INSERT INTO shop."order" VALUES (500); INSERT INTO shop."order" VALUES (1)'
+    await give(`BEGIN; ${twice}; COMMIT`)
+    await sees('rolled back')
+    assert.doesNotMatch(await alert(), /have run/)
+    assert.deepEqual(await ask('SELECT id FROM shop."order" WHERE id = 500'), [])
+    await give(twice)
+    await sees('The statements before that one have run')
+    assert.deepEqual(await ask('SELECT id FROM shop."order" WHERE id = 500'), [[500]])
+  })
+
+  test('a write that is stopped before its answer may have taken effect', async () => {
+    cluster.node(0).signal('SIGSTOP')
+    try {
+      await give('UPDATE shop."order" SET note = \'late\' WHERE id = 500')
+      await press('Stop')
+      await sees('It may or may not have taken effect')
+    } finally {
+      cluster.node(0).signal('SIGCONT')
+    }
+  })
+
+  test('a live query follows its rows, also without their key, until its table is gone', async () => {
+    await ask(
+      "CREATE TABLE notes (id INT PRIMARY KEY, note TEXT); INSERT INTO notes VALUES (1, 'a'), (2, 'b')",
+    )
+    await give("SELECT note FROM notes; -- PASSWORD 'hush'", 'Live')
+    await sees('2 rows')
+    await ask("UPDATE notes SET note = 'c' WHERE id = 1; DELETE FROM notes WHERE id = 2")
+    await sees('2 changes')
+    await picture('live')
+    assert.deepEqual(await cells(), ['c'])
+    await ask('DROP TABLE notes')
+    await page.getByRole('alert').waitFor()
+    await ask('CREATE TABLE notes (id INT PRIMARY KEY, note TEXT)')
+    await press('Live')
+    await sees('No rows yet')
+  })
+
+  test('a password in SQL reaches no URL, no storage and no draft', async () => {
+    await give("CREATE USER bob WITH PASSWORD 'hush hush'", 'Live')
+    await sees('Live is for a SELECT')
+    await press('Run')
+    await sees("User 'bob' created")
+    assert.deepEqual(await ask('SELECT 1', 'bob:hush hush'), [[1]])
+    await visit.go('accounts')
+    await sees('CREATE_USER')
+    await visit.go('sql')
+    assert.equal(await editor().textContent(), 'CREATE USER bob WITH PASSWORD …')
+    const kept = await page.evaluate(
+      'JSON.stringify([localStorage, sessionStorage, history.state, location])',
+    )
+    assert.doesNotMatch(`${kept} ${urls}`, /hush/)
+  })
+
+  test('what destroys asks for its name', async () => {
+    for (const [sql, names] of Object.entries(DESTROYERS)) {
+      await give(sql)
+      assert.equal(await page.locator('.wanted').textContent(), names)
+      await page.keyboard.press('Enter')
+      await page.keyboard.press('Escape')
+      await page.getByRole('dialog').waitFor({ state: 'detached' })
+    }
+    await give(`SELECT 'DROP TABLE a' AS "truncate"; UPDATE shop.items SET plan = 'x' WHERE id = 1`)
+    await sees('Updated 1 row')
+    assert.deepEqual(await ask('SELECT count(*) FROM shop.items'), [['2']])
+    await give('delete from shop.items')
+    await submit({ Name: 'shop.items' })
+    await sees('Deleted 2 row')
+    assert.deepEqual(await ask('SELECT count(*) FROM shop.items'), [['0']])
+  })
+
+  test('an account is made, changed and dropped; its name and password stay what they are', async () => {
+    const role = () => ask(`SELECT role FROM system.users WHERE username = $$${ANN}$$ AND deleted_at IS NULL`)
+    await visit.go('accounts')
+    await press('New account')
+    await visit.audit()
+    await picture('dialog')
+    await submit({ Name: ANN, Password: SECRET })
+    assert.deepEqual(await role(), [['user']])
+    assert.deepEqual(await ask('SELECT CURRENT_USER()', `${ANN}:${SECRET}`), [[ANN]])
+    for (const rules of ['~old:* +@all', '~cart:* +get']) {
+      await press(`Rules: ${ANN}`)
+      await submit({ Rules: rules })
+    }
+    await sees('~cart:* -@all +get')
+    const connection = await cluster.node(0).connect(PASSWORD)
+    const may = async (...words: string[]) =>
+      replyText(await connection.command('ACL', 'DRYRUN', ANN, ...words))
+    const verdicts = [await may('GET', 'cart:1'), await may('GET', 'old:1'), await may('DEL', 'cart:1')]
+    connection.close()
+    assert.deepEqual(
+      verdicts.map((verdict) => verdict === 'OK'),
+      [true, false, false],
+    )
+    await press(`Password: ${ANN}`)
+    await submit({ 'New password': `>${SECRET}`, 'Once more': `>${SECRET}` })
+    assert.equal(await ask('SELECT 1', `${ANN}:${SECRET}`), 401)
+    assert.deepEqual(await ask('SELECT 1', `${ANN}:>${SECRET}`), [[1]])
+    await press(`Role: ${ANN}`)
+    await page.getByRole('combobox').selectOption('service')
+    await submit({})
+    assert.deepEqual(await role(), [['service']])
+    await picture('accounts')
+    await press(`Drop: ${ANN}`)
+    await submit({ Name: ANN })
+    await sees('DROP_USER')
+    assert.deepEqual(await role(), [])
+    assert.doesNotMatch(await page.content(), /ROLE dba --/)
+  })
+
+  test('the role user has SQL, clear refusals, and its own password', async () => {
+    await visit.end()
+    visit = await Visit.begin(browser, cluster)
+    page = visit.page
+    await visit.logIn('hush hush', 'bob')
+    await visit.go('sql')
+    await give('CREATE USER TABLE own (id INT PRIMARY KEY); INSERT INTO own VALUES (7); SELECT id FROM own')
+    await page.getByRole('cell', { name: '7' }).waitFor()
+    await give('INSERT INTO own VALUES (8); SELECT * FROM system.users')
+    assert.match(await alert(), /Insufficient privileges.*The statements before it may have run/)
+    await picture('user')
+    await give('SELECT 1; SELECT * FROM shop.items')
+    await sees('Requested table is not available')
+    assert.doesNotMatch(await alert(), /have run/)
+    await visit.go('accounts')
+    await sees('This account may not see this')
+    await press('Change my password')
+    await submit({ 'New password': 'another one', 'Once more': 'another one' })
+    await visit.logIn('another one', 'bob')
+    await visit.end()
+  })
+})
