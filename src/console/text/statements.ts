@@ -6,7 +6,7 @@
 const TEXT = /e'(?:\\.|''|[^'\\])*'?|n?'[^']*(?:''[^']*)*'?|(\$(?!\d)[\w\x80-\uffff]*\$).*?(?:\1|$)/s
 const NAME = /"[^"]*(?:""[^"]*)*"?|[a-z_\x80-\uffff][\w$\x80-\uffff]*/
 const TOKEN = new RegExp(`--[^\\n\\r]*|/\\*|${TEXT.source}|${NAME.source}|\\S`, 'gis')
-/** One of several names, in words that are joined by blanks. */
+/** One name or several, in words that are joined by blanks. */
 const NAMES = '(\\S+(?: \\. \\S+)?(?: , \\S+(?: \\. \\S+)?)*)'
 /** What may stand before a statement that runs. */
 const FRAME = '^(?:explain .*?|execute as .*?\\( )?'
@@ -15,7 +15,7 @@ const DESTROYERS = [
   `^truncate (?:table )?(?:only )?${NAMES}`,
   `${FRAME}delete from (?:only )?${NAMES}`,
   `${FRAME}(?<!\\bdo )update (?:only )?${NAMES}(?!.* where )`,
-  `(?<=^alter .*) drop (?!default\\b|not null)(?:column |constraint )?(?:if exists )?(\\S+)`,
+  ` drop (?<=^alter .*)(?!default\\b|not null)(?:column |constraint )?(?:if exists )?(\\S+)`,
 ].map((source) => new RegExp(source, 'g'))
 /** Names of nothing unless they are quoted. */
 const RESERVED = new RegExp(

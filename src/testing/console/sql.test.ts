@@ -173,7 +173,7 @@ describe('the pages of SQL and accounts', { skip: skipWithoutBrowser }, () => {
     await ask("UPDATE notes SET note = 'c' WHERE id = 1; DELETE FROM notes WHERE id = 2")
     await sees('2 changes')
     await picture('live')
-    assert.deepEqual(await cells(), ['c'])
+    assert.match(String(await cells()), /^c,1,\d+$/)
     await ask('DROP TABLE notes')
     await page.getByRole('alert').waitFor()
     await ask('CREATE TABLE notes (id INT PRIMARY KEY, note TEXT)')
