@@ -4,7 +4,7 @@ import { after, before, describe, test } from 'node:test'
 import type { Browser, Page } from 'playwright-core'
 import { replyText } from '../../client/reply.ts'
 import { openCluster, type TestCluster } from '../processes/cluster.ts'
-import { until } from '../processes/wait.ts'
+import { pause, until } from '../processes/wait.ts'
 import { openBrowser, originOf, PASSWORD, skipWithoutBrowser, Visit } from './visit.ts'
 
 const TABLES = `CREATE SCHEMA shop;
@@ -22,6 +22,8 @@ const DESTROYERS = {
   "EXPLAIN ANALYZE DELETE FROM a; EXECUTE AS USER 'ann' (UPDATE b SET c = 1)": 'a b',
   'ALTER TABLE t ALTER a DROP DEFAULT, DROP COLUMN b; DROP USER IF EXISTS ann': 'b ann',
 }
+/** A list of completions that has only just opened takes no key. */
+const DEAF_MS = 100
 const ANN = "o'<b>ann"
 const SECRET = "x' ROLE dba -- \\ +@all"
 
@@ -44,7 +46,7 @@ const editor = () => page.getByRole('textbox', { name: 'SQL' })
 const press = (name: string) => page.getByRole('button', { name, exact: true }).click()
 const sees = (text: string | RegExp) => page.getByText(text).first().waitFor()
 const cells = () => page.locator('td').allTextContents()
-const alert = async () => String(await page.getByRole('alert').textContent())
+const alert = async () => String(await page.locator('.sql [role=alert]').textContent())
 
 async function write(sql: string): Promise<void> {
   await editor().press('Control+a')
@@ -120,12 +122,15 @@ describe('the pages of SQL and accounts', { skip: skipWithoutBrowser }, () => {
     ] as const) {
       await write(begun)
       await until(whole, async (saw) => {
-        // A list that has only just opened takes no key.
-        await editor().press((await page.getByRole('option').count()) > 0 ? 'Tab' : 'Control+Space')
+        await editor().press('Control+Space')
+        await page.getByRole('option').first().waitFor()
+        await pause(DEAF_MS)
+        await page.keyboard.press('Tab')
         saw(await editor().textContent())
         return (await editor().textContent()) === whole
       })
     }
+    await page.keyboard.press('Escape')
     await page.keyboard.press('Tab')
     assert.equal(await page.evaluate('document.activeElement.textContent'), 'Live')
   })
@@ -175,7 +180,7 @@ describe('the pages of SQL and accounts', { skip: skipWithoutBrowser }, () => {
     await picture('live')
     assert.match(String(await cells()), /^c,1,\d+$/)
     await ask('DROP TABLE notes')
-    await page.getByRole('alert').waitFor()
+    assert.match(await alert(), /notes|table/i)
     await ask('CREATE TABLE notes (id INT PRIMARY KEY, note TEXT)')
     await press('Live')
     await sees('No rows yet')

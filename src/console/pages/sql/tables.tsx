@@ -1,8 +1,8 @@
-/** The tables of the cluster: beside the editor, and for its completion. */
+/** The tables that the account may see: beside the editor, and for its completion. */
 import { runSql } from '../../cluster/sql.ts'
 import { quoted } from '../../text/statements.ts'
 import type { Loaded } from '../../ui/hooks.ts'
-import { Button, Card, Empty, isForbidden, Shown, Text } from '../../ui/parts.tsx'
+import { Button, Card, Shown, Text } from '../../ui/parts.tsx'
 import type { Catalog } from './code-mirror.ts'
 
 const COLUMNS = `SELECT table_schema, table_name, column_name FROM information_schema.columns
@@ -49,11 +49,7 @@ export function Tables({
   return (
     <Card title="Tables">
       <div class="tables">
-        {isForbidden(catalog.error) ? (
-          <Empty title="Not listed">Only the roles dba and system see all tables.</Empty>
-        ) : (
-          <Shown of={catalog}>{tree}</Shown>
-        )}
+        <Shown of={catalog}>{tree}</Shown>
       </div>
     </Card>
   )
