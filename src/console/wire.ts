@@ -23,6 +23,7 @@ export interface Session {
   readonly hasPassword: boolean
   readonly clusterId: string
   readonly lookTicket: string
+  /** '' where the node does not know the page's address as its own: a move leads to the login then. */
   readonly handoverTicket: string
 }
 

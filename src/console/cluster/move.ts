@@ -21,6 +21,7 @@ export function moveTo(origin: string, from: string, reason: Carried['reason']):
   const carried = choices.map((choice) => JSON.stringify(choice)).find(fits) ?? ''
   const action = `${origin}/console${location.hash}`
   const form = Object.assign(document.createElement('form'), { method: 'post', action, hidden: true })
+  // The ticket first: the member looks no further for it.
   for (const [name, value] of Object.entries({ ticket: session.value?.handoverTicket ?? '', carried })) {
     form.append(Object.assign(document.createElement('input'), { type: 'hidden', name, value }))
   }

@@ -44,9 +44,9 @@ export async function logOut(): Promise<void> {
   const init = { method: 'POST', body: session.value?.lookTicket ?? '', credentials: 'omit' } as const
   await post('logout')
   session.set(undefined)
-  const others = places.filter(({ name }) => name !== boot.node)
   const signal = AbortSignal.timeout(LEAVE_MS)
-  await Promise.allSettled(others.map(({ origin }) => fetch(`${origin}/console/leave`, { ...init, signal })))
+  // The own one, too: behind a load balancer another one may have answered.
+  await Promise.allSettled(places.map(({ origin }) => fetch(`${origin}/console/leave`, { ...init, signal })))
   history.replaceState(null, '', '/console')
   location.reload()
 }

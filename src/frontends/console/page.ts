@@ -11,13 +11,16 @@ const POLICY_HOST = /^[a-z\d-]+(\.[a-z\d-]+)*$/i
 export function sendPage(call: Call, template: string, carried: string | null): void {
   const members = placesOf(call)
   const boot: Boot = { node: call.door.executor.position().node, members, carried }
+  const page = Buffer.from(template.replace('%boot%', () => asAttribute(JSON.stringify(boot))))
+  // Escaped, it may be several times as large as the form that brought it.
+  if (carried !== null) call.count(page, true)
   call.reply
     .header('content-security-policy', policyOf(members.map(({ origin }) => origin)))
     .header('x-frame-options', 'DENY')
     // With less a browser would not tell the member that it moves to where it comes from.
     .header('referrer-policy', 'strict-origin')
     .type('text/html; charset=utf-8')
-    .send(template.replace('%boot%', () => asAttribute(JSON.stringify(boot))))
+    .send(page)
 }
 
 /** As the members advertise themselves. They are taken to speak TLS where this one does. */

@@ -13,10 +13,13 @@ import { isFromConsole, type Visitor } from '../security/console-session.ts'
 import type { Identity } from '../security/identity.ts'
 import { recordLogin } from '../security/login-record.ts'
 import { ROOT_USER } from '../security/tokens.ts'
+import { isOwnOrigin } from './origin.ts'
 
 export async function logIn(call: Call): Promise<void> {
   requireOwnPage(call)
   const { door, request } = call
+  // Whatever name is given, its requests would be root's.
+  if (!door.hasPassword) return renew(call)
   const fields = new Fields('the body', jsonBody(call), ['user', 'password'])
   const user = fields.text('user') || ROOT_USER.name
   const password = Buffer.from(fields.text('password') ?? '')
@@ -24,7 +27,7 @@ export async function logIn(call: Call): Promise<void> {
   const who = await granted<Identity>((done) => authorizePassword(door, user, password, client, done))
   await recordLogin(call, who)
   door.log('info', 'Logged in to the console', { client, user })
-  await sendSession(call, door.consoleSessions.begin(who))
+  await sendSession(call, door.consoleSessions.begin(who, password))
 }
 
 /** Answers null to who is not logged in. */
@@ -36,7 +39,11 @@ export async function renew(call: Call): Promise<void> {
 export async function logOut(call: Call): Promise<void> {
   const { consoleSessions } = call.door
   const visitor = await visitorOf(call)
-  if (visitor !== null) consoleSessions.end(visitor)
+  if (visitor !== null && call.door.hasPassword) {
+    consoleSessions.end(visitor)
+    const client = peerOf(call.request.raw.socket)
+    call.door.log('info', 'Logged out of the console', { client, user: visitor.principal.name })
+  }
   call.reply.header('set-cookie', consoleSessions.cookie('', isSecure(call)))
   sendEmpty(call, 204)
 }
@@ -67,7 +74,9 @@ async function sendSession(call: Call, visitor: Visitor): Promise<void> {
   const session: Session = {
     ...{ user: name, role, hasPassword, clusterId: executor.status().clusterId },
     lookTicket: consoleSessions.issue('look', claims, signing),
-    handoverTicket: consoleSessions.issue('handover', claims, signing),
+    handoverTicket: isOwnOrigin(call, claims.origin)
+      ? consoleSessions.issue('handover', claims, signing)
+      : '',
   }
   sendJson(call, session)
 }

@@ -11,6 +11,9 @@ import type { Visitor } from '../security/console-session.ts'
 import { figuresOf } from './figures.ts'
 import { granted, setCookie } from './session.ts'
 
+/** The ticket of a move stands within so much of its form: of a stranger's no more is looked at. */
+const TICKET_BYTES = 4 * 1024
+
 /** Whether this node serves; and its figures, for who may give INFO. */
 export async function look(call: Call): Promise<void> {
   const { door } = call
@@ -40,13 +43,13 @@ export async function leave(call: Call): Promise<void> {
  * when the ticket does not hold, and the page that is sent asks for the password.
  */
 export async function takeOver(call: Call): Promise<string | null> {
-  const form = new URLSearchParams(call.body.toString())
+  const ticket = new URLSearchParams(call.body.toString('utf8', 0, TICKET_BYTES)).get('ticket') ?? ''
   try {
-    const visitor = await holder(call, form.get('ticket') ?? '', 'handover')
+    const visitor = await holder(call, ticket, 'handover')
     await setCookie(call, visitor)
     const client = peerOf(call.request.raw.socket)
     call.door.log('info', 'A console has moved here', { client, user: visitor.principal.name })
-    return form.get('carried')
+    return new URLSearchParams(call.body.toString()).get('carried') || null
   } catch (error) {
     if (error instanceof ProblemError) return null
     throw error

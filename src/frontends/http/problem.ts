@@ -88,7 +88,8 @@ export function prepareProblem(
 
 /** Offered Basic, a browser would ask for a password by a dialog of its own, in front of the console. */
 function challengeFor({ request }: FastifyReply): string {
-  return CONSOLE_HEADER in request.headers ? 'Bearer' : 'Bearer, Basic realm="kvorum"'
+  const isConsole = CONSOLE_HEADER in request.headers || request.routeOptions.config.takesTicket === true
+  return isConsole ? 'Bearer' : 'Bearer, Basic realm="kvorum"'
 }
 
 /** A whole response for a socket whose request could not be read; the connection ends with it. */

@@ -10,6 +10,7 @@ import { hostOf } from '../../transport/address.ts'
 import type { Door } from '../door.ts'
 import type { Refusal } from '../http/safety.ts'
 import { authRefusal, loginRefusal } from './auth-failures.ts'
+import type { Credentials } from './credentials.ts'
 import { AS_ROOT, type Identity } from './identity.ts'
 import { logIn } from './login.ts'
 import { STRANGER } from './stranger.ts'
@@ -120,6 +121,9 @@ function passwordOf({ incarnation }: Account, verifier: number): string {
   return `${incarnation}.${verifier}`
 }
 
+/** Where wrong ones are counted. */
+export type Attempts = Pick<Credentials, 'mayTry' | 'wasWrong'>
+
 /** A token; where programs send it, it may be the password of root itself. */
 export function authorizeToken(
   door: Door,
@@ -127,12 +131,13 @@ export function authorizeToken(
   peer: string,
   kind: Terms['kind'],
   done: Authorized,
+  attempts: Attempts = door.credentials,
 ): void {
   const { credentials, tokens, executor, gate, visitors, clock } = door
   const address = hostOf(peer)
-  if (!credentials.mayTry(address)) return done(authRefusal('RATE_LIMIT_EXCEEDED'))
+  if (!attempts.mayTry(address)) return done(authRefusal('RATE_LIMIT_EXCEEDED'))
   const refuse = (failure: TokenFailure): void => {
-    if (failure === 'INVALID_SIGNATURE') credentials.wasWrong(address)
+    if (failure === 'INVALID_SIGNATURE') attempts.wasWrong(address)
     done(authRefusal(failure === 'INVALID_SIGNATURE' && !isToken(value) ? 'INVALID_CREDENTIALS' : failure))
   }
   const keyId = keyIdOf(value)

@@ -10,7 +10,8 @@ import type { Door } from '../door.ts'
 import { CONSOLE_HEADER } from '../http/problem.ts'
 import { isCrossSiteChange, type Refusal } from '../http/safety.ts'
 import { authRefusal } from './auth-failures.ts'
-import { authorizeToken, type Signing } from './authorization.ts'
+import { AuthLimiter } from './auth-limiter.ts'
+import { type Attempts, type Authorized, authorizeToken, type Signing } from './authorization.ts'
 import type { Identity } from './identity.ts'
 import { type ConsoleKind, claimsOf } from './tokens.ts'
 
@@ -33,6 +34,11 @@ export interface SessionClaims {
   readonly untilMs: number
   /** Of the page that the tickets were given to. */
   readonly origin: string
+  /**
+   * Of the password that root gave; '' for accounts, whose tokens name theirs. Renewed tokens are signed by the newest
+   * password, and would outlast a rotation without it.
+   */
+  readonly fingerprint: string
 }
 
 export interface Visitor extends Identity {
@@ -50,14 +56,25 @@ export function isFromConsole(headers: IncomingHttpHeaders): boolean {
 export class ConsoleSessions {
   readonly #door: Door
   readonly #ended = new Set<string>()
+  /** Any page can make a browser send wrong tickets: that must not keep its machine from giving passwords. */
+  readonly #ticketAttempts: Attempts
 
   constructor(door: Door) {
+    const limiter = new AuthLimiter()
     this.#door = door
+    this.#ticketAttempts = {
+      mayTry: (address) => limiter.allows(address, door.clock.monotonicMs()),
+      wasWrong: (address) => limiter.failed(address, door.clock.monotonicMs()),
+    }
   }
 
-  begin(who: Identity): Visitor {
-    const untilMs = this.#door.clock.wallMs() + SESSION_MS
-    return { ...who, session: { sid: randomBytes(16).toString('base64url'), untilMs, origin: '' } }
+  /** `password`: the one that was found right, if one was asked for. */
+  begin(who: Identity, password: Buffer | null = null): Visitor {
+    const { clock, credentials, tokens } = this.#door
+    const hash = who.principal.account === null && password !== null ? credentials.hashOf(password) : null
+    const fingerprint = hash === null ? '' : tokens.fingerprintOf(hash)
+    const sid = randomBytes(16).toString('base64url')
+    return { ...who, session: { sid, untilMs: clock.wallMs() + SESSION_MS, origin: '', fingerprint } }
   }
 
   /** Its cookie and tickets open nothing at this node any more. */
@@ -84,11 +101,14 @@ export class ConsoleSessions {
     const door = this.#door
     // Without a password the id of the cluster is all that strangers do not know of the key.
     if (!door.hasPassword && door.executor.status().clusterId === '') return done(NO_SESSION)
-    authorizeToken(door, token, peerOf(request.socket), kind, (who) => {
+    const judged: Authorized = (who) => {
       if (!('principal' in who)) return done(who)
-      const { sid, untilMs, origin } = claimsOf(token) as unknown as SessionClaims
-      done(this.#ended.has(sid) ? NO_SESSION : { ...who, session: { sid, untilMs, origin } })
-    })
+      const { sid, untilMs, origin, fingerprint } = claimsOf(token) as unknown as SessionClaims
+      const visitor = { ...who, session: { sid, untilMs, origin, fingerprint } }
+      done(this.#holds(visitor) ? visitor : NO_SESSION)
+    }
+    const attempts = kind === 'session' ? door.credentials : this.#ticketAttempts
+    authorizeToken(door, token, peerOf(request.socket), kind, judged, attempts)
   }
 
   issue(kind: ConsoleKind, session: SessionClaims, signing: Signing): string {
@@ -101,6 +121,13 @@ export class ConsoleSessions {
     const seconds = token === '' ? 0 : LIFE_MS.session / 1000
     const attributes = `Path=/; Max-Age=${seconds}; HttpOnly; SameSite=Strict${isSecure ? '; Secure' : ''}`
     return `${this.#cookieName()}=${token}; ${attributes}`
+  }
+
+  #holds({ principal, session }: Visitor): boolean {
+    const { credentials, tokens } = this.#door
+    if (this.#ended.has(session.sid)) return false
+    if (principal.account !== null || !credentials.hasPassword) return true
+    return credentials.hashes.some((hash) => tokens.fingerprintOf(hash) === session.fingerprint)
   }
 
   /** Clusters that share a host share its cookies. */

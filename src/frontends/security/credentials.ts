@@ -53,6 +53,12 @@ export class Credentials {
     this.#limiter.failed(address, this.#clock.monotonicMs())
   }
 
+  /** As `hashes` has it; null when it is none of them. For a password that was found right. */
+  hashOf(password: Buffer): Buffer | null {
+    const given = sha256(withoutMark(password))
+    return this.#hashes.find((hash) => timingSafeEqual(given, hash)) ?? null
+  }
+
   /** Compares in constant time, whatever the lengths. */
   isPassword(password: Buffer): boolean {
     const given = sha256(withoutMark(password))

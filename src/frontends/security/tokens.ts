@@ -107,6 +107,11 @@ export class Tokens {
     return isRoot ? ROOT_BEARER : bearerIn(claims)
   }
 
+  /** Names a password of root, by its hash, at every node; it tells no more of it than a signature does. */
+  fingerprintOf(hash: Buffer): string {
+    return sign('fingerprint', this.#keyOf(hash)).toString('base64url')
+  }
+
   /** That of the password first; during a rotation the one before it counts, too. */
   #rootKeys(): readonly Buffer[] {
     const { hashes } = this.#credentials

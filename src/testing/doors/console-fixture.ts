@@ -1,0 +1,118 @@
+/** Doors over a fake executor that serve a small console, and requests as its page makes them; without a browser. */
+import assert from 'node:assert/strict'
+import { mkdtemp, rm, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import type { TestContext } from 'node:test'
+import type { Boot, Session } from '../../console/wire.ts'
+import type { DoorsConfig } from '../../frontends/settings/config.ts'
+import { type HttpAnswer, type HttpOptions, httpRequest } from '../clients/http-client.ts'
+import { type DoorFixture, openFixture } from './door-fixture.ts'
+import { FakeExecutor } from './fake-executor.ts'
+import { HandClock } from './hand-clock.ts'
+
+export const PASSWORD = 'secret'
+export const SCRIPT = 'console-AbCd1234.js'
+export const MINUTE_MS = 60_000
+
+const FILES = { 'index.html': '<meta content="%boot%">', [SCRIPT]: 'start()', 'notes.json': '{}' }
+
+type Headers = Readonly<Record<string, string>>
+
+export interface Login extends Session {
+  /** name=token */
+  readonly cookie: string
+  readonly token: string
+}
+
+export class ConsoleFixture {
+  readonly fixture: DoorFixture
+  readonly clock: HandClock
+  readonly origin: string
+
+  private constructor(fixture: DoorFixture, clock: HandClock) {
+    this.fixture = fixture
+    this.clock = clock
+    this.origin = `http://127.0.0.1:${fixture.doors.httpPort}`
+  }
+
+  /** Closed behind the test. */
+  static async open(
+    t: TestContext,
+    config: Partial<DoorsConfig> = {},
+    clusterId = 'c1',
+  ): Promise<ConsoleFixture> {
+    const consoleFolder = await mkdtemp(join(tmpdir(), 'kvorum-console-'))
+    for (const [name, text] of Object.entries(FILES)) await writeFile(join(consoleFolder, name), text)
+    const [executor, clock] = [new FakeExecutor(), new HandClock()]
+    executor.overrides = { clusterId }
+    const fixture = await openFixture({ password: PASSWORD, consoleFolder, ...config }, executor, null, clock)
+    t.after(async () => {
+      await fixture.close()
+      await rm(consoleFolder, { recursive: true })
+    })
+    return new ConsoleFixture(fixture, clock)
+  }
+
+  ask(path: string, options: HttpOptions = {}): Promise<HttpAnswer> {
+    return httpRequest(this.fixture.doors.httpPort, path, options)
+  }
+
+  /** As the page does. */
+  post(path: string, body: object, headers: Headers = {}): Promise<HttpAnswer> {
+    const own = { 'x-kvorum-console': '1', origin: this.origin, 'sec-fetch-site': 'same-origin' }
+    return this.ask(path, { method: 'POST', body, headers: { ...own, ...headers } })
+  }
+
+  async logIn(user = 'root', password = PASSWORD, headers: Headers = {}): Promise<Login> {
+    return loginOf(await this.post('/console/login', { user, password }, headers))
+  }
+
+  async renew({ cookie }: Login): Promise<Login> {
+    return loginOf(await this.post('/console/session', {}, { cookie }))
+  }
+
+  /** With the password of root. */
+  async command(...body: string[]): Promise<void> {
+    const headers = { authorization: `Bearer ${PASSWORD}` }
+    const answer = await this.ask('/v1/command', { method: 'POST', body, headers })
+    assert.equal(answer.status, 200, answer.text)
+  }
+
+  look(ticket: string, origin = this.origin): Promise<HttpAnswer> {
+    return this.ask('/console/look', { method: 'POST', body: ticket, headers: { origin } })
+  }
+
+  move(ticket: string, origin = this.origin, carried = '{}'): Promise<HttpAnswer> {
+    const body = new URLSearchParams({ ticket, carried }).toString()
+    const headers = { origin, 'content-type': 'application/x-www-form-urlencoded' }
+    return this.ask('/console', { method: 'POST', body, headers })
+  }
+
+  /** Which of the three still open something. */
+  async standing(login: Login, origin = this.origin): Promise<string[]> {
+    const holds = {
+      cookie: (await this.post('/v1/command', ['PING'], { cookie: login.cookie })).status !== 401,
+      look: (await this.look(login.lookTicket, origin)).status === 200,
+      handover: 'set-cookie' in (await this.move(login.handoverTicket, origin)).headers,
+    }
+    return Object.entries(holds).flatMap(([name, isSo]) => (isSo ? [name] : []))
+  }
+}
+
+/** What a browser reads in the page's attribute. */
+export function bootOf({ text }: HttpAnswer): Boot {
+  const [, attribute] = /^<meta content="([^"<>]*)">$/.exec(text) ?? assert.fail(text)
+  const characters: Headers = { '&quot;': '"', '&lt;': '<', '&gt;': '>', '&amp;': '&' }
+  return JSON.parse((attribute as string).replace(/&\w+;/g, (entity) => characters[entity] ?? '?'))
+}
+
+function loginOf(answer: HttpAnswer): Login {
+  assert.equal(answer.status, 200, answer.text)
+  const cookie = answer.headers['set-cookie']?.split(';')[0] ?? ''
+  return {
+    ...(answer.json<Session | null>() ?? assert.fail('no session')),
+    cookie,
+    token: cookie.split('=')[1] ?? '',
+  }
+}
