@@ -159,7 +159,8 @@ test('the cookie logs no WebSocket in', async (t) => {
   const { cookie } = await node.logIn()
   const client = await node.fixture.webClient()
   client.send(
-    'GET /v1/ws HTTP/1.1\r\nHost: localhost\r\nConnection: Upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Version: 13\r\n' +
+    'GET /v1/ws HTTP/1.1\r\nHost: localhost\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n' +
+      'Sec-WebSocket-Version: 13\r\n' +
       `Sec-WebSocket-Key: ${'A'.repeat(22)}==\r\nX-Kvorum-Console: 1\r\nCookie: ${cookie}\r\n\r\n`,
   )
   await client.until(() => client.received.includes('\r\n\r\n'))
