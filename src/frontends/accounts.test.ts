@@ -117,7 +117,7 @@ describe('accounts', () => {
   })
 
   test('R19: nor ask any route that is not for everybody', async () => {
-    const urlOf = ({ path }: ApiRoute): string => path.replace(/\{\w+\}/g, 'x')
+    const urlOf = ({ path }: ApiRoute): string => path.replace(/\{\w+\}/g, '7')
     for (const route of routes) {
       // Whoever asks is judged by the table that he names.
       if (route.path === '/v1/live') continue
