@@ -23,7 +23,11 @@ export function Dialog({ title, onClose, children }: DialogProps) {
   }, [])
   return (
     // The event of one that was taken away comes late, when the next may be open.
-    <dialog ref={element} aria-labelledby={id} onClose={({ currentTarget }) => currentTarget.isConnected && onClose()}>
+    <dialog
+      ref={element}
+      aria-labelledby={id}
+      onClose={({ currentTarget }) => currentTarget.isConnected && onClose()}
+    >
       <h2 id={id}>{shown(title)}</h2>
       {children}
     </dialog>

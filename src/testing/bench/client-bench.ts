@@ -82,6 +82,7 @@ async function pauseMs(cluster: TestCluster, signal: 'SIGKILL' | 'SIGSTOP'): Pro
   const sinceMs = performance.now()
   await client.set('key', VALUE)
   const tookMs = performance.now() - sinceMs
+  await leader.kill()
   await leader.restart()
   await cluster.ready()
   await sleep(WARM_MS)
