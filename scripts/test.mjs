@@ -1,5 +1,5 @@
 /**
- * `npm test`: lint, types and build, then every test. Words after `--` keep only the test files whose path contains
+ * `npm test`: lint, types and build, then the tests. Words after `--` keep only the test files whose path contains
  * one of them. In CI it also installs the Debian packages that some tests use, and there a skipped test is a failure:
  * what did not run has not passed. A file in which nothing but waits for real processes ran out is run once more, alone:
  * a machine that others use may have stood still. Whatever else fails, a wrong value above all, counts at once.
@@ -14,14 +14,24 @@ const TEST_TIMEOUT_MS = 600_000
 const AT_ONCE = 4
 /** More files than this do not fail because a machine stood still. */
 const RUN_AGAIN = 3
-/** They take long, and have an `npm run` of their own: here they run only when a word names them. */
-const ELSEWHERE = { 'dist/testing/deploy/cluster-script.test.js': 'test:deploy' }
+/** The gate has no room for these: they run with --long (`npm run test:long`), or when a word names them. */
+const LONG = [
+  'cli/demo',
+  'cli/restore-missing/restore-missing',
+  'testing/deploy/cluster-script',
+  'testing/scenarios/backup',
+  'testing/scenarios/backup-schedule',
+  'testing/scenarios/discovery',
+  'testing/scenarios/links',
+  'testing/scenarios/table-files',
+].map((name) => `dist/${name}.test.js`)
 const skipList = join(ROOT, '.tmp', 'skipped-tests')
 const failureReport = join(ROOT, '.tmp', 'failed-tests')
 const durationList = join(ROOT, '.tmp', 'test-durations')
 /** So many of the files that took longest are told. */
 const LONGEST = 10
-const words = process.argv.slice(2)
+const isLong = process.argv.includes('--long')
+const words = process.argv.slice(2).filter((word) => word !== '--long')
 
 ensureInstalled()
 if (process.env.CI) runOrExit(process.execPath, [join(ROOT, 'scripts', 'install-test-packages.mjs')])
@@ -34,7 +44,7 @@ function runTests() {
   const files = filesUnder('dist').filter(
     (file) =>
       file.endsWith('.test.js') &&
-      (words.length === 0 ? !(file in ELSEWHERE) : words.some((word) => file.includes(word))),
+      (words.length === 0 ? LONG.includes(file) === isLong : words.some((word) => file.includes(word))),
   )
   if (files.length === 0) {
     say(`no test file matches ${words.join(' ')}`)
