@@ -55,6 +55,15 @@ test('R15: after the start a majority gets longer to be heard for the first time
   assert.equal(left.reachability.hasQuorum(), false)
 })
 
+test('R15: a majority that was heard only just behind a standstill is not awaited any more', () => {
+  const watch = new Watch()
+  watch.tick(10, [])
+  watch.tick(1_000, [2])
+  assert.equal(watch.reachability.hasQuorum(), true)
+  watch.run(2_010, [])
+  assert.equal(watch.reachability.hasQuorum(), false)
+})
+
 test('R15: time in which the process stood still is not silence of the others', () => {
   const watch = new Watch()
   watch.run(2_000, [2, 3])

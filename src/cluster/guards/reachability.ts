@@ -52,10 +52,10 @@ export class Reachability {
     const { confState } = configuration
     if (this.#quorate === confState) return true
     const heardSince = this.#tickedMs - silenceMs
-    if (this.#sinceMs >= heardSince) return true
     const isHeard = configuration.hasMajority((peer) => peer === self || lastHeardMs(peer) >= heardSince)
     this.#quorate = isHeard ? confState : null
     if (isHeard) this.#awaitedUntilMs = Number.NEGATIVE_INFINITY
-    return isHeard
+    // Asked last: who is heard just behind a standstill ends the waiting of a start, too.
+    return isHeard || this.#sinceMs >= heardSince
   }
 }
