@@ -9,10 +9,10 @@ const HIGH = new Int32Array(256)
 const LOW = new Int32Array(256)
 for (let byte = 0; byte < 256; byte++) fillRow(byte)
 
-/** The checksum of `bytes` as 8 bytes, little-endian. */
-export function crc64(bytes: Buffer): Buffer {
-  let high = 0
-  let low = 0
+/** The checksum of `bytes` as 8 bytes, little-endian. `before`: that of what stands in front of them. */
+export function crc64(bytes: Buffer, before?: Buffer): Buffer {
+  let high = before?.readInt32LE(4) ?? 0
+  let low = before?.readInt32LE(0) ?? 0
   for (let i = 0; i < bytes.length; i++) {
     const row = (low ^ (bytes[i] as number)) & 0xff
     low = ((low >>> 8) | (high << 24)) ^ (LOW[row] as number)
