@@ -23,6 +23,10 @@ export interface Content {
   readonly example?: unknown
 }
 
+export function json(description: string, schema: Schema, example?: unknown): Content {
+  return { description, media: { 'application/json': schema }, ...(example === undefined ? {} : { example }) }
+}
+
 export type Method = 'GET' | 'PUT' | 'PATCH' | 'POST' | 'DELETE'
 
 /** What documentation tells of a route, of this API or of another. */

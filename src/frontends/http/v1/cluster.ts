@@ -4,7 +4,7 @@ import { asSeenFrom } from '../../replication.ts'
 import type { Call } from '../call.ts'
 import { ProblemError } from '../problem.ts'
 import { sendEmpty, sendJson } from './answer.ts'
-import type { ApiRoute, Content, Schema } from './api.ts'
+import { type ApiRoute, json } from './api.ts'
 import { Fields } from './fields.ts'
 import { reference } from './openapi.ts'
 import { jsonBody } from './txn.ts'
@@ -18,10 +18,6 @@ const nodeName = {
   description: 'The name of a member.',
   schema: { type: 'string' },
 } as const
-
-function json(description: string, schema: Schema): Content {
-  return { description, media: { 'application/json': schema } }
-}
 
 export const clusterRoutes: readonly ApiRoute[] = [
   {

@@ -7,7 +7,7 @@ import { isErrorReply } from '../../../protocol/reply.ts'
 import { type Call, errorText } from '../call.ts'
 import { badRequest, ProblemError } from '../problem.ts'
 import { sendEmpty, sendJson } from './answer.ts'
-import type { ApiRoute, Content } from './api.ts'
+import { type ApiRoute, json } from './api.ts'
 import { askerOf, readingOf } from './ask.ts'
 import { Fields } from './fields.ts'
 import { reference } from './openapi.ts'
@@ -18,10 +18,6 @@ import { jsonBody } from './txn.ts'
 
 const BODY_BYTES = 1024
 const { grantLease, renewLease, revokeLease, readLease } = leaseCommands
-
-function json(description: string, schema: 'Lease' | 'LeaseRequest'): Content {
-  return { description, media: { 'application/json': reference(schema) } }
-}
 
 const ofOne = {
   tag: 'leases',
@@ -42,8 +38,8 @@ export const leaseRoutes: readonly ApiRoute[] = [
     summary: 'Makes a lease',
     description: 'Keys that are written with it are deleted together when it ends.',
     parameters: [],
-    body: { ...json('How long it lasts from each renewal.', 'LeaseRequest'), example: { ttl: '10s' } },
-    replies: { 200: json('The lease.', 'Lease') },
+    body: json('How long it lasts from each renewal.', reference('LeaseRequest'), { ttl: '10s' }),
+    replies: { 200: json('The lease.', reference('Lease')) },
     problems: ['UNSUPPORTED_TYPE', 'DISK_FULL', 'NODE_DISK_FULL'],
     bodyBytes: BODY_BYTES,
     handle: grant,
@@ -57,7 +53,7 @@ export const leaseRoutes: readonly ApiRoute[] = [
     problems: ['LEASE_GONE'],
     summary: 'A lease and its keys',
     description: '',
-    replies: { 200: json('The lease, with what is left of its time.', 'Lease') },
+    replies: { 200: json('The lease, with what is left of its time.', reference('Lease')) },
     handle: tell,
   },
   {
@@ -67,7 +63,7 @@ export const leaseRoutes: readonly ApiRoute[] = [
     id: 'renewLease',
     summary: 'Lets the time of a lease begin anew',
     description: 'Its keys do not change, and watches hear nothing.',
-    replies: { 200: json('The lease.', 'Lease') },
+    replies: { 200: json('The lease.', reference('Lease')) },
     handle: async (call) =>
       sendJson(call, { id: idOf(call), ttl_ms: await run(call, renewLease, idOf(call)) }),
   },

@@ -1,7 +1,7 @@
 /** The route table of the native API: every route, what it takes and what it answers. */
 import { limits } from '../../../protocol/limits.ts'
 import { live } from '../live/live.ts'
-import type { ApiRoute, Content, Parameter, Schema } from './api.ts'
+import { type ApiRoute, type Content, json, type Parameter, type Schema } from './api.ts'
 import { clusterRoutes } from './cluster.ts'
 import { command } from './command.ts'
 import { deleteKey, getKey, putKey } from './key.ts'
@@ -15,10 +15,6 @@ import { watch } from './watch.ts'
 
 const JSON_TYPE = 'application/json'
 const ANY_BYTES: Schema = {}
-
-function json(description: string, schema: Schema, example?: unknown): Content {
-  return { description, media: { [JSON_TYPE]: schema }, ...(example === undefined ? {} : { example }) }
-}
 
 function empty(description: string): Content {
   return { description, media: {} }
