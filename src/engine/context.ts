@@ -5,6 +5,7 @@
  */
 import type { ByteString } from '../lib/bytes.ts'
 import type { CommandSpec, DecodedCommand } from '../protocol/commands.ts'
+import { CostMeter } from '../protocol/cost-meter.ts'
 import type { AclRules } from './accounts/acl/rules.ts'
 import { Settings } from './cluster/settings.ts'
 import { EffectsStage, type RecordChange } from './effects/effects.ts'
@@ -21,7 +22,7 @@ import { RecordPad } from './keyspace/record-pad.ts'
 import { encodeRecord, KeyRecord, type RecordHeader, RecordType } from './keyspace/records.ts'
 import { WallTime } from './keyspace/wall-time.ts'
 import { IdempotencyTable } from './kv/idempotency.ts'
-import { FIRST_LEVEL } from './level.ts'
+import { COST_METER_LEVEL, FIRST_LEVEL } from './level.ts'
 import { ReturnedRows } from './programs/returned-rows.ts'
 import { ScriptWork } from './scripts/script-work.ts'
 import { Rows } from './state/rows.ts'
@@ -43,6 +44,7 @@ export class CommandContext {
   readonly returned = new ReturnedRows()
   /** Everything that is stored, as this command sees it. */
   readonly rows: Rows
+  readonly meter = new CostMeter()
   readonly work = new Work()
   readonly collections: CollectionIds
   readonly #runInner: RunInner
@@ -170,6 +172,11 @@ export class CommandContext {
     return this.#changed ? this.#revision : this.#revision - 1
   }
 
+  /** Whether the cost meter limits commands. Below its cluster version, separate limits on rows and steps do. */
+  get isMetered(): boolean {
+    return this.engineLevel >= COST_METER_LEVEL
+  }
+
   /** Records in the current database, as DBSIZE counts them (R11). */
   get keyCount(): number {
     return this.databases.keysOf(this.database)
@@ -278,6 +285,7 @@ export class CommandContext {
     this.#lastRecord = null
     this.#pad.begin()
     this.rows.begin(options.writable)
+    this.meter.begin(this.isMetered)
     this.work.begin(options.work)
     this.readBytes = 0
     this.scannedBytes = 0

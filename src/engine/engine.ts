@@ -7,6 +7,7 @@
 import { assert, must } from '../lib/assert.ts'
 import type { ByteString } from '../lib/bytes.ts'
 import type { Command, DecodedCommand } from '../protocol/commands.ts'
+import { CostLimitExceeded } from '../protocol/cost-meter.ts'
 import { errorCodeReply } from '../protocol/reply.ts'
 import type { AclRules } from './accounts/acl/rules.ts'
 import { underWarrant } from './accounts/under-warrant.ts'
@@ -33,7 +34,7 @@ import type { ScriptCallListener } from './scripts/script-work.ts'
 import { KeptRows } from './sessions/kept-rows.ts'
 import type { NodeSession } from './sessions/session.ts'
 import { ABOVE_WINDOW_REPLY, BELOW_FLOOR_REPLY, CLOSED_SESSION_REPLY, Sessions } from './sessions/sessions.ts'
-import { CommandAborted } from './state/abort.ts'
+import { CommandAborted, costLimitReply } from './state/abort.ts'
 import type { Tally } from './state/tally.ts'
 import { workOf } from './state/work.ts'
 import type { Tables } from './tables/tables.ts'
@@ -351,6 +352,7 @@ export class KvEngine implements Engine {
       context.rollBack()
       context.scripts.forgetCalls()
       if (error instanceof CommandAborted) return error.reply
+      if (error instanceof CostLimitExceeded) return costLimitReply(error.resource)
       this.#missedKeys = [...new Set([...this.declaredKeys(command), ...context.rows.missedKeys])]
       throw error
     }

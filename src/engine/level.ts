@@ -15,12 +15,14 @@
  *   7  accounts and what each owns (codes 40-49)
  *   8  sorted sets, lists and streams (codes 500-599 and 700-949); numbers of scripts get the digits of scores
  *   9  leases (codes 53-58)
+ *  10  one cost meter replaces the separate limits on rows, entries and steps; schema changes are atomic; an error in
+ *      RETURNING or inside a transaction undoes it; error texts are rewritten
  */
 
 /** The level of a new cluster, and of a node that says nothing about levels. */
 export const FIRST_LEVEL = 1
 /** What this program can execute. */
-export const ENGINE_LEVEL = 9
+export const ENGINE_LEVEL = 10
 /** From this level on there are scripts. */
 export const SCRIPTS_LEVEL = 2
 /** From this level on creations are remembered. */
@@ -47,3 +49,5 @@ export const ACCOUNTS_LEVEL = 7
 export const ORDERS_LEVEL = 8
 /** From this level on there are leases. */
 export const LEASES_LEVEL = 9
+/** From this level on the cost meter (protocol/cost-meter.ts) limits what one command may do. */
+export const COST_METER_LEVEL = 10

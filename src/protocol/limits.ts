@@ -30,6 +30,10 @@ export const limits = {
   entryCommands: 1_000,
   /** What the commands of one entry may write together, in bytes: small commands can write large values. */
   entryWriteBytes: 256 * MiB,
+  /** The CPU cost of one command, transaction, script or SQL write, in units of about a nanosecond. */
+  commandCost: 5_000_000_000,
+  /** The memory that one command, transaction, script or SQL write may hold, in bytes. */
+  commandMemoryBytes: 192 * MiB,
   /** The largest entry a node accepts from a peer: one command of the largest request plus its framing. */
   entryBytesMax: 68 * MiB,
   /**

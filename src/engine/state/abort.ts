@@ -1,4 +1,7 @@
 /** How a command ends that must leave no trace although it has changed something already. */
+import type { Resource } from '../../protocol/cost-meter.ts'
+import { limits } from '../../protocol/limits.ts'
+import { errorCodeReply } from '../../protocol/reply.ts'
 
 /**
  * Thrown by a command, passes every caller within the engine: all that the command did is dropped (of a transaction
@@ -11,4 +14,17 @@ export class CommandAborted extends Error {
     super(reply.toString('latin1'))
     this.reply = reply
   }
+}
+
+const LIMITS: Readonly<Record<Resource, string>> = {
+  cpu: `about ${limits.commandCost / 1e9} seconds of CPU time`,
+  memory: `${limits.commandMemoryBytes / 2 ** 20} MiB of memory`,
+}
+
+/** The reply to a command that the cost meter ended. */
+export function costLimitReply(resource: Resource): Buffer {
+  return errorCodeReply(
+    'TOO_LARGE',
+    `the command needs more than ${LIMITS[resource]}; nothing was changed: split it into smaller commands`,
+  )
 }

@@ -1,0 +1,64 @@
+/**
+ * The cost meter: bounds the CPU time and the memory of one command, including everything that a transaction, a script
+ * or a SQL write plan runs inside it. A committed command runs on every replica, and again after a restart, so one
+ * command without a bound would stop the whole cluster.
+ *
+ * Invariants:
+ * - Work is charged before it is done, in the primitive that does it.
+ * - A charge depends only on the command, the replicated state and the cluster version. It never depends on time,
+ *   caches, earlier attempts, listeners, the node's settings or the node that the client talks to. All replicas therefore
+ *   refuse the same commands. For the same reason, the charges of a released cluster version never change.
+ */
+import { limits } from './limits.ts'
+
+export type Resource = 'cpu' | 'memory'
+
+/** Ends the command: the engine undoes all of it. Nothing inside a command may catch this and go on. */
+export class CostLimitExceeded extends Error {
+  readonly resource: Resource
+
+  constructor(resource: Resource) {
+    super(`The command exceeds its ${resource} limit`)
+    this.resource = resource
+  }
+}
+
+export class CostMeter {
+  #cost = 0
+  #heldBytes = 0
+  #costLimit = Number.POSITIVE_INFINITY
+  #memoryLimit = Number.POSITIVE_INFINITY
+
+  /** Starts a command, or another attempt at it. A meter that is not enforced only counts. */
+  begin(isEnforced: boolean): void {
+    this.#cost = 0
+    this.#heldBytes = 0
+    this.#costLimit = isEnforced ? limits.commandCost : Number.POSITIVE_INFINITY
+    this.#memoryLimit = isEnforced ? limits.commandMemoryBytes : Number.POSITIVE_INFINITY
+  }
+
+  /** The units charged so far. */
+  get cost(): number {
+    return this.#cost
+  }
+
+  get heldBytes(): number {
+    return this.#heldBytes
+  }
+
+  /** Charges CPU time. One unit is about one nanosecond on the reference machine. */
+  charge(units: number): void {
+    this.#cost += units
+    if (this.#cost > this.#costLimit) throw new CostLimitExceeded('cpu')
+  }
+
+  /** Charges memory that stays reachable until the command ends or `release` is called. */
+  hold(bytes: number): void {
+    this.#heldBytes += bytes
+    if (this.#heldBytes > this.#memoryLimit) throw new CostLimitExceeded('memory')
+  }
+
+  release(bytes: number): void {
+    this.#heldBytes -= bytes
+  }
+}
