@@ -110,7 +110,7 @@ export class CommandContext {
     collections: CollectionIds,
   ) {
     this.findCommand = findCommand
-    this.rows = new Rows(store, this.work)
+    this.rows = new Rows(store, this.work, this.meter)
     this.collections = collections
     this.#runInner = runInner
     this.spec = spec

@@ -348,7 +348,8 @@ export class KvEngine implements Engine {
             ? execute(context, row, command.args)
             : underWarrant(context, command.warrant, execute, row, command.args)
       if (writable && context.isTaking) context.rows.wrote(this.#session?.claimRoom(reply) ?? 0)
-    } catch (error) {
+    } catch (thrown) {
+      const error = context.rows.miss ?? thrown
       context.rollBack()
       context.scripts.forgetCalls()
       if (error instanceof CommandAborted) return error.reply

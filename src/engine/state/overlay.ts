@@ -10,6 +10,8 @@ import type { EngineStore } from '../types.ts'
 const INDEXED_FROM = 8
 /** From one new key among so many on, all are sorted; fewer are put in their places. */
 const SORTED_SHARE = 8
+/** The cost of sorting, per key. */
+const SORT_COST = 1_500
 
 /** A small ordered map of staged changes, used again by every command. */
 export class Overlay {
@@ -31,18 +33,25 @@ export class Overlay {
     return at < 0 ? undefined : this.#values[at]
   }
 
-  /** True when the key was staged before. */
-  set(key: ByteString, value: Buffer | null): boolean {
+  /** Returns what get() gave before. */
+  set(key: ByteString, value: Buffer | null): Buffer | null | undefined {
     let at = this.#find(key)
-    const isStaged = at >= 0
-    if (!isStaged) {
+    const replaced = at < 0 ? undefined : this.#values[at]
+    if (at < 0) {
       at = this.#size++
       this.#keys[at] = key
       if (this.#size > INDEXED_FROM) this.#index.set(key, at)
       else if (this.#size === INDEXED_FROM) this.#indexAll()
     }
     this.#values[at] = value
-    return isStaged
+    return replaced
+  }
+
+  /** What the next keysInOrder() costs, in units of the cost meter. */
+  get sortCost(): number {
+    const known = this.#ordered.length
+    const added = this.#size - known
+    return SORTED_SHARE * added > known ? SORT_COST * this.#size : added * (SORT_COST + (known >> 2))
   }
 
   /** Every staged key in order, until the next change. A command may ask for it behind each of many changes. */

@@ -6,6 +6,7 @@
 import { assert } from '../../lib/assert.ts'
 import type { ByteString } from '../../lib/bytes.ts'
 import { lowerBound } from '../../lib/lower-bound.ts'
+import { CostLimitExceeded, CostMeter } from '../../protocol/cost-meter.ts'
 import { limits } from '../../protocol/limits.ts'
 import { databaseRange } from '../keyspace/keys.ts'
 import type { EngineStore, Row, RowRange } from '../types.ts'
@@ -15,10 +16,28 @@ import type { Work } from './work.ts'
 
 const NO_KEYS: readonly ByteString[] = []
 
+/**
+ * Charges to the cost meter. A stored row is charged as if it came from a file, because a charge must not depend on
+ * caches. A change includes its later copy into the memtable.
+ */
+const COST = {
+  lookup: 150,
+  storedRow: 2_000,
+  range: 10_000,
+  rangeRow: 700,
+  change: 500,
+  changedRow: 3_000,
+  keyByte: 3,
+  valueByte: 1,
+} as const
+/** The memory of the objects that refer to a row, in bytes. */
+const ROW_OVERHEAD = 200
+
 /** One object serves all commands of an engine, one after the other. */
 export class Rows {
   readonly #store: EngineStore
   readonly #work: Work
+  readonly #meter: CostMeter
   readonly #overlay = new Overlay()
   readonly #touched = new Touched()
   /** Physical databases of which every row goes. */
@@ -27,10 +46,12 @@ export class Rows {
   #writtenBytes = 0
   #committedBytes = 0
   #isWritable = false
+  #miss: unknown = null
 
-  constructor(store: EngineStore, work: Work) {
+  constructor(store: EngineStore, work: Work, meter = new CostMeter()) {
     this.#store = store
     this.#work = work
+    this.#meter = meter
   }
 
   /** An entry begins: what its commands write is counted anew. */
@@ -48,6 +69,15 @@ export class Rows {
   begin(isWritable: boolean): void {
     this.#touched.begin()
     this.#isWritable = isWritable
+    this.#miss = null
+  }
+
+  /**
+   * What the store threw at the first row that was not in memory, or null. An attempt may go on after it to find more
+   * rows to fetch, but nothing that happens then may decide the outcome.
+   */
+  get miss(): unknown {
+    return this.#miss
   }
 
   /** Rows and databases changed so far. */
@@ -56,13 +86,28 @@ export class Rows {
   }
 
   get(key: ByteString): Buffer | null {
+    const meter = this.#meter
+    meter.charge(COST.lookup + COST.keyByte * key.length)
     const staged = this.#overlay.size === 0 ? undefined : this.#overlay.get(key)
     if (staged !== undefined) return staged
-    this.#touched.add(key)
-    return this.#store.get(key)
+    const isFirst = this.#touched.add(key)
+    let value: Buffer | null
+    try {
+      value = this.#store.get(key)
+    } catch (error) {
+      this.#miss ??= error
+      throw error
+    }
+    if (isFirst) {
+      // The row stays pinned until the command ends.
+      const bytes = value?.length ?? 0
+      meter.charge(COST.storedRow + COST.valueByte * bytes)
+      meter.hold(ROW_OVERHEAD + key.length + bytes)
+    }
+    return value
   }
 
-  /** What is stored, if the store has it at once; else null. */
+  /** What is stored, if the store has it at once; else null. Only for prefetching: it is not charged. */
   peek(key: ByteString): Buffer | null {
     try {
       return this.#store.get(key)
@@ -84,6 +129,7 @@ export class Rows {
         look(item)
       } catch (error) {
         miss ??= error
+        if (error instanceof CostLimitExceeded) break
       }
     }
     if (miss !== null) throw miss
@@ -95,6 +141,7 @@ export class Rows {
    * deleted itself are passed, and count as looked at (C13).
    */
   range(from: ByteString, to: ByteString, limit: number, valueBytes: number): readonly Row[] {
+    this.#meter.charge(this.#overlay.sortCost)
     const staged = this.#overlay.size === 0 ? NO_KEYS : this.#overlay.keysInOrder()
     const end = lowerBound(staged, to)
     let next = lowerBound(staged, from)
@@ -106,6 +153,7 @@ export class Rows {
     const lookAtStaged = (until: ByteString): void => {
       for (; next < end && (staged[next] as ByteString) < until && found.length < limit; next++) {
         const key = staged[next] as ByteString
+        this.#meter.charge(COST.lookup + COST.keyByte * key.length)
         look(key, this.#overlay.get(key) ?? null)
       }
     }
@@ -130,12 +178,12 @@ export class Rows {
   put(key: ByteString, value: Buffer | null): boolean {
     assert(this.#isWritable, 'Cannot put a row: the command is a read')
     this.#writtenBytes += value?.length ?? 0
-    return this.#overlay.set(key, value)
+    return this.#stage(key, value)
   }
 
   /** The same for rows of an index, whose few bytes are not counted. */
   putIndex(key: ByteString, value: Buffer | null): void {
-    this.#overlay.set(key, value)
+    this.#stage(key, value)
   }
 
   /** R20: so much reaches the store with this command, besides its rows. */
@@ -175,8 +223,34 @@ export class Rows {
     return this.#touched.ranges
   }
 
+  /** True when this command changed that row before. */
+  #stage(key: ByteString, value: Buffer | null): boolean {
+    const meter = this.#meter
+    const bytes = value?.length ?? 0
+    const replaced = this.#overlay.set(key, value)
+    meter.charge(COST.change + COST.keyByte * key.length + COST.valueByte * bytes)
+    if (replaced === undefined) meter.charge(COST.changedRow)
+    else meter.release(ROW_OVERHEAD + key.length + (replaced?.length ?? 0))
+    meter.hold(ROW_OVERHEAD + key.length + bytes)
+    return replaced !== undefined
+  }
+
   #stored(range: RowRange): readonly Row[] {
+    const { from, to, limit, valueBytes } = range
+    this.#meter.charge(COST.range)
     this.#touched.addRange(range)
-    return this.#store.range(range.from, range.to, range.limit, range.valueBytes)
+    let rows: readonly Row[]
+    try {
+      rows = this.#store.range(from, to, limit, valueBytes)
+    } catch (error) {
+      this.#miss ??= error
+      throw error
+    }
+    let bytes = from.length + to.length
+    // Whether the store has cut a value depends on its caches.
+    for (const { key, value } of rows) bytes += key.length + Math.min(value.length, valueBytes)
+    this.#meter.charge(COST.rangeRow * rows.length + COST.valueByte * bytes)
+    this.#meter.hold(ROW_OVERHEAD * (1 + rows.length) + bytes)
+    return rows
   }
 }

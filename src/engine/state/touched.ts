@@ -5,23 +5,32 @@
 import type { ByteString } from '../../lib/bytes.ts'
 import type { RowRange } from '../types.ts'
 
-/** The list is used again up to this length; a longer one is given back. */
-const KEPT = 1_000
+/** Below this length, searching the list is faster than hashing. */
+const INDEXED_FROM = 8
 
 export class Touched {
   readonly #keys: ByteString[] = []
   #size = 0
+  /** The keys after the first INDEXED_FROM. */
+  readonly #more = new Set<ByteString>()
   #ranges: RowRange[] = []
 
   /** A command begins: it has asked for nothing. */
   begin(): void {
-    if (this.#size > KEPT) this.#keys.length = 0
+    if (this.#more.size > 0) this.#more.clear()
     this.#size = 0
     if (this.#ranges.length > 0) this.#ranges = []
   }
 
-  add(physicalKey: ByteString): void {
-    this.#keys[this.#size++] = physicalKey
+  /** False when the command has asked for this key before. */
+  add(physicalKey: ByteString): boolean {
+    for (let at = 0; at < this.#size; at++) if (this.#keys[at] === physicalKey) return false
+    if (this.#size < INDEXED_FROM) {
+      this.#keys[this.#size++] = physicalKey
+      return true
+    }
+    const before = this.#more.size
+    return this.#more.add(physicalKey).size > before
   }
 
   addRange(range: RowRange): void {
@@ -29,7 +38,7 @@ export class Touched {
   }
 
   keys(): ByteString[] {
-    return this.#keys.slice(0, this.#size)
+    return [...this.#keys.slice(0, this.#size), ...this.#more]
   }
 
   get ranges(): readonly RowRange[] {
