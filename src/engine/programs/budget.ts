@@ -3,8 +3,15 @@
  * ends one replica for want of memory would end all of them, and again when they read their logs.
  */
 
+import type { CostMeter } from '../../protocol/cost-meter.ts'
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
+
+/** Charges for decoding and compiling a statement, whether or not this node has it in its cache. */
+export function chargeStatement(meter: CostMeter, template: Buffer, inputs: Buffer): void {
+  meter.charge(5_000 + 100 * template.length + 10 * inputs.length)
+  meter.hold(2 * inputs.length)
+}
 
 export class Budget {
   #rows = 0

@@ -3,23 +3,22 @@
  * before it did, and nothing of its own.
  */
 
+import { asSqlFailure } from '../../sql/errors/cost-limit.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { Frame } from '../../sql/expression/expression.ts'
 import { decodeHead, decodeInputs } from '../../sql/program/codec.ts'
 import { type Changed, doneReply, failedReply } from '../../sql/program/outcome.ts'
 import type { Inputs } from '../../sql/program/program.ts'
-import { StoredRow } from '../../sql/rows/row-codec.ts'
 import type { CommandContext } from '../context.ts'
 import { CommandAborted } from '../state/abort.ts'
-import { Budget } from './budget.ts'
+import { Budget, chargeStatement } from './budget.ts'
 import { type CompiledProgram, compiledProgram } from './compiled.ts'
-import { checkRow } from './constraints.ts'
 import { EntryMoment } from './entry-moment.ts'
 import { insertRows } from './insert.ts'
-import { isSame, NewRow } from './new-row.ts'
 import type { ReturnedRow } from './returned-rows.ts'
-import type { ChangedRow, Effect, RowChange } from './table-rows.ts'
+import type { ChangedRow, Effect } from './table-rows.ts'
 import { ProgramTables } from './targets.ts'
+import { updateRows } from './update.ts'
 
 export function runPrograms(context: CommandContext, args: readonly Buffer[]): Buffer {
   const head = decodeHead(args[0] as Buffer)
@@ -29,13 +28,15 @@ export function runPrograms(context: CommandContext, args: readonly Buffer[]): B
   const done: Changed[] = []
   const returned: (readonly ReturnedRow[])[] = []
   for (let at = 1; at < args.length; at += 2) {
-    const inputs = decodeInputs(args[at + 1] as Buffer)
-    const frame = { values: inputs.values, moment }
     try {
+      chargeStatement(context.meter, args[at] as Buffer, args[at + 1] as Buffer)
+      const inputs = decodeInputs(args[at + 1] as Buffer)
+      const frame = { values: inputs.values, moment }
       const effect = runStatement(tables, compiledProgram(args[at] as Buffer), inputs, frame)
       done.push(changedOf(effect.changed))
       returned.push(effect.returned)
-    } catch (error) {
+    } catch (thrown) {
+      const error = asSqlFailure(thrown)
       if (error instanceof SqlFailure) throw new CommandAborted(failedReply(error, done.length))
       throw error
     }
@@ -56,25 +57,7 @@ function runStatement(tables: ProgramTables, program: CompiledProgram, inputs: I
   if (program.kind !== 'update') {
     return { changed: rows.change(found.map((before) => ({ before, after: null }))), returned: found }
   }
-  const row = new StoredRow()
-  const { table } = rows.shape
-  const changes: RowChange[] = []
-  /** Places in `found` of those that change. */
-  const places: number[] = []
-  found.forEach((before, place) => {
-    row.set(table, rows.places.row(before.key), before.bytes)
-    const after = NewRow.updated(rows.shape, row, program.assignments, row, frame)
-    if (isSame(row, after, program.assignments)) return
-    checkRow(after, rows.shape, frame.moment)
-    changes.push({ before, after })
-    places.push(place)
-  })
-  const changed = rows.change(changes)
-  const returned = [...found]
-  changed.forEach((one, i) => {
-    returned[places[i] as number] = one
-  })
-  return { changed, returned }
+  return updateRows(rows, found, program.assignments, frame)
 }
 
 function changedOf(rows: readonly ChangedRow[]): Changed {

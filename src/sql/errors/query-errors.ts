@@ -8,6 +8,20 @@ export const queryErrors = {
     state: '53200',
     text: '{0} needs more than {1} bytes of memory (limit queryBytes)',
   },
+  CPU_LIMIT: {
+    number: 540,
+    state: '54000',
+    text: 'the statement or transaction needs more than about {0} seconds of CPU time at once (limit commandCost)',
+    hint: 'change fewer rows per statement or transaction, or apply fewer functions to long values',
+    isOfStatement: true,
+  },
+  MEMORY_LIMIT: {
+    number: 541,
+    state: '54000',
+    text: 'the statement or transaction needs more than {0} MiB of memory at once (limit commandMemoryBytes)',
+    hint: 'change fewer rows per statement or transaction, or use long values fewer times in one row',
+    isOfStatement: true,
+  },
   STATEMENT_TOO_LONG: {
     number: 501,
     state: '54000',

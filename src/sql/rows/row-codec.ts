@@ -9,6 +9,7 @@
 
 import { assert } from '../../lib/assert.ts'
 import { type ByteString, copyToKeep, readU16, readU32, writeU16, writeU32 } from '../../lib/bytes.ts'
+import type { CostMeter } from '../../protocol/cost-meter.ts'
 import { DELETED_COLUMN, isOwned, SEQ_COLUMN, type TableDefinition } from '../schema/definition.ts'
 import { castValue } from '../types/cast.ts'
 import { rescale } from '../types/decimal.ts'
@@ -179,6 +180,13 @@ export class StoredRow implements Tuple {
   /** Decoded when a column of it is asked for. */
   #key: readonly Value[] | null = null
 
+  readonly #meter: CostMeter | null
+
+  /** `meter` is charged for each column that is read, and holds its value until the caller releases it. */
+  constructor(meter: CostMeter | null = null) {
+    this.#meter = meter
+  }
+
   /** `place` is the row's physical key, `bytes` what is stored there. */
   set(table: TableDefinition, place: ByteString, bytes: Buffer): this {
     return this.read(table, { key: place, bytes, start: 0, end: bytes.length })
@@ -203,7 +211,7 @@ export class StoredRow implements Tuple {
   /** The same row for somebody who may keep it long. */
   copy(): StoredRow {
     const { key, bytes, start, end } = this.#row
-    return new StoredRow().set(this.#table as TableDefinition, key, copyToKeep(bytes, start, end))
+    return new StoredRow(this.#meter).set(this.#table as TableDefinition, key, copyToKeep(bytes, start, end))
   }
 
   /** What it holds, in bytes. */

@@ -1,0 +1,36 @@
+/** UPDATE at apply. */
+
+import type { Frame } from '../../sql/expression/expression.ts'
+import { StoredRow } from '../../sql/rows/row-codec.ts'
+import type { CompiledAssignment } from './compiled.ts'
+import { checkRow } from './constraints.ts'
+import { isSame, NewRow } from './new-row.ts'
+import type { ReturnedRow } from './returned-rows.ts'
+import type { Effect, RowChange, TableRows } from './table-rows.ts'
+
+export function updateRows(
+  rows: TableRows,
+  found: readonly ReturnedRow[],
+  assignments: readonly CompiledAssignment[],
+  frame: Frame,
+): Effect {
+  const row = new StoredRow()
+  const { table } = rows.shape
+  const changes: RowChange[] = []
+  /** The indexes in `found` of the rows that change. */
+  const positions: number[] = []
+  found.forEach((before, position) => {
+    row.set(table, rows.places.row(before.key), before.bytes)
+    const after = NewRow.updated(rows.shape, row, assignments, row, frame)
+    if (isSame(row, after, assignments)) return
+    checkRow(after, rows.shape, frame.moment)
+    changes.push({ before, after })
+    positions.push(position)
+  })
+  const changed = rows.change(changes)
+  const returned = [...found]
+  changed.forEach((one, i) => {
+    returned[positions[i] as number] = one
+  })
+  return { changed, returned }
+}
