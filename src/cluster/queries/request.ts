@@ -65,9 +65,16 @@ export type StatementResult =
   | { readonly kind: 'done'; readonly message: string; readonly count: number }
 
 /** Why a request ended before its end: by itself, or because the cluster refused or lost a statement. */
-export type StatementError =
+export type StatementError = (
   | { readonly kind: 'sql'; readonly failure: SqlFailure }
   | { readonly kind: 'cluster'; readonly code: ErrorCode; readonly detail: string }
+) & {
+  /** What became of the statement. The default is `none` for a SQL failure, and that of the code for the cluster's. */
+  readonly effect?: Effect
+}
+
+/** What a failed request left behind. `partial`: some of its changes are committed, and the rest never ran or was undone. */
+export type Effect = 'none' | 'unknown' | 'applied' | 'partial'
 
 export interface SqlAnswer {
   /** Of the statements that were executed, in their order. */
