@@ -226,18 +226,23 @@ export class Node implements Executor {
   /** R17, first step: leadership goes to another node if one can take it within `waitMs`. */
   leave(waitMs: number, done: () => void): void {
     if (this.#host === null) return done()
+    this.#parts.schedule?.leave()
     this.#host.leave(waitMs, done)
   }
 
-  /** R17, last step: answers what is left, closes every connection and file. */
+  /** R17, last step: answers what is left, archives the rest of the log, closes every connection and file. */
   close(done: () => void): void {
-    this.#settleWaiting(() => {
+    const close = (): void => {
       this.#stopped = true
       this.#parts.early.close()
       this.#parts.formation.stop()
-      this.#parts.schedule?.stop()
       this.#host?.stop()
       this.#transport.close(() => this.#storage.close(done))
+    }
+    this.#settleWaiting(() => {
+      const { schedule } = this.#parts
+      if (schedule === null) close()
+      else schedule.stop(close)
     })
   }
 

@@ -7,7 +7,8 @@ import { type Clock, withWallTime } from '../../lib/clock.ts'
 import { codedError, errorCode } from '../../lib/coded-error.ts'
 import type { Logger } from '../../lib/logger.ts'
 import type { Random } from '../../lib/random.ts'
-import { parseBackupId } from '../../storage/backup/names.ts'
+import { checkedListing } from '../../storage/backup/checked-listing.ts'
+import { backupName, parseBackupId } from '../../storage/backup/names.ts'
 import { removeOld } from '../../storage/backup/remove-old.ts'
 import { takeBackup } from '../../storage/backup/take-backup.ts'
 import type { BackupSource } from '../../storage/backup/types.ts'
@@ -165,7 +166,8 @@ export class BackupDuty {
     const { place: open, clusterId, appliedIndex, wallTime, logMs } = this.#options
     open((error, place) => {
       if (error !== null) return done(error, place)
-      place.list('', (failure, objects) => {
+      const known = (this.#backups ?? []).map(({ id }) => backupName(id))
+      checkedListing(place, '', known, (failure, objects) => {
         const nowMs = logMs()
         if (failure !== null) return done(failure, place)
         if (nowMs === null) return done(notLeading(), place)

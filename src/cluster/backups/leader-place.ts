@@ -1,6 +1,7 @@
 /**
- * The place for backups as the leader uses it: nothing is written there by a node that does not lead, nor when the node
- * needs the room itself. One call at a time: a place that hangs holds one thread of this process, and no more.
+ * The place for backups as the leader uses it: nothing is written there by a node that does not lead (except for the
+ * log at its shutdown), nor when the node needs the room itself.
+ * One call at a time: a place that hangs holds one thread of this process, and no more.
  */
 import type { Clock } from '../../lib/clock.ts'
 import { codedError } from '../../lib/coded-error.ts'

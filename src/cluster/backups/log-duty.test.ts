@@ -12,9 +12,22 @@ import {
   FOLDER,
   LITTLE_LOG,
 } from '../../testing/node-sim/backup-schedule-fixture.ts'
-import { DATA_FOLDER, SMALL_COLLECTIONS } from '../../testing/node-sim/machine.ts'
+import { DATA_FOLDER, type Machine, SMALL_COLLECTIONS } from '../../testing/node-sim/machine.ts'
 import { runOn } from '../../testing/node-sim/rebirth.ts'
+import type { SmallCluster } from '../../testing/node-sim/small-cluster.ts'
 import { type Restored, restoreInto } from '../rebirth/restore.ts'
+import { FLUSH_MS } from './planned-backups.ts'
+
+/** As on SIGTERM; the process ends once the node has closed. */
+function shutDown(cluster: SmallCluster, machines: readonly Machine[]): void {
+  const closed = new Set<Machine>()
+  for (const machine of machines) {
+    const node = must(machine.node, 'node')
+    machine.sim.process.schedule(0, 'shut down', () => node.leave(1_000, () => node.close(() => closed.add(machine))))
+  }
+  cluster.until('the nodes close', () => closed.size === machines.length)
+  for (const machine of machines) machine.kill()
+}
 
 describe('the archive of the log', () => {
   test('holds every entry since the first backup that is there, through failovers', () => {
@@ -44,6 +57,39 @@ describe('the archive of the log', () => {
       const words = ['get', `k${i}`]
       assert.equal(cluster.run(copy, words), cluster.run(cluster.leader, words))
     }
+  })
+
+  for (const stopped of ['the leader', 'all nodes', 'the followers first']) {
+    test(`is flushed at shutdown: ${stopped}`, () => {
+      const fixture = new BackupScheduleFixture({ log: true })
+      const { cluster } = fixture
+      fixture.pass(3_000)
+      const { leader } = cluster
+      const followers = cluster.machines.filter((machine) => machine !== leader)
+      fixture.write(leader, 20)
+      const written = must(leader.node, 'node').status().appliedIndex
+      const archived = (): number => fixture.pieces().at(-1)?.last ?? 0
+      if (stopped === 'the followers first') {
+        shutDown(cluster, followers)
+        cluster.until('the leader steps down', () => leader.node?.status().role !== 'leader')
+      }
+      assert.ok(archived() < written)
+      shutDown(cluster, stopped === 'all nodes' ? cluster.machines : [leader])
+      assert.ok(archived() >= written, `${archived()} of ${written}`)
+    })
+  }
+
+  test('delays a shutdown only briefly when the destination hangs', () => {
+    const fixture = new BackupScheduleFixture({ log: true })
+    const { cluster, shared } = fixture
+    fixture.pass(3_000)
+    const { leader } = cluster
+    fixture.write(leader, 20)
+    Object.assign(shared.faults.rates, { slowSync: 1, slowSyncMs: 600_000 })
+    const startMs = cluster.world.nowMs
+    shutDown(cluster, [leader])
+    assert.ok(cluster.world.nowMs - startMs < FLUSH_MS + 1_000)
+    assert.equal(fixture.notes('The end of the log was not archived').length, 1)
   })
 
   test('has a gap when the log went before it was archived: a new backup is made at once', () => {

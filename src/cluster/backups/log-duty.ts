@@ -26,6 +26,8 @@ export class LogDuty {
   readonly attempts: Attempts
   readonly #options: LogDutyOptions
   #isBusy = false
+  /** Called when the run in progress ends. */
+  #whenIdle: (() => void) | null = null
   #nextMs = 0
   /** The newest backup when it was archived last, made or being made: behind each one it is again. */
   #newest: OwnBackup | null = null
@@ -75,7 +77,16 @@ export class LogDuty {
       if (error === null && outcome === 'unknown') this.#nextMs = 0
       this.#isBusy = false
       if (error === null || this.#options.leads()) this.attempts.ended(error)
+      this.#whenIdle?.()
     })
+  }
+
+  /** Archives everything that has been applied, after the run in progress. No tick() may follow. */
+  flush(done: Callback<Outcome>): void {
+    const { followed } = this.#options.backups
+    const run = (): void => this.#archive(followed, done)
+    if (this.#isBusy) this.#whenIdle = run
+    else run()
   }
 
   #archive(followed: readonly OwnBackup[], done: Callback<Outcome>): void {

@@ -12,6 +12,8 @@ import { PlacePatrol } from './place-patrol.ts'
 
 /** A call to the place that takes longer is told as a failure. Nothing else is asked of it before that one ends. */
 const SILENT_MS = 60_000
+/** How long a shutdown waits for the last entries to be archived. */
+export const FLUSH_MS = 4_000
 
 export interface PlannedBackupsOptions
   extends Omit<BackupDutyOptions, 'place' | 'patrol'>,
@@ -38,6 +40,8 @@ export class PlannedBackups {
   #openedMs: number | null = null
   #isLeading = false
   #isSilent = false
+  /** 'running': the node may write although it no longer leads. 'late': the destination did not answer in time. */
+  #flush: 'none' | 'running' | 'late' = 'none'
 
   constructor(options: PlannedBackupsOptions) {
     const { logMs } = options
@@ -73,6 +77,27 @@ export class PlannedBackups {
     if (newestMs !== null) this.#patrol.tick(newestMs)
   }
 
+  /**
+   * Archives the rest of the log at shutdown, and calls `done` within FLUSH_MS. Applied entries are committed, so it is
+   * safe to archive them while the next leader does the same.
+   */
+  flush(done: () => void): void {
+    const { plan, clock, logger } = this.#options
+    if (!plan.log || this.#backups.followed.length === 0) return done()
+    this.#flush = 'running'
+    const end = (state: 'none' | 'late', error: string | null): void => {
+      if (this.#flush !== 'running') return
+      this.#flush = state
+      timer.cancel()
+      if (error !== null) logger.warn('The end of the log was not archived', { place: plan.place, error })
+      done()
+    }
+    const timer = clock.setTimer(FLUSH_MS, () => end('late', `not finished within ${FLUSH_MS / 1000} s`))
+    this.#log.flush((error, outcome) =>
+      end('none', error?.message ?? (outcome === 'archived' ? null : 'the archive has a gap')),
+    )
+  }
+
   /** Nothing that is under way keeps files of this node any longer, whether the place answers or not. */
   letGo(): void {
     this.#backups.letGo()
@@ -85,7 +110,7 @@ export class PlannedBackups {
   }
 
   get isHanging(): boolean {
-    return this.holdsThread && this.#silentMs() > SILENT_MS
+    return this.holdsThread && (this.#flush !== 'none' || this.#silentMs() > SILENT_MS)
   }
 
   /** Log up to here may go. */
@@ -128,7 +153,7 @@ export class PlannedBackups {
         target,
         clock,
         hasRoom,
-        leads: () => logMs() !== null,
+        leads: () => logMs() !== null || this.#flush === 'running',
         mayFinish: (next) => this.#backups.mayFinish(next),
       })
       this.#place = place

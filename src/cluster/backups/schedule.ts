@@ -58,6 +58,9 @@ export class BackupSchedule {
   #failures = 0
   #timer: Timer | null = null
   #isStopped = false
+  #isLeaving = false
+  /** No other node was seen to lead between this node's last term as leader and the start of its shutdown. */
+  #ledLast = false
 
   constructor(options: BackupScheduleOptions) {
     this.#options = options
@@ -84,14 +87,30 @@ export class BackupSchedule {
       this.#plan = present
       this.#planned = present === null ? null : this.#carryOut(present)
     }
+    this.#noteLeader()
     this.#planned?.tick()
     this.#timer = clock.setTimer(present === null ? IDLE_MS : LOOK_MS, this.#look)
   }
 
-  stop(): void {
+  #noteLeader(): void {
+    const { replica } = this.#options.host
+    if (replica.leading) this.#ledLast = true
+    else if (replica.core.leader !== 0 && !this.#isLeaving) this.#ledLast = false
+  }
+
+  /** The shutdown begins. A leader still archives its log in stop(), because its successor may be stopping too. */
+  leave(): void {
+    this.#noteLeader()
+    this.#isLeaving = true
+  }
+
+  stop(done: () => void): void {
+    this.#noteLeader()
     this.#isStopped = true
     this.#planned?.letGo()
     this.#timer?.cancel()
+    if (this.#ledLast && this.#planned !== null) this.#planned.flush(done)
+    else done()
   }
 
   /** R9: log up to here may go, as far as its archive is concerned. */

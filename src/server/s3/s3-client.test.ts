@@ -1,11 +1,13 @@
 /** What stores answer when things go wrong, from one that says what the test wants. */
 import assert from 'node:assert/strict'
+import dns from 'node:dns'
 import { once } from 'node:events'
 import { createServer, type Server } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { afterEach, beforeEach, test } from 'node:test'
 import { SeededRandom } from '../../lib/random.ts'
 import type { BackupTarget, ObjectWriter, StoredObject } from '../../storage/backup/types.ts'
+import { writeObject } from '../../storage/backup/write-object.ts'
 import type { Callback } from '../../storage/disk.ts'
 import { s3Settings } from './s3-settings.ts'
 import { s3Target } from './s3-target.ts'
@@ -23,12 +25,14 @@ let target: BackupTarget
 /** What comes next, and what was asked for: method and path. */
 let answers: Answer[] = []
 let asked: string[] = []
+let lastHost = ''
 
 beforeEach(async () => {
   answers = []
   asked = []
   server = createServer((request, response) => {
     asked.push(`${request.method} ${request.url}`)
+    lastHost = request.headers.host ?? ''
     request.resume().on('end', () => {
       const { status = 200, headers = {}, body = '' } = answers.shift() ?? { status: 418 }
       response.writeHead(status, headers).end(body)
@@ -82,6 +86,72 @@ test('a request is sent again while the store fails for the moment', async () =>
   answers = [{ status: 503 }, { status: 500, body: '<Error><Code>InternalError</Code></Error>' }, page([])]
   assert.deepEqual(await list(), [])
   assert.equal(asked.length, 3)
+})
+
+test('a listing that is an error, cut off or truncated is never taken for complete', async () => {
+  const { body = '' } = page(['place/log/a'])
+  const error = '<Error><Code>InternalError</Code></Error>'
+  for (const bad of ['', error, '<html>Welcome</html>', body.replace('</ListBucketResult>', '')]) {
+    answers = [page(['place/log/a'], 'next'), ...Array(3).fill({ body: bad })]
+    await assert.rejects(list(), { code: 'REFUSED', message: /InternalError|incomplete response/ })
+  }
+  answers = [{ body: body.replace('<Contents>', '<IsTruncated>true</IsTruncated><Contents>') }]
+  await assert.rejects(list(), { code: 'INCOMPLETE' })
+  answers = [page([], 'same'), page([], 'same')]
+  await assert.rejects(list(), { code: 'INCOMPLETE' })
+  answers = [{ body: error }, { body }]
+  assert.deepEqual(await list(), [{ name: 'log/a', size: 7 }])
+})
+
+test('a PUT is repeated after 400 RequestTimeout and after a 200 with an error, but not after another 400', async () => {
+  const put = (): Promise<void> => call((done) => writeObject(target, 'a', Buffer.from('x'), done))
+  const error = (status: number, code: string): Answer => ({ status, body: `<Error><Code>${code}</Code></Error>` })
+  answers = [error(400, 'RequestTimeout'), error(200, 'InternalError'), {}, error(400, 'BadDigest')]
+  await put()
+  assert.equal(asked.length, 3)
+  await assert.rejects(put(), { message: /BadDigest/ })
+})
+
+test('a 404 on DELETE is success, unless the bucket is missing', async () => {
+  const remove = (): Promise<void> => call((done) => target.remove('a', done))
+  answers = ['NoSuchKey', 'NoSuchBucket'].map((code) => ({ status: 404, body: `<Error><Code>${code}</Code></Error>` }))
+  await remove()
+  await assert.rejects(remove(), { code: 'NO_BUCKET' })
+})
+
+test('an empty or cut-off 200 does not complete a multipart upload', async () => {
+  const start = '<CompleteMultipartUploadResult><ETag>e</ETag>'
+  for (const last of [' \n', `${start}</CompleteMultipartUploadResult>\n`]) {
+    answers = [{ body: '<UploadId>u1</UploadId>' }, { headers: { etag: 'e1' } }, {}, { body: start }, { body: last }]
+    const writer = await call<ObjectWriter>((done) => target.write('a', done))
+    await call<void>((done) => writer.append(Buffer.alloc(PART), done))
+    const commit = call<void>((done) => writer.commit(done))
+    if (last.startsWith(start)) await commit
+    else await assert.rejects(commit, { code: 'REFUSED', message: /incomplete response/ })
+    assert.equal(answers.length, 0)
+  }
+})
+
+test('virtual-hosted addressing puts the bucket in the host name', async (t) => {
+  t.mock.method(dns, 'lookup', (_name: string, _options: object, done: Callback<object[]>) =>
+    done(null, [{ address: '127.0.0.1', family: 4 }]),
+  )
+  const { port } = server.address() as AddressInfo
+  const settings = (endpoint: string, style = 'virtual') =>
+    s3Settings('s3://bucket/place', {
+      AWS_ACCESS_KEY_ID: 'id',
+      AWS_SECRET_ACCESS_KEY: 'secret',
+      AWS_ENDPOINT_URL: endpoint,
+      AWS_S3_ADDRESSING_STYLE: style,
+    })
+  target = s3Target(settings(`http://localhost:${port}`), new SeededRandom(1))
+  answers = [page([]), { status: 204 }]
+  await list()
+  await call<void>((done) => target.remove('a', done))
+  assert.equal(lastHost, `bucket.localhost:${port}`)
+  assert.deepEqual(asked, ['GET /?list-type=2&prefix=place%2Flog%2F', 'DELETE /place/a'])
+  assert.throws(() => settings('http://127.0.0.1'), /requires an endpoint with a host name/)
+  assert.throws(() => settings('http://localhost', 'dns'), /must be 'path' or 'virtual'/)
 })
 
 test('nothing follows a redirection, and nothing is sent again that was refused', async () => {

@@ -21,6 +21,8 @@ export interface S3Request {
   readonly query?: Readonly<Record<string, string>>
   readonly headers?: Readonly<Record<string, string>>
   readonly body?: Buffer
+  /** The root element that a successful response must have. */
+  readonly result?: string
   /** The answer may have so many bytes. */
   readonly bytesMax?: number
   readonly patience: Patience
@@ -39,6 +41,8 @@ const MESSAGE_LENGTH_MAX = 200
 const RANGE_BEHIND_END = 416
 /** The store may do better next time. */
 const PASSING = new Set([408, 425, 429, 500, 502, 503, 504])
+/** How often a request is sent whose response has a success status but not a successful body. */
+const FALSE_SUCCESS_TRIES = 3
 
 export class S3Client {
   readonly #settings: S3Settings
@@ -56,28 +60,31 @@ export class S3Client {
    */
   async call(request: S3Request): Promise<S3Answer> {
     const endMs = performance.now() + request.patience.allMs
+    let falseSuccesses = 0
     for (let pauseMs = FIRST_PAUSE_MS; ; pauseMs = Math.min(2 * pauseMs, PAUSE_MS_MAX)) {
       const answer = await this.#try(request, endMs).catch((error: Error) => error)
-      const isPassing = answer instanceof Error || PASSING.has(answer.status)
+      if (!(answer instanceof Error) && isSuccess(request, answer)) return answer
+      const isPassing =
+        answer instanceof Error ||
+        isTransient(answer) ||
+        (answer.status < 300 && ++falseSuccesses < FALSE_SUCCESS_TRIES)
       const waitMs = pauseMs * (0.5 + this.#random.float() / 2)
       if (isPassing && performance.now() + waitMs < endMs) await pause(waitMs)
       else if (answer instanceof Error) throw this.#unreachable(answer)
-      else if (answer.status < 300) return answer
       else throw this.#refused(request, answer)
     }
   }
 
   async #try(request: S3Request, endMs: number): Promise<S3Answer> {
     const { method, key, query = {}, headers = {}, body, patience } = request
-    const { endpoint, bucket } = this.#settings
-    const path = key === '' ? bucket : `${bucket}/${key}`
+    const { bucketUrl } = this.#settings
     const search = new URLSearchParams(query).toString()
     const signed = await new AwsV4Signer({
       ...this.#settings,
       service: 's3',
       cache: this.#keys,
       method,
-      url: `${endpoint}/${path}${search === '' ? '' : `?${search}`}`,
+      url: `${bucketUrl}${key === '' ? '' : `/${key}`}${search === '' ? '' : `?${search}`}`,
       // The store checks it: a body that changes on its way is refused.
       headers: { ...headers, 'x-amz-content-sha256': await sha256(body ?? Buffer.alloc(0)) },
     }).sign()
@@ -103,7 +110,7 @@ export class S3Client {
   #refused({ key }: S3Request, { status, headers, body }: S3Answer): Error {
     const { endpoint, bucket, region } = this.#settings
     const text = body.toString()
-    const code = xmlText(text, 'Code') || `status ${status}`
+    const code = xmlText(text, 'Code') || `status ${status}${status < 300 ? ' with an incomplete response' : ''}`
     if (code === 'NoSuchBucket')
       return new PlaceError('NO_BUCKET', `There is no bucket ${bucket} at ${endpoint}`)
     if (code === 'NoSuchUpload')
@@ -123,6 +130,20 @@ export class S3Client {
       `${endpoint} refuses the request for ${bucket}: ${code}. ${message}`.trim(),
     )
   }
+}
+
+/** A store sends its status before it knows the outcome, so a 200 may be followed by an error, or by nothing. */
+function isSuccess({ method, result }: S3Request, { status, body }: S3Answer): boolean {
+  if (status >= 300) return false
+  // The contents of an object can be anything; its reader verifies checksums.
+  if (method === 'GET' && result === undefined) return true
+  const text = body.toString()
+  return !/<Error[\s>]/.test(text) && (result === undefined || text.trimEnd().endsWith(`</${result}>`))
+}
+
+/** S3 reports an upload that stalled as 400 RequestTimeout. */
+function isTransient({ status, body }: S3Answer): boolean {
+  return PASSING.has(status) || (status === 400 && xmlText(body.toString(), 'Code') === 'RequestTimeout')
 }
 
 /** The text of the first element of that name; '' without one. */

@@ -1,6 +1,7 @@
 /**
  * Where a bucket is and who may use it: the variables that every S3 tool knows. Nothing else is asked for credentials.
  */
+import { isIP } from 'node:net'
 
 export interface S3Settings {
   readonly bucket: string
@@ -8,6 +9,8 @@ export interface S3Settings {
   readonly prefix: string
   /** Without a slash at its end. */
   readonly endpoint: string
+  /** The endpoint with the bucket in its path or in its host name, without a trailing slash. */
+  readonly bucketUrl: string
   readonly region: string
   readonly accessKeyId: string
   readonly secretAccessKey: string
@@ -54,8 +57,15 @@ export function s3Settings(place: string, environment: NodeJS.ProcessEnv): S3Set
   // It is not shown: people put passwords into addresses.
   if (!isEndpoint(url))
     throw refuse('AWS_ENDPOINT_URL_S3 wants an address such as https://s3.example.org, without a user in it')
+  const style = value('AWS_S3_ADDRESSING_STYLE') || 'path'
+  if (style !== 'path' && style !== 'virtual') throw refuse("AWS_S3_ADDRESSING_STYLE must be 'path' or 'virtual'")
+  const { protocol, host, hostname, pathname } = new URL(url)
+  if (style === 'virtual' && (isIP(hostname) !== 0 || hostname.startsWith('[')))
+    throw refuse('AWS_S3_ADDRESSING_STYLE=virtual requires an endpoint with a host name, not an IP address')
+  const root = pathname.replace(/\/+$/, '')
   return {
     bucket,
+    bucketUrl: `${protocol}//${style === 'path' ? `${host}${root}/${bucket}` : `${bucket}.${host}${root}`}`,
     prefix: path === '' ? '' : `${path.slice(1)}/`,
     endpoint: url.replace(/\/+$/, ''),
     region: region || ANY_REGION,

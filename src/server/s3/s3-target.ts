@@ -6,13 +6,11 @@ import { PlaceError } from '../../storage/backup/place-error.ts'
 import type { BackupTarget, ObjectWriter, StoredObject } from '../../storage/backup/types.ts'
 import type { Callback } from '../../storage/disk.ts'
 import { toCallback } from '../seams/to-callback.ts'
-import { type Patience, type S3Answer, S3Client, xmlElements, xmlText } from './s3-client.ts'
+import { type Patience, S3Client, type S3Request, xmlElements, xmlText } from './s3-client.ts'
 import type { S3Settings } from './s3-settings.ts'
 
 /** The least that stores take as a part that is not the last is 5 MiB. */
 const PART_BYTES = 8 * 1024 * 1024
-/** Stores fail at putting an object together now and then, and succeed the next time. */
-const COMPLETIONS = 3
 /** What says why there is nothing to read may be longer than what was to be read. */
 const REFUSAL_BYTES = 64 * 1024
 
@@ -75,6 +73,7 @@ class S3Target implements BackupTarget {
 
   async #list(prefix: string): Promise<StoredObject[]> {
     const found: StoredObject[] = []
+    const tokens = new Set<string>()
     for (let token = ''; ; ) {
       const query = {
         'list-type': '2',
@@ -86,6 +85,7 @@ class S3Target implements BackupTarget {
         method: 'GET',
         key: '',
         query,
+        result: 'ListBucketResult',
         patience: this.#patience.control,
       })
       const xml = body.toString()
@@ -96,7 +96,12 @@ class S3Target implements BackupTarget {
         if (key.startsWith(this.#prefix) && isObjectName(name)) found.push({ name, size })
       }
       token = xmlText(xml, 'NextContinuationToken')
-      if (token === '') return found
+      if (token === '' && xmlText(xml, 'IsTruncated').trim().toLowerCase() !== 'true') return found
+      if (token === '' || tokens.has(token)) {
+        const why = 'the store truncated it and gave no new continuation token'
+        throw new PlaceError('INCOMPLETE', `The listing of ${this.place} is incomplete: ${why}`)
+      }
+      tokens.add(token)
     }
   }
 
@@ -118,7 +123,7 @@ class S3Target implements BackupTarget {
   }
 
   async #remove(name: string): Promise<void> {
-    await this.#client.call({ method: 'DELETE', key: this.#prefix + name, patience: this.#patience.removal })
+    await deleteIfPresent(this.#client, { key: this.#prefix + name, patience: this.#patience.removal })
   }
 
   /** Not by prefix: some stores take that for a whole name. Those that do not say when an upload began keep it. */
@@ -240,16 +245,13 @@ class S3Writer implements ObjectWriter {
       key: this.#key,
       query: { uploadId: this.#uploadId },
       body: Buffer.from(`<CompleteMultipartUpload>${parts.join('')}</CompleteMultipartUpload>`),
+      result: 'CompleteMultipartUploadResult',
       patience: this.#patience.data,
     } as const
-    for (let left = COMPLETIONS; ; left--) {
-      const code = await this.#client.call(request).then(failureIn, async (error: unknown) => {
-        if (errorCode(error) === 'NO_UPLOAD' && (await this.#isThere())) return ''
-        throw error
-      })
-      if (code === '') return
-      if (left === 1)
-        throw new PlaceError('REFUSED', `The store could not put ${this.#key} together: ${code}`)
+    try {
+      await this.#client.call(request)
+    } catch (error) {
+      if (errorCode(error) !== 'NO_UPLOAD' || !(await this.#isThere())) throw error
     }
   }
 
@@ -275,22 +277,16 @@ class S3Writer implements ObjectWriter {
   }
 }
 
-/** The answer begins before the store knows how it ends: '' where it is a good one. */
-function failureIn({ body }: S3Answer): string {
-  const text = body.toString()
-  return text.includes('<Error>') ? xmlText(text, 'Code') || 'an error without a name' : ''
+function abortUpload(client: S3Client, key: string, uploadId: string, patience: Patience): Promise<void> {
+  return deleteIfPresent(client, { key, query: { uploadId }, patience })
 }
 
-async function abortUpload(
-  client: S3Client,
-  key: string,
-  uploadId: string,
-  patience: Patience,
-): Promise<void> {
+/** Amazon answers 204 for an object that does not exist, Google Cloud Storage 404. */
+async function deleteIfPresent(client: S3Client, request: Omit<S3Request, 'method'>): Promise<void> {
   try {
-    await client.call({ method: 'DELETE', key, query: { uploadId }, patience })
+    await client.call({ ...request, method: 'DELETE' })
   } catch (error) {
-    if (errorCode(error) !== 'NO_UPLOAD') throw error
+    if (errorCode(error) !== 'ENOENT' && errorCode(error) !== 'NO_UPLOAD') throw error
   }
 }
 

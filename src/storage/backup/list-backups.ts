@@ -3,6 +3,7 @@ import { errorCode } from '../../lib/coded-error.ts'
 import type { Callback } from '../disk.ts'
 import { inTurn } from '../steps.ts'
 import { type BackupSummary, decodeSummary, HEAD_BYTES } from './backup-file.ts'
+import { checkedListing } from './checked-listing.ts'
 import { decodeInto } from './decode-into.ts'
 import { backupName, compareIds, idOfBackup, idOfBegun, parseBackupId } from './names.ts'
 import { type BackupTarget, pathIn } from './types.ts'
@@ -32,7 +33,7 @@ export interface BackupList {
 export function listBackups(target: BackupTarget, done: Callback<BackupList>): void {
   const backups: StoredBackup[] = []
   const unreadable: UnreadableBackup[] = []
-  target.list('', (error, objects) => {
+  checkedListing(target, '', [], (error, objects) => {
     if (error !== null) return done(error, { backups, unreadable })
     const ids = objects.flatMap(({ name }) => idOfBackup(name) ?? []).toSorted(compareIds)
     const read = (id: string, next: Callback): void =>
@@ -60,7 +61,7 @@ function readBackupSummary(target: BackupTarget, id: string, done: Callback<Back
  * removes there has to ask before.
  */
 export function checkKey(target: BackupTarget, done: Callback): void {
-  target.list('', (error, objects) => {
+  checkedListing(target, '', [], (error, objects) => {
     if (error !== null) return done(error)
     const found = objects.flatMap(({ name }) => {
       const id = idOfBackup(name) ?? idOfBegun(name)

@@ -1,6 +1,7 @@
 /** What a place holds of archived log: its pieces by name, and what each says of itself. */
 import type { Callback } from '../disk.ts'
 import { CorruptError } from '../store/errors.ts'
+import { checkedListing } from './checked-listing.ts'
 import {
   decodePieceSummary,
   type PieceName,
@@ -19,7 +20,8 @@ export function logPieces(
   clusterId: string | null,
   done: Callback<readonly LogPiece[]>,
 ): void {
-  target.list(clusterId === null ? 'log/' : `log/${shortClusterId(clusterId)}/`, (error, objects) => {
+  const prefix = clusterId === null ? 'log/' : `log/${shortClusterId(clusterId)}/`
+  checkedListing(target, prefix, [], (error, objects) => {
     if (error !== null) return done(error, [])
     const pieces = objects.flatMap((object) => {
       const name = parsePieceName(object.name)

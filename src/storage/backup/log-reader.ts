@@ -3,14 +3,16 @@ import { codedError, errorCode } from '../../lib/coded-error.ts'
 import { type Entry, entryChecksum } from '../../protocol/entry.ts'
 import type { Callback } from '../disk.ts'
 import { PieceReader } from './log-piece-reader.ts'
-import { type LogPiece, logPieces } from './log-pieces.ts'
+import { endOfLog, type LogPiece, logPieces } from './log-pieces.ts'
+import { PlaceError } from './place-error.ts'
 import { type BackupHead, type BackupTarget, pathIn } from './types.ts'
 
 export interface ArchivedEntries {
   /**
    * The next entries, each checked; none where the archive ends. GAP: some are missing before those that follow.
    * OTHER_LOG: those that follow are of a history that ended when machines were put back to an earlier state. CORRUPT:
-   * file and offset are in the error. Not to be called again after an error, nor while a call is under way.
+   * file and offset are in the error. INCOMPLETE: entries that were listed earlier can no longer be found.
+   * Not to be called again after an error, nor while a call is under way.
    */
   next(done: Callback<readonly Entry[]>): void
 }
@@ -19,6 +21,8 @@ export interface EntriesOptions {
   readonly target: BackupTarget
   /** Of the backup behind whose last entry they begin. */
   readonly head: Pick<BackupHead, 'clusterId' | 'index' | 'term' | 'lastChecksum'>
+  /** The last entry according to an earlier listing. */
+  readonly lastListed?: number
 }
 
 export function entriesOf(options: EntriesOptions): ArchivedEntries {
@@ -35,10 +39,13 @@ class ArchiveReader implements ArchivedEntries {
   #goneAt: number | null = null
   /** Behind this entry a piece was left out, as one of another history; null: behind none. */
   #otherAt: number | null = null
+  /** The last entry that any listing has shown to follow without a gap. */
+  #lastListed: number
 
   constructor(options: EntriesOptions) {
     this.#options = options
     this.#last = options.head
+    this.#lastListed = options.lastListed ?? 0
   }
 
   next(done: Callback<readonly Entry[]>): void {
@@ -46,6 +53,9 @@ class ArchiveReader implements ArchivedEntries {
     if (this.#pieces !== null) return this.#continue(this.#pieces, done)
     logPieces(target, head.clusterId, (error, pieces) => {
       if (error !== null) return done(error, [])
+      const last = endOfLog(pieces, this.#last.index)?.last ?? this.#last.index
+      if (last < this.#lastListed) return done(this.#shortened(last), [])
+      this.#lastListed = last
       this.#pieces = pieces
       this.#continue(pieces, done)
     })
@@ -97,6 +107,12 @@ class ArchiveReader implements ArchivedEntries {
       if (entry.index !== index) return entry.index > index && entry.term < term
       return entry.term !== term || (lastChecksum !== null && entryChecksum(entry) !== lastChecksum)
     })
+  }
+
+  #shortened(last: number): Error {
+    const { place } = this.#options.target
+    const what = `The log in ${place} now ends at entry ${last}, but an earlier listing reached entry ${this.#lastListed}`
+    return new PlaceError('INCOMPLETE', `${what}: files were deleted, or the listing is incomplete`)
   }
 
   #otherHistory(): Error {

@@ -10,6 +10,8 @@ export type PlaceErrorCode =
   | 'LINK'
   /** Somebody removes tables while they are written. */
   | 'LOST'
+  /** A listing omits objects that exist. */
+  | 'INCOMPLETE'
   /** A store did not answer in time. */
   | 'UNREACHABLE'
   | 'NO_BUCKET'

@@ -5,6 +5,9 @@
  * A mark says that tables are being removed: who takes a backup meanwhile waits for it (take-backup.ts). What was begun
  * is looked at once more behind the mark, so nobody counts on a table that goes. A mark counts for a bounded time, and
  * a new one takes its place before that.
+ *
+ * Log and tables are deleted because no listed backup needs them, so an incomplete listing would destroy data. Each
+ * listing must therefore contain the newest backup, this run's own mark, and everything that earlier listings showed.
  */
 import { assert } from '../../lib/assert.ts'
 import type { Clock } from '../../lib/clock.ts'
@@ -13,6 +16,7 @@ import type { Random } from '../../lib/random.ts'
 import type { Callback } from '../disk.ts'
 import { inTurn, type Step, steps } from '../steps.ts'
 import type { TableInfo } from '../store/table-format.ts'
+import { checkedListing } from './checked-listing.ts'
 import { checkKey } from './list-backups.ts'
 import { logPieces } from './log-pieces.ts'
 import {
@@ -72,6 +76,10 @@ class Removal {
   #tables = 0
   #logPieces = 0
   #unreadable: Removed['unreadable'] = null
+  /** Objects that the next listing must contain, unless they have been deleted. */
+  #known: Set<string>
+  /** Objects that were listed but not found when they were read. */
+  readonly #notFound = new Set<string>()
   /** Objects whose tables are known, and these. */
   readonly #read = new Set<string>()
   readonly #needed: Set<string>
@@ -86,6 +94,8 @@ class Removal {
     this.#options = options
     this.#done = done
     this.#needed = new Set(options.spare?.map(tableObject))
+    const { newest = null } = options
+    this.#known = new Set(newest === null ? [] : [backupName(newest)])
   }
 
   run(): void {
@@ -121,6 +131,7 @@ class Removal {
       const removeBackup = (id: string, next: Callback): void =>
         target.remove(backupName(id), (failure) => {
           if (failure === null) this.#backups.push(id)
+          this.#known.delete(backupName(id))
           next(failure)
         })
       // Whoever began them is dead.
@@ -135,13 +146,15 @@ class Removal {
 
   /** Archived log is of use behind the oldest backup. */
   #removeLog(done: Callback): void {
-    const { target, clusterId } = this.#options
+    const { target, clusterId, keep } = this.#options
     this.#list((error, names) => {
       if (error !== null) return done(error)
       const indexes = names
         .map((name) => parseBackupId(idOfBackup(name) ?? idOfBegun(name) ?? ''))
         .filter((parts) => parts?.cluster === clusterDigits(clusterId))
         .map((parts) => parts?.index ?? 0)
+      // With fewer than `keep`, no backup has expired: either no log has, or the listing omits some.
+      if (indexes.length < keep) return done(null)
       const oldest = Math.min(...indexes)
       logPieces(target, clusterId, (failure, pieces) => {
         if (failure !== null) return done(failure)
@@ -209,6 +222,7 @@ class Removal {
     writeObject(target, mark, MARK, (error) => {
       if (error !== null) return done(error)
       this.#mark = mark
+      this.#known.add(mark)
       this.#markMs = nowMs
       if (before === '') return done(null)
       this.#isLate ||= clock.monotonicMs() - beforeMs > CLEANING_MS / 2
@@ -223,10 +237,15 @@ class Removal {
   #findNeeded(done: Callback): void {
     const { target } = this.#options
     const read = (name: string, next: Callback): void => {
-      this.#read.add(name)
       readBackupFile(target, name, (error, contents) => {
+        // It counts as deleted only if the next listing agrees.
+        if (errorCode(error) === 'ENOENT' && !this.#notFound.has(name)) {
+          this.#notFound.add(name)
+          return next(null)
+        }
+        this.#read.add(name)
         if (error === null) for (const table of contents.tables) this.#needed.add(tableObject(table))
-        else if (errorCode(error) !== 'ENOENT') this.#unreadable = { name, error }
+        else this.#unreadable = { name, error }
         next(null)
       })
     }
@@ -242,6 +261,11 @@ class Removal {
 
   /** Names in the place itself. */
   #list(done: Callback<readonly string[]>): void {
-    this.#options.target.list('', (error, objects) => done(error, objects?.map(({ name }) => name) ?? []))
+    checkedListing(this.#options.target, '', [...this.#known], (error, objects) => {
+      if (error !== null) return done(error, [])
+      this.#known = new Set(objects.map(({ name }) => name))
+      this.#isLate ||= this.#mark !== '' && !this.#known.has(this.#mark)
+      done(null, [...this.#known])
+    })
   }
 }

@@ -10,6 +10,7 @@ import { CorruptError } from '../store/errors.ts'
 import { totalSize } from '../store/manifest.ts'
 import type { TableInfo } from '../store/table-format.ts'
 import { checkStoredTable, isDamage } from './check-table.ts'
+import { checkedListing } from './checked-listing.ts'
 import { type LogPiece, logPieces } from './log-pieces.ts'
 import { verifyPiece } from './log-verify.ts'
 import { backupName, compareIds, idOfBackup, tableObject } from './names.ts'
@@ -99,7 +100,7 @@ class Verification {
   #readBackups(done: Callback): void {
     const { target, id } = this.#options
     if (id !== null) return this.#readBackup(id, done)
-    target.list('', (error, objects) => {
+    checkedListing(target, '', [], (error, objects) => {
       if (error !== null) return done(error)
       const ids = objects.flatMap(({ name }) => idOfBackup(name) ?? []).toSorted(compareIds)
       const read = (each: string, next: Callback): void =>
@@ -166,7 +167,7 @@ class Verification {
   /** A backup that was removed while it was read is not damaged. */
   #forgetRemoved(done: Callback): void {
     if (this.#damages.every(({ backups }) => backups.length === 0)) return done(null)
-    this.#options.target.list('', (error, objects) => {
+    checkedListing(this.#options.target, '', this.#ids.map(backupName), (error, objects) => {
       if (error !== null) return done(error)
       const present = new Set(objects.map(({ name }) => idOfBackup(name)))
       this.#damages = this.#damages.flatMap((damage) => {
