@@ -38,6 +38,7 @@ function fixture(missShare = 0) {
   const effects = new EffectsHub(engine)
   const entries: Entry[] = []
   const deferred: (() => void)[] = []
+  const timers: (() => void)[] = []
   const happened: string[] = []
   const state = {
     readsBefore: new Map<number, PendingRead[]>(),
@@ -46,6 +47,9 @@ function fixture(missShare = 0) {
     replaced: false,
     sequence: 1,
     nowMs: 0,
+    /** How long each write and each read takes. */
+    writeMs: 0,
+    readMs: 0,
   }
   const store = {
     endEntry: (index: number) => happened.push(`end ${index}`),
@@ -74,7 +78,10 @@ function fixture(missShare = 0) {
       monotonicMs: () => state.nowMs,
       wallMs: () => 0,
       uptimeMs: () => 0,
-      setTimer: () => ({ cancel() {} }),
+      setTimer: (_ms, fn) => {
+        timers.push(fn)
+        return { cancel() {} }
+      },
       defer: (fn) => deferred.push(fn),
     },
     engine,
@@ -86,13 +93,19 @@ function fixture(missShare = 0) {
     readsBefore: (sequence) => state.readsBefore.get(sequence) ?? null,
     serveRead: (read, resume) => {
       happened.push('read')
+      state.nowMs += state.readMs
+      if (state.readMs > 0) read.done = null
       if (read.nowMs === 0) return true
       deferred.push(resume)
       return false
     },
-    resolve: (sequence, reply) => happened.push(`${sequence} ${reply.toString().trim()}`),
+    resolve: (sequence, reply) => {
+      state.nowMs += state.writeMs
+      happened.push(`${sequence} ${reply.toString().trim()}`)
+    },
     applyOther: (entry) => happened.push(`other ${entry.index}`),
     onApplied: () => {},
+    onOverrun: (ms) => happened.push(`overrun ${ms}`),
     mustWait: () => state.mustWait,
     onFatal: (error) => {
       if (!isTooNew(error)) assert.fail(error)
@@ -109,7 +122,7 @@ function fixture(missShare = 0) {
   const settle = (): void => {
     for (let fn = deferred.shift(); fn !== undefined; fn = deferred.shift()) fn()
   }
-  return { applier, effects, entries, happened, state, deferred, append, settle, rows }
+  return { applier, effects, entries, happened, state, deferred, timers, append, settle, rows }
 }
 
 const read = { done: () => {}, nowMs: 0 } as unknown as PendingRead
@@ -192,31 +205,38 @@ test('R9: while a seal is due and impossible nothing is applied', () => {
   assert.deepEqual(happened, ['1 +OK', 'end 1'])
 })
 
-test('long work is sliced: the loop gets its turn after some milliseconds', () => {
-  const { applier, append, state, deferred, settle } = fixture()
-  append(...Array.from({ length: 200 }, () => increment('a')))
-  state.nowMs = 0
-  let looks = 0
-  Object.defineProperty(state, 'nowMs', { get: () => looks++ * 10 })
-  applier.advance(1)
-  assert.equal(applier.index, 0)
-  assert.equal(deferred.length, 1)
-  settle()
-  assert.equal(applier.index, 1)
-})
-
-test('after every script the clock is looked at, so that a pipeline of them leaves the loop its turns', () => {
-  const { applier, happened, append, settle, deferred, state } = fixture()
-  let looks = 0
-  Object.defineProperty(state, 'nowMs', { get: () => looks++ * 10 })
-  const { code } = must(commandTable.get('eval'), 'EVAL')
-  const script = encodeCommand(code, 0, [Buffer.from("return redis.call('incr', 'n')"), Buffer.from('0')])
-  append(script, script, script)
+test('R1: the applier yields after any command that uses up its time slice', () => {
+  const { applier, append, happened, state, settle } = fixture()
+  state.writeMs = 5
+  append(increment('a'), increment('a'), increment('a'))
   applier.advance(1)
   assert.deepEqual(happened, ['1 :1'])
-  assert.equal(deferred.length, 1)
   settle()
   assert.deepEqual(happened, ['1 :1', '2 :2', '3 :3', 'end 1'])
+})
+
+test('R1: after a slow command nothing is applied until a timer has fired, even if another entry commits', () => {
+  const { applier, append, happened, state, timers, settle } = fixture()
+  state.writeMs = 300
+  append(increment('a'))
+  append(increment('a'))
+  applier.advance(1)
+  applier.advance(2)
+  settle()
+  assert.deepEqual(happened.splice(0), ['1 :1', 'end 1', 'overrun 300'])
+  timers.shift()?.()
+  assert.deepEqual(happened, ['2 :2', 'end 2', 'overrun 300'])
+})
+
+test('R1: the applier yields between slow reads that are ahead of a write', () => {
+  const { applier, append, happened, state, settle } = fixture()
+  state.readMs = 5
+  append(set('a', '1'))
+  state.readsBefore.set(1, [{ ...read }, { ...read }])
+  applier.advance(1)
+  assert.deepEqual(happened, ['read'])
+  settle()
+  assert.deepEqual(happened, ['read', 'read', '1 +OK', 'end 1'])
 })
 
 test('after stop() nothing is applied, and a fetch that fails because the files are closed is no failure', () => {

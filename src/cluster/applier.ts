@@ -6,33 +6,29 @@
  * Invariants: `index` is the last fully applied entry; the store is sealed at entry boundaries only (R1).
  */
 
-import { findCommandRow } from '../engine/commands/command-table.ts'
 import { isTooNew } from '../engine/too-new.ts'
 import type { Engine } from '../engine/types.ts'
 import { assert, must } from '../lib/assert.ts'
 import type { ByteString } from '../lib/bytes.ts'
-import type { Clock } from '../lib/clock.ts'
 import { errorCode } from '../lib/coded-error.ts'
 import { decodeCommand, skipCommand } from '../protocol/commands.ts'
 import { type Entry, EntryKind, entryPayload } from '../protocol/entry.ts'
-import { decodeRunHeader, decodeStamp, type RunHeader, STAMP_SIZE } from '../protocol/runs.ts'
+import { decodeStamp, type RunHeader } from '../protocol/runs.ts'
 import { decodeTick } from '../protocol/tick.ts'
 import type { LogGroup } from '../storage/log/types.ts'
 import { MISS, type Pin, type Store } from '../storage/store/types.ts'
 import type { PendingRead } from './clients/pending.ts'
+import { CommandCursor } from './command-cursor.ts'
 import type { EffectsHub } from './effects-hub.ts'
 import type { Session } from './execute.ts'
 import { decodeLevel } from './leader/engine-levels.ts'
+import { TimeSlice, type TimeSliceOptions } from './time-slice.ts'
 
-/** A turn's share of applying, in milliseconds, and how many commands pass between looks at the clock. */
-const SLICE_MS = 4
-const COMMANDS_PER_LOOK = 64
 /** Keys fetched ahead when a command of an entry misses. */
 const PREFETCH_KEYS = 1_024
 const READ_BYTES = 4 * 1024 * 1024
 
-export interface ApplierOptions {
-  readonly clock: Clock
+export interface ApplierOptions extends TimeSliceOptions {
   readonly engine: Engine
   readonly store: Store
   readonly log: Pick<LogGroup, 'entries' | 'read'>
@@ -54,30 +50,14 @@ export interface ApplierOptions {
   readonly onFatal: (error: Error) => void
 }
 
-/** Where the applier stands inside a `commands` entry. */
-interface Cursor {
-  readonly entry: Entry
-  readonly payload: Buffer
-  run: RunHeader | null
-  at: number
-  sequence: number
-  left: number
-  /** The last command may have taken a while: mayTakeLong(). */
-  wasLong: boolean
-}
-
-/** The clock is looked at after each of these commands. */
-function mayTakeLong(code: number): boolean {
-  return findCommandRow(code)?.work !== 'small'
-}
-
 export class Applier {
   readonly #options: ApplierOptions
+  readonly #slice: TimeSlice
   #index = 0
   #target = 0
   #entries: readonly Entry[] = []
   #next = 0
-  #cursor: Cursor | null = null
+  #cursor: CommandCursor | null = null
   #pin: Pin | null = null
   /** True while something outside will call back: a fetch, a log read, a deferred slice. */
   #blocked = false
@@ -88,14 +68,18 @@ export class Applier {
   /** Counters for status and tests. */
   commandsApplied = 0
   misses = 0
-  /** Time that its turns have taken. */
-  busyMs = 0
   /** Times that applying had to wait for the store (its memtables) or an install. */
   stalls = 0
   #isStalled = false
 
   constructor(options: ApplierOptions) {
     this.#options = options
+    this.#slice = new TimeSlice(options, () => this.resume())
+  }
+
+  /** The time spent applying entries. */
+  get busyMs(): number {
+    return this.#slice.totalMs
   }
 
   get index(): number {
@@ -146,26 +130,25 @@ export class Applier {
 
   /** Goes on after mustWait() turned false, or after anything else that may have changed. */
   resume(): void {
-    if (this.#running || this.#blocked) return
-    const { clock } = this.#options
-    const sinceMs = clock.monotonicMs()
+    if (this.#running || this.#blocked || this.#slice.isPaused) return
     this.#running = true
+    this.#slice.begin()
     try {
-      this.#run(sinceMs + SLICE_MS)
+      this.#run()
     } finally {
       this.#running = false
-      this.busyMs += clock.monotonicMs() - sinceMs
     }
+    this.#slice.end()
   }
 
-  #run(deadlineMs: number): void {
+  #run(): void {
     while (this.#index < this.#target && !this.#blocked) {
       if (this.#cursor === null && this.#mustWait()) return
       const entry = this.#current()
       if (entry === null) return
-      if (!this.#apply(entry, deadlineMs)) return
+      if (!this.#apply(entry)) return
       this.#finishEntry(entry)
-      if (this.#index < this.#target && this.#options.clock.monotonicMs() >= deadlineMs) return this.#yield()
+      if (this.#index < this.#target && this.#yieldIfDue()) return
     }
   }
 
@@ -213,10 +196,10 @@ export class Applier {
   }
 
   /** False when it has to go on later. */
-  #apply(entry: Entry, deadlineMs: number): boolean {
+  #apply(entry: Entry): boolean {
     switch (entry.kind) {
       case EntryKind.commands:
-        return this.#applyCommands(entry, deadlineMs)
+        return this.#applyCommands(entry)
       case EntryKind.tick:
         this.#applyTick(entry)
         return true
@@ -250,64 +233,40 @@ export class Applier {
     return true
   }
 
-  #applyCommands(entry: Entry, deadlineMs: number): boolean {
+  #applyCommands(entry: Entry): boolean {
     if (this.#cursor === null) {
-      const payload = entryPayload(entry)
-      this.#options.engine.beginEntry(decodeStamp(payload))
-      this.#cursor = { entry, payload, run: null, at: STAMP_SIZE, sequence: 0, left: 0, wasLong: false }
+      this.#cursor = new CommandCursor(entry, this.#onRun)
+      this.#options.engine.beginEntry(decodeStamp(this.#cursor.payload))
     }
     const cursor = this.#cursor
-    let looked = 0
-    while (this.#openRun(cursor)) {
+    while (cursor.hasCommand()) {
       if (!this.#applyOne(cursor)) return false
-      looked += cursor.wasLong ? COMMANDS_PER_LOOK : 1
-      if (looked < COMMANDS_PER_LOOK) continue
-      looked = 0
-      if (this.#options.clock.monotonicMs() >= deadlineMs) {
-        this.#yield()
-        return false
-      }
+      if (cursor.hasCommand() && this.#yieldIfDue()) return false
     }
     return true
   }
 
-  /** Moves to the next command; false behind the last one. */
-  #openRun(cursor: Cursor): boolean {
-    while (cursor.left === 0) {
-      if (cursor.at >= cursor.payload.length) return false
-      const run = decodeRunHeader(cursor.payload, cursor.at)
-      this.#options.engine.advanceFloor(run.session, run.floor)
-      cursor.run = run
-      cursor.at = run.start
-      cursor.sequence = run.firstSequence
-      cursor.left = run.count
-    }
-    return true
-  }
+  readonly #onRun = (run: RunHeader): void => this.#options.engine.advanceFloor(run.session, run.floor)
 
   /** One command; false when it waits for a fetch or a read ahead of it. */
-  #applyOne(cursor: Cursor): boolean {
+  #applyOne(cursor: CommandCursor): boolean {
     const { engine, effects } = this.#options
-    const run = cursor.run as RunHeader
-    const own = run.session === this.#options.ownSession()
-    if (own && !this.#serveReadsBefore(cursor.sequence)) return false
-    if (effects.isOn) effects.setAuthor(own ? this.#options.authorOf(cursor.sequence) : null)
-    const command = decodeCommand(cursor.payload, cursor.at)
+    const { session, sequence } = cursor
+    const own = session === this.#options.ownSession()
+    if (own && !this.#serveReadsBefore(sequence)) return false
+    if (effects.isOn) effects.setAuthor(own ? this.#options.authorOf(sequence) : null)
+    const command = cursor.decode()
     let reply: Buffer
     try {
-      reply = engine.executeWrite(command, run.session, cursor.sequence, own)
+      reply = engine.executeWrite(command, session, sequence, own)
     } catch (error) {
       if (error !== MISS) return this.#refused(error)
       this.#fetchMissed()
       return false
     }
     this.commandsApplied++
-    cursor.wasLong = mayTakeLong(command.code)
-    const sequence = cursor.sequence
-    cursor.at = skipCommand(cursor.payload, cursor.at)
-    cursor.sequence++
-    cursor.left--
-    if (own) this.#options.resolve(sequence, reply, cursor.entry.index)
+    cursor.next()
+    if (own) this.#options.resolve(sequence, reply, cursor.index)
     return true
   }
 
@@ -319,6 +278,7 @@ export class Applier {
       const resume = this.#block()
       if (!this.#options.serveRead(read, () => resume(() => {}))) return false
       this.#blocked = false
+      if (read.done === null && this.#yieldIfDue()) return false
     }
     return true
   }
@@ -372,9 +332,11 @@ export class Applier {
     this.#pin = null
   }
 
-  #yield(): void {
+  #yieldIfDue(): boolean {
+    if (!this.#slice.isOver) return false
     const resume = this.#block()
     this.#options.clock.defer(() => resume(() => {}))
+    return true
   }
 
   /** Blocks until the returned function is called; a reset in between makes that call void. */

@@ -11,14 +11,13 @@ import { hostOf } from '../transport/address.ts'
 import type { ConnectedPeer, Transport } from '../transport/types.ts'
 import type { HealthCheck, NodeStatus, PeerStatus, Position } from './execute.ts'
 import type { SpaceWatch } from './guards/space.ts'
-import { judgeStall } from './guards/stall-guard.ts'
 import type { MachineFigures } from './machine-figures.ts'
 import type { Configuration } from './members/configuration.ts'
 import type { Replica } from './replica.ts'
 import type { Timing } from './timing.ts'
 
-/** A follower that lacks more than this many committed entries is not ready. */
-const READY_LAG = 10_000
+/** A node is not ready while a committed entry has waited longer than this to be applied. */
+const READY_LAG_MS = 5_000
 
 /** What is known of a node before it has a replica. */
 export interface NodeIdentity {
@@ -122,10 +121,10 @@ export function nodeStatus(sources: StatusSources): NodeStatus {
 }
 
 function healthChecks(sources: StatusSources): HealthCheck[] {
-  const { replica, identity, log, damage, leaving } = sources
+  const { replica, identity, damage, leaving, nowMs } = sources
   const { core, configuration, applier } = replica
   const lag = core.commitIndex - applier.index
-  const stall = judgeStall(log.status(), sources.timing.electionMs)
+  const lagMs = replica.lag.ms(nowMs)
   // Nobody else has what is whole here.
   const isNeeded = configuration.confState.voters.length === 1 && !applier.isStuck
   return [
@@ -139,8 +138,13 @@ function healthChecks(sources: StatusSources): HealthCheck[] {
     check('quorum', !replica.reachability.isHeard(), 'no majority of the voters is reachable'),
     check('term', core.role === 'leader' && !replica.leading, 'the leader has not committed in its term yet'),
     check('session', replica.clients.origin.session === 0, 'no session is open yet'),
-    check('applied', lag > READY_LAG, `this node lacks ${lag} committed entries`),
-    check('log', stall !== 'none', 'the disk of the log does not answer'),
+    check(
+      'applied',
+      lagMs > READY_LAG_MS,
+      `this node lacks ${lag} committed entries and is ${Math.round(lagMs / 1000)} s behind`,
+    ),
+    // The stall guard withholds them (R4). Unlike the age of a sync, it discounts time in which this node was blocked.
+    check('log', core.heartbeatsWithheld, 'the disk of the log does not answer'),
     { ...check('data', damage.count > 0, damageOf(damage)), isWarning: isNeeded },
   ]
 }

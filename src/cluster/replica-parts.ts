@@ -5,6 +5,7 @@
 import { RaftCore } from '../raft/core.ts'
 import { loadAppliedState, saveAppliedState, snapshotMetaOf } from './applied-state.ts'
 import { Applier } from './applier.ts'
+import { ApplyLag } from './apply-lag.ts'
 import { ClientSide } from './clients/client-side.ts'
 import { ClusterEntries } from './cluster-entries.ts'
 import { LogRetention } from './durable/log-retention.ts'
@@ -20,6 +21,7 @@ import { ReadsAhead } from './reads-ahead.ts'
 import { leaderLink, originLink, wireHandlers } from './replica-links.ts'
 import type { ReplicaOptions } from './replica-options.ts'
 import { LogTime } from './time/log-time.ts'
+import { SlicedQueue } from './time-slice.ts'
 import { coreTicks } from './timing.ts'
 import { Wire } from './wire.ts'
 
@@ -50,12 +52,13 @@ export class ReplicaParts {
   readonly retention: LogRetention
   readonly entries: ClusterEntries
   readonly applier: Applier
+  readonly lag: ApplyLag
   readonly intake: SnapshotIntake
   readonly #options: ReplicaOptions
   readonly #turn: Turn
 
   constructor(options: ReplicaOptions, turn: Turn) {
-    const { group, self, clock, log, logger, transport, initial } = options
+    const { group, self, clock, log, logger, transport, initial, timing } = options
     this.#options = options
     this.#turn = turn
     this.configuration = new Configuration(initial.confState, initial.members)
@@ -77,6 +80,10 @@ export class ReplicaParts {
     this.retention = this.#makeRetention()
     this.entries = this.#makeEntries()
     this.applier = this.#makeApplier()
+    this.lag = new ApplyLag(
+      { core: this.core, applier: this.applier, stalledMs: timing.holdMs },
+      clock.monotonicMs(),
+    )
     this.intake = this.#makeIntake()
     this.#connectStorage()
     this.entries.keepLevel()
@@ -128,6 +135,7 @@ export class ReplicaParts {
       ...this.#options,
       self: self.peerId,
       link: leaderLink(this, this.#options),
+      readQueue: new SlicedQueue({ clock, onOverrun: () => this.#sendHeartbeats() }),
       hasQuorum: () => this.reachability.hasQuorum(),
       nowMs: clock.monotonicMs(),
       holdMs: timing.holdMs,
@@ -186,9 +194,19 @@ export class ReplicaParts {
       applyOther: (entry) => this.entries.apply(entry),
       onApplied: (index) => this.#turn.applied(index),
       mustWait: () => this.intake.isInstalling || this.retention.mustWait(),
+      onOverrun: (ms) => {
+        this.reachability.expectSilence(clock.monotonicMs(), ms)
+        this.leaderSide.commitNews.expectSlowCommands()
+        this.#sendHeartbeats()
+      },
     })
     applier.reset(store.manifestIndex)
     return applier
+  }
+
+  #sendHeartbeats(): void {
+    this.core.heartbeatNow()
+    this.#turn.schedule()
   }
 
   #makeIntake(): SnapshotIntake {

@@ -15,6 +15,7 @@ import type { RaftCore } from '../raft/core.ts'
 import type { Message } from '../raft/messages.ts'
 import { FrameType, type Lane, type PeerInfo } from '../transport/types.ts'
 import type { Applier } from './applier.ts'
+import type { ApplyLag } from './apply-lag.ts'
 import type { ClientSide } from './clients/client-side.ts'
 import type { SnapshotIntake } from './durable/snapshot-intake.ts'
 import type { ElectionLog } from './election-log.ts'
@@ -34,6 +35,7 @@ export class Replica {
   readonly clients: ClientSide
   readonly leaderSide: LeaderSide
   readonly applier: Applier
+  readonly lag: ApplyLag
   readonly intake: SnapshotIntake
   readonly elections: ElectionLog
   readonly stages: EntryStages
@@ -69,6 +71,7 @@ export class Replica {
     this.clients = parts.clients
     this.leaderSide = parts.leaderSide
     this.applier = parts.applier
+    this.lag = parts.lag
     this.intake = parts.intake
     this.elections = parts.elections
     this.stages = parts.stages
@@ -111,7 +114,8 @@ export class Replica {
     this.reachability.tick(nowMs)
     for (let i = 0; i < ticks; i++) this.core.tick()
     this.time.tick()
-    this.clients.tick(nowMs)
+    this.lag.tick(nowMs)
+    this.clients.tick(nowMs, this.lag.graceMs(nowMs))
     this.leaderSide.sender.tick(nowMs)
     this.leaderSide.levels.tick(nowMs)
     this.intake.receiver.tick(nowMs, this.applier.index)
@@ -158,6 +162,7 @@ export class Replica {
     this.#wait(this.leaderSide.cut(nowMs), nowMs)
     this.#pump(nowMs)
     this.leaderSide.commitNews.tellWaiting()
+    this.leaderSide.commitNews.beforeApplying(!this.leading, nowMs)
     this.#options.transport.flush()
     this.#options.log.flush()
     this.applier.advance(this.#applyTo)

@@ -13,6 +13,12 @@ describe('a histogram', () => {
     assert.equal(histogram.sum, 0 + 1 + 1.5 + 2 + 3 + 4 + 4.1 + 100)
   })
 
+  test('never lets its sum fall', () => {
+    const histogram = new Histogram([1])
+    for (const value of [0.5, -2]) histogram.record(value)
+    assert.deepEqual([histogram.sum, ...histogram.counts], [0.5, 2, 0])
+  })
+
   test('counts every value once, as a linear search would', () => {
     fc.assert(
       fc.property(fc.array(fc.double({ min: 0, max: 20, noNaN: true })), (values) => {

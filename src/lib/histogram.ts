@@ -20,7 +20,12 @@ export class Histogram {
     this.counts = new Float64Array(bounds.length + 1)
   }
 
-  record(value: number): void {
+  /**
+   * A negative value counts as 0, because the sum is exported as a counter. Callers read the clock once per event-loop
+   * iteration, so a duration that began later in that iteration comes out slightly negative.
+   */
+  record(measured: number): void {
+    const value = Math.max(measured, 0)
     const { bounds, counts } = this
     let low = 0
     let high = bounds.length

@@ -20,7 +20,7 @@ import * as leader from './leader.ts'
 import { changeConf } from './membership.ts'
 import type { Message } from './messages.ts'
 import { ReadyMaker } from './ready.ts'
-import { broadcastCommitIndex, commitIsBehind, sendDueAppends } from './replication.ts'
+import { broadcastCommitIndex, broadcastHeartbeats, commitIsBehind, sendDueAppends } from './replication.ts'
 import { type CoreOptions, CoreState } from './state.ts'
 import { type CoreStatus, coreStatus } from './status.ts'
 import { becomeFollower, campaignShortly } from './transitions.ts'
@@ -96,6 +96,10 @@ export class RaftCore {
   /** Some follower has not been told the newest commit index: call broadcastCommit() if nothing follows within 1 ms. */
   get commitBroadcastDue(): boolean {
     return this.#state.isLeader && commitIsBehind(this.#state)
+  }
+
+  get heartbeatsWithheld(): boolean {
+    return this.#state.heartbeatsWithheld
   }
 
   status(): CoreStatus {
@@ -364,5 +368,10 @@ export class RaftCore {
   /** Leader: tells the commit index to every follower that has not heard it, or to those among `only`. */
   broadcastCommit(only: readonly PeerId[] | null = null): void {
     if (this.#state.isLeader && !this.#state.heartbeatsWithheld) broadcastCommitIndex(this.#state, only)
+  }
+
+  /** Sends heartbeats at once, if this node leads: ticks do not make up for time in which the caller was blocked. */
+  heartbeatNow(): void {
+    if (this.#state.isLeader) broadcastHeartbeats(this.#state, false)
   }
 }

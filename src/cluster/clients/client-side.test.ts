@@ -35,6 +35,7 @@ function fixture(options: { engine?: object; store?: object } = {}) {
     },
     transport: { rttMs: () => Number.NaN },
     hasQuorum: () => true,
+    readQueue: { hasTime: () => true },
     nowMs: 0,
     staleMs: () => 0,
     holdMs: 1_000,

@@ -15,7 +15,7 @@ import { answerMs } from '../timing.ts'
 import { AppliedWaiters } from './applied-waiters.ts'
 import { Origin } from './origin.ts'
 import { answerRead, type PendingRead, waitsForWrite } from './pending.ts'
-import { ReadRunner } from './read-runner.ts'
+import { ReadRunner, type ReadRunnerOptions } from './read-runner.ts'
 import { ReadGate } from './reads.ts'
 
 /**
@@ -40,6 +40,7 @@ export interface ClientSideOptions {
   readonly engine: Engine
   readonly store: Store
   readonly link: LeaderLink
+  readonly readQueue: ReadRunnerOptions['queue']
   readonly transport: Pick<Transport, 'rttMs'>
   readonly hasQuorum: () => boolean
   /** The monotonic clock at the making, as in every call below. */
@@ -74,6 +75,7 @@ export class ClientSide {
     this.runner = new ReadRunner({
       engine,
       store,
+      queue: options.readQueue,
       wantTick,
       staleMs: options.staleMs,
       rttMs: () => this.#rttMs,
@@ -128,11 +130,13 @@ export class ClientSide {
     return waitMs
   }
 
-  tick(nowMs: number): void {
+  /** `graceMs`: how long past its deadline a request may wait for the applier (ApplyLag). */
+  tick(nowMs: number, graceMs = 0): void {
     this.#running.tick(nowMs)
     const ranMs = this.ranMs(nowMs)
-    this.origin.tick(ranMs)
-    this.gate.tick(ranMs)
+    this.origin.tick(ranMs, graceMs)
+    // Without a session this node is still catching up after its start, and other nodes can answer sooner.
+    this.gate.tick(ranMs, this.origin.session === 0 ? 0 : graceMs)
     this.runner.tick(ranMs, this.#options.hasQuorum())
     this.waiters.tick(ranMs)
     if (this.origin.session !== 0 || this.#leader === 0) return

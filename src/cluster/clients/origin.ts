@@ -93,7 +93,7 @@ export class Origin {
     return this.#nextSequence - this.#floor
   }
 
-  /** Takes a write: it is answered exactly once, at the latest at its deadline. */
+  /** Takes a write: it is answered exactly once, at the latest at its deadline plus the grace of tick(). */
   submit(write: PendingWrite): void {
     if (this.#closing) return this.#refuse(write, 'SHUTTING_DOWN')
     if (!this.#options.hasQuorum()) return this.#refuse(write, 'NO_QUORUM')
@@ -190,7 +190,7 @@ export class Origin {
   }
 
   /** Deadlines, lost majority, gone clients, and the question when nothing moves. */
-  tick(nowMs: number): void {
+  tick(nowMs: number, graceMs = 0): void {
     this.#refused = false
     const quorum = this.#options.hasQuorum()
     this.#sweepHeld(nowMs, quorum)
@@ -199,7 +199,8 @@ export class Origin {
       if (write === null) continue
       // C14: whatever it takes may be for somebody.
       const isAwaited = write.awaitsOutcome && sequence < this.#sentBelow
-      if (write.deadlineMs <= nowMs && !isAwaited) this.#giveUp(sequence, write, this.#lateness)
+      const deadlineMs = write.deadlineMs + (sequence < this.#sentBelow ? graceMs : 0)
+      if (deadlineMs <= nowMs && !isAwaited) this.#giveUp(sequence, write, this.#lateness)
       else if (!quorum && sequence >= this.#sentBelow) this.#giveUp(sequence, write, 'NO_QUORUM')
     }
     if (nowMs - this.#progressMs <= ASK_MS) return

@@ -24,6 +24,7 @@ test('R11: a page of SCAN under way while databases are swapped is of the databa
     staleMs: () => 0,
     engine: client.engine,
     store,
+    queue: { hasTime: () => true, push: () => {} },
     rttMs: () => NaN,
     atBoundary: (_deadlineMs, done) => done(true),
     wantTick: () => {},

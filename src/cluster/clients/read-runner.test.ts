@@ -64,6 +64,7 @@ function fixture() {
     staleMs: () => engine.stampMs,
     engine,
     store,
+    queue: { hasTime: () => true, push: () => {} },
     rttMs: () => NaN,
     atBoundary: (_deadlineMs, done) => boundaries.push(done),
     wantTick: (nowMs) => ticks.push(nowMs),

@@ -12,7 +12,8 @@ import { assert } from '../../lib/assert.ts'
 import { errorCode } from '../../lib/coded-error.ts'
 import { errorCodeReply } from '../../protocol/reply.ts'
 import type { Callback } from '../../storage/disk.ts'
-import { MISS, type PinnedState, type Row, type Store } from '../../storage/store/types.ts'
+import { MISS, type Pin, type PinnedState, type Row, type Store } from '../../storage/store/types.ts'
+import type { SlicedQueue } from '../time-slice.ts'
 import { answerMs } from '../timing.ts'
 import { answerRead, type PendingRead, refuseRead, sweepReads } from './pending.ts'
 
@@ -22,6 +23,8 @@ const TICK_MS = 250
 export interface ReadRunnerOptions {
   readonly engine: Engine
   readonly store: Store
+  /** Reads wait here once they have used up their time slice (R1). */
+  readonly queue: Pick<SlicedQueue, 'hasTime' | 'push'>
   /** R12: the time of reads that nobody confirms. */
   readonly staleMs: () => number
   /** Of the way to the leader; NaN when it is not known. */
@@ -35,7 +38,7 @@ export interface ReadRunnerOptions {
 export class ReadRunner {
   readonly #options: ReadRunnerOptions
   #waitingForTick: PendingRead[] = []
-  /** Those for which the store reads something. */
+  /** Those for which the store reads something, and those that wait for a time slice. */
   readonly #fetching = new Set<PendingRead>()
   /** Those that are told of a pinned state; true when a write behind them on their connection was applied since. */
   readonly #pinned = new Map<PendingRead, boolean>()
@@ -52,12 +55,14 @@ export class ReadRunner {
 
   /** Serves a read whose round is confirmed and applied. */
   serve(read: PendingRead): void {
-    if (!this.#run(read, Math.max(read.nowMs, this.#options.engine.stampMs), null)) this.#waitForTick(read)
+    if (this.#options.queue.hasTime()) this.#serve(read, read.nowMs)
+    else this.#enqueue(read, () => this.#serve(read, read.nowMs))
   }
 
   /** Serves a read on the applied state as it is, at the time that this node knows; it waits for no tick. */
   serveStale(read: PendingRead): void {
-    this.#run(read, this.#options.staleMs(), null)
+    read.nowMs = this.#options.staleMs()
+    this.serve(read)
   }
 
   /**
@@ -114,6 +119,21 @@ export class ReadRunner {
     this.#fetching.clear()
   }
 
+  #serve(read: PendingRead, nowMs: number): void {
+    if (!this.#run(read, Math.max(nowMs, this.#options.engine.stampMs), null)) this.#waitForTick(read)
+  }
+
+  /** A later write of its connection may have the read served meanwhile, by serveNow(). */
+  #enqueue(read: PendingRead, run: () => void, pin: Pin | null = null): void {
+    this.#fetching.add(read)
+    this.#options.queue.push(() => {
+      this.#fetching.delete(read)
+      if (read.session.closed) refuseRead(read, 'SHUTTING_DOWN')
+      if (read.done !== null) run()
+      pin?.release()
+    })
+  }
+
   #waitForTick(read: PendingRead): void {
     assert(!isStale(read), 'A stale read waits for nobody')
     this.#waitingForTick.push(read)
@@ -144,6 +164,8 @@ export class ReadRunner {
       this.#fetching.delete(read)
       if (read.done === null) pin?.release()
       else if (error !== null) this.#damaged(read)
+      else if (answered === null && !this.#options.queue.hasTime())
+        this.#enqueue(read, () => this.#serve(read, nowMs), pin)
       else {
         const again = answered === null ? Math.max(nowMs, engine.stampMs) : nowMs
         if (!this.#run(read, again, answered)) this.#waitForTick(read)

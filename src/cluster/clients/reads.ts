@@ -185,14 +185,14 @@ export class ReadGate {
     if (round.reads.length > 0) this.#again.push(round)
   }
 
-  tick(nowMs: number): void {
+  tick(nowMs: number, graceMs = 0): void {
     // A medium that hangs must not hide behind its threads: whoever reads it himself is missed (R4).
     this.applied(this.#appliedIndex)
     if (this.#onTheirWay > 0) {
       const lateMs = nowMs - answerMs(ROUND_MS, this.#options.rttMs())
       for (const round of this.#asked.values()) if (round.sentMs < lateMs) this.#repeatRound(round)
     }
-    this.#sweep(nowMs)
+    this.#sweep(nowMs - graceMs)
   }
 
   close(): void {

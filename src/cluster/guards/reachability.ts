@@ -29,6 +29,8 @@ export class Reachability {
   #quorate: ConfState | null = null
   /** Until then a majority that was never heard is awaited; the first tick says when, being heard ends it. */
   #awaitedUntilMs = Number.POSITIVE_INFINITY
+  /** Until then the other voters may be blocked by a command that has blocked this node. */
+  #busyUntilMs = Number.NEGATIVE_INFINITY
 
   constructor(options: ReachabilityOptions) {
     this.#options = options
@@ -41,9 +43,14 @@ export class Reachability {
     this.#quorate = null
   }
 
-  /** Whether commands may wait for a majority: it is heard, or after the start still awaited. */
+  /** A committed command blocked this node for `ms`. The others run it too, and may begin only now. */
+  expectSilence(nowMs: number, ms: number): void {
+    this.#busyUntilMs = Math.max(this.#busyUntilMs, nowMs + ms + this.#options.silenceMs)
+  }
+
+  /** Whether commands may wait for a majority: it is heard, or still awaited after the start or a slow command. */
   hasQuorum(): boolean {
-    return this.isHeard() || this.#tickedMs < this.#awaitedUntilMs
+    return this.isHeard() || this.#tickedMs < Math.max(this.#awaitedUntilMs, this.#busyUntilMs)
   }
 
   /** Whether a majority was heard. */

@@ -12,6 +12,8 @@ import type { Proposer } from './proposer.ts'
 const DELAY_MS = 1
 /** Where the last news is not older than this, the next append is near: the news waits for it as long. */
 const FLOW_MS = limits.entryDelayMs
+/** After a slow command, more of them are expected for this long. */
+const SLOW_PERIOD_MS = 60_000
 
 export interface CommitNewsOptions {
   readonly clock: Clock
@@ -33,6 +35,7 @@ export class CommitNews {
   #lastMs = Number.NEGATIVE_INFINITY
   #delayMs = DELAY_MS
   #timer: Timer | null = null
+  #slowUntilMs = Number.NEGATIVE_INFINITY
 
   constructor(options: CommitNewsOptions) {
     this.#options = options
@@ -43,6 +46,20 @@ export class CommitNews {
     const { proposer, core } = this.#options
     for (const writer of proposer.takeRemote(core.commitIndex)) this.#waiting.push(writer)
     if (this.#waiting.length > 0) this.#tell(this.#waiting.splice(0))
+  }
+
+  /** A command has blocked this node. */
+  expectSlowCommands(): void {
+    this.#slowUntilMs = this.#options.clock.monotonicMs() + SLOW_PERIOD_MS
+  }
+
+  /**
+   * Called before entries are applied. Where one may be slow, all followers hear of the commit first, so that the
+   * replicas are blocked at the same time. Otherwise the followers would elect one leader after the other, and each
+   * would be blocked in turn. A new leader has to expect the entry that blocked its predecessor.
+   */
+  beforeApplying(isNewLeader: boolean, nowMs: number): void {
+    if ((isNewLeader || nowMs < this.#slowUntilMs) && this.#options.core.commitBroadcastDue) this.#tell()
   }
 
   /** Called at the end of a turn: the others may have to hear it alone. */

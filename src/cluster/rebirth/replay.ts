@@ -49,6 +49,7 @@ export class EntryReplay {
       applyOther: (entry) => this.#applyOther(entry),
       onApplied: (index) => this.#applied(index),
       mustWait: () => store.stalled && store.shouldSeal(0),
+      onOverrun: () => {},
       onFatal: fail,
     })
     this.#applier.reset(store.manifestIndex)

@@ -45,7 +45,8 @@ export class CommandStats {
   answered(reply: Buffer, sinceMs: number, client: SlowClient, args: readonly Buffer[]): void {
     this.replies++
     if (reply[0] === MINUS) this.failed++
-    const elapsedMs = this.#turn.nowMs() - sinceMs
+    // A client that was blocked is timed from its wake-up, which may be later than the start of this turn.
+    const elapsedMs = Math.max(0, this.#turn.nowMs() - sinceMs)
     this.seconds += elapsedMs / 1000
     this.#durations.record(elapsedMs / 1000)
     this.#countMicros(elapsedMs * 1000)

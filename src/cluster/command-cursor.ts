@@ -1,0 +1,50 @@
+/** A cursor over the commands of a `commands` entry, across its runs (protocol/runs.ts). */
+import { type DecodedCommand, decodeCommand, skipCommand } from '../protocol/commands.ts'
+import { type Entry, entryPayload } from '../protocol/entry.ts'
+import { decodeRunHeader, type RunHeader, STAMP_SIZE } from '../protocol/runs.ts'
+
+export class CommandCursor {
+  readonly index: number
+  readonly payload: Buffer
+  readonly #onRun: (run: RunHeader) => void
+  /** The offset of the current command in the payload. */
+  at = STAMP_SIZE
+  /** Its position in the entry, counted from 1. */
+  number = 1
+  session = 0
+  sequence = 0
+  /** The commands that remain in the current run, including the current one. */
+  left = 0
+
+  /** `onRun` is called once for each run, before its first command. */
+  constructor(entry: Entry, onRun: (run: RunHeader) => void = () => {}) {
+    this.index = entry.index
+    this.payload = entryPayload(entry)
+    this.#onRun = onRun
+  }
+
+  /** False after the last command. */
+  hasCommand(): boolean {
+    while (this.left === 0) {
+      if (this.at >= this.payload.length) return false
+      const run = decodeRunHeader(this.payload, this.at)
+      this.#onRun(run)
+      this.at = run.start
+      this.session = run.session
+      this.sequence = run.firstSequence
+      this.left = run.count
+    }
+    return true
+  }
+
+  decode(): DecodedCommand {
+    return decodeCommand(this.payload, this.at)
+  }
+
+  next(): void {
+    this.at = skipCommand(this.payload, this.at)
+    this.number++
+    this.sequence++
+    this.left--
+  }
+}
