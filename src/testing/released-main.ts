@@ -15,13 +15,14 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
-import { ORDERS_LEVEL } from '../engine/level.ts'
+import { LEASES_LEVEL, ORDERS_LEVEL } from '../engine/level.ts'
 import type * as clients from './engine/engine-client.ts'
 import type * as engines from './engine/sql-engine.ts'
 import { withCluster } from './processes/cluster.ts'
 import { heldBy, makeBackup } from './released/backups.ts'
 import { fill, SMALL_FILES } from './released/contents.ts'
 import { pack, writeMade } from './released/files.ts'
+import { fillLeases } from './released/leases.ts'
 import { fillOrders } from './released/orders.ts'
 import { playSql } from './released/programs.ts'
 import { play } from './released/replies.ts'
@@ -53,9 +54,11 @@ const kinds: Readonly<Record<string, () => Promise<void>>> = {
     await withCluster({ size: 1, entry, flags: FOLDER_FLAGS, dataFolders: [folder] }, async (cluster) => {
       const node = cluster.node(0)
       if (level >= ORDERS_LEVEL) await fillOrders(node, 'table')
+      if (level >= LEASES_LEVEL) await fillLeases(node, 'table')
       await fill(node, level)
       await fillTables(node, level)
       if (level >= ORDERS_LEVEL) await fillOrders(node, 'log', 'table')
+      if (level >= LEASES_LEVEL) await fillLeases(node, 'log')
       const held = await heldBy(node, level)
       assert.equal((await node.status()).counters.flushes, 1, 'only the first part is in tables')
       // Not told to leave: the newest writes are in the log alone.

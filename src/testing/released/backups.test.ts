@@ -1,30 +1,31 @@
 /**
- * Backups that released programs made are restored whole, with the log behind them, on the day after: an outage of more
- * than three days prolongs lifetimes (R12).
+ * Backups that released versions made are restored whole, with their log archive. The clock is set to an hour after they
+ * were made, when their leases are still live.
  */
 import assert from 'node:assert/strict'
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
+import { LEASES_LEVEL } from '../../engine/level.ts'
 import { withCluster } from '../processes/cluster.ts'
 import { runProgram } from '../processes/kvorum.ts'
 import { WRONG_CLOCK_ENTRY } from '../processes/node-process.ts'
 import { BACKUP_LEVEL, heldBy } from './backups.ts'
 import { madeMs, withoutFooters } from './contents.ts'
-import { readMade, unpack } from './files.ts'
-import { RELEASED } from './program.ts'
+import { LAST_STORED_LEVEL, readMade, unpack } from './files.ts'
+import { renewAndRevoke } from './leases.ts'
 
-const DAY_MS = 86_400_000
+const HOUR_MS = 3_600_000
 
-for (let level = BACKUP_LEVEL; level <= RELEASED.engineLevel; level++) {
+for (let level = BACKUP_LEVEL; level <= LAST_STORED_LEVEL; level++) {
   test(`R7: a backup of engine level ${level} is restored whole`, () => restored('backup', level))
   test(`R7: an encrypted backup of engine level ${level} is restored whole`, () =>
     restored('encrypted', level))
 }
 
 async function restored(kind: 'backup' | 'encrypted', level: number): Promise<void> {
-  const { writtenBy, key, files, contents, tables, orders = {} } = await readMade(kind, level)
+  const { writtenBy, key, files, contents, tables, orders = {}, leases = {} } = await readMade(kind, level)
   const folder = await mkdtemp(join(tmpdir(), 'kvorum-backup-'))
   const [place, data, keyFile] = ['place', 'data', 'key'].map((name) => join(folder, name)) as [
     string,
@@ -34,7 +35,7 @@ async function restored(kind: 'backup' | 'encrypted', level: number): Promise<vo
   try {
     await unpack(files, place)
     await writeFile(keyFile, key)
-    const clock = `CLOCK_AHEAD_MS=${madeMs(contents) + DAY_MS - Date.now()}`
+    const clock = `CLOCK_AHEAD_MS=${madeMs(contents) + HOUR_MS - Date.now()}`
     const words = ['restore', place, '--data', data, ...(key === '' ? [] : ['--key-file', keyFile])]
     const { status, stderr } = await runProgram('env', [clock, process.execPath, WRONG_CLOCK_ENTRY, ...words])
     assert.equal(status, 0, stderr)
@@ -45,6 +46,8 @@ async function restored(kind: 'backup' | 'encrypted', level: number): Promise<vo
       assert.deepEqual(withoutFooters(found.contents), withoutFooters(contents), `made by ${writtenBy}`)
       assert.deepEqual(found.tables, tables, `made by ${writtenBy}`)
       assert.deepEqual(found.orders, orders, `made by ${writtenBy}`)
+      assert.deepEqual(found.leases, leases, `made by ${writtenBy}`)
+      if (level >= LEASES_LEVEL) await renewAndRevoke(cluster.node(0), leases)
     })
   } finally {
     await rm(folder, { recursive: true, force: true })

@@ -4,12 +4,13 @@
 import { mkdir, mkdtemp, readdir, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { ORDERS_LEVEL, SQL_LEVEL } from '../../engine/level.ts'
+import { LEASES_LEVEL, ORDERS_LEVEL, SQL_LEVEL } from '../../engine/level.ts'
 import { withCluster } from '../processes/cluster.ts'
 import type { NodeProcess } from '../processes/node-process.ts'
 import { until } from '../processes/wait.ts'
 import { type Contents, contentsOf, fill, fillPart, SMALL_FILES } from './contents.ts'
 import { pack, writeMade } from './files.ts'
+import { fillLeases, leasesOf } from './leases.ts'
 import { fillOrders, ordersOf } from './orders.ts'
 import { fillTables, tablesOf } from './tables.ts'
 
@@ -43,6 +44,7 @@ export async function makeBackup(
     await mkdir(place)
     await withCluster({ ...node, flags: SMALL_FILES }, async (cluster) => {
       if (level >= ORDERS_LEVEL) await fillOrders(cluster.node(0), 'table')
+      if (level >= LEASES_LEVEL) await fillLeases(cluster.node(0), 'table')
       await fill(cluster.node(0), level)
       if (level >= SQL_LEVEL) await fillTables(cluster.node(0), level)
     })
@@ -60,12 +62,14 @@ interface Held {
   readonly contents: Contents
   readonly tables: Contents
   readonly orders: Contents
+  readonly leases: Contents
 }
 
 async function madeBy(node: NodeProcess, level: number, place: string): Promise<Held> {
   await until('a backup', async () => (await filesIn(place)).some((name) => name.endsWith('.backup')))
   await fillPart(node, level, 'later')
   if (level >= ORDERS_LEVEL) await fillOrders(node, 'later', 'table')
+  if (level >= LEASES_LEVEL) await fillLeases(node, 'later')
   const { commitIndex } = await node.status()
   await until('the log to be there', async (saw) => {
     const names = await filesIn(place)
@@ -85,5 +89,6 @@ export async function heldBy(node: NodeProcess, level: number): Promise<Held> {
     contents: await contentsOf(node),
     tables: level >= SQL_LEVEL ? await tablesOf(node, level) : {},
     orders: level >= ORDERS_LEVEL ? await ordersOf(node) : {},
+    leases: await leasesOf(node),
   }
 }

@@ -2,16 +2,24 @@
  * What programs of released versions wrote and answered, as small files of the repository (gzipped JSON), one of each
  * kind for each engine level; backups and programs of SQL from level 6 on. `released-main.ts` makes them.
  */
+import { existsSync } from 'node:fs'
 import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises'
 import { dirname, join, relative } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { gunzipSync, gzipSync } from 'node:zlib'
+import { ENGINE_LEVEL } from '../../engine/level.ts'
 import type { Contents } from './contents.ts'
+import { RELEASED } from './program.ts'
 import type { SqlSession } from './programs.ts'
 import type { Session } from './replies.ts'
 
 /** The sources' folder: what is no program is not copied to dist/. */
 const FOLDER = fileURLToPath(new URL('../../../src/testing/released', import.meta.url))
+
+/** The newest level that has files: the released one, or that of this build once its files are generated. */
+export const LAST_STORED_LEVEL = existsSync(pathOf('replies', ENGINE_LEVEL))
+  ? ENGINE_LEVEL
+  : RELEASED.engineLevel
 
 interface Kinds {
   readonly folder: {
@@ -24,6 +32,7 @@ interface Kinds {
     readonly tables?: Contents
     /** Sorted sets, lists and streams, likewise. */
     readonly orders?: Contents
+    readonly leases?: Contents
   }
   readonly replies: Session
   readonly programs: SqlSession
@@ -43,6 +52,7 @@ interface StoredPlace {
   readonly tables: Contents
   /** Sorted sets, lists and streams, likewise. */
   readonly orders?: Contents
+  readonly leases?: Contents
 }
 
 /** Which program made it, and what. */

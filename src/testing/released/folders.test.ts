@@ -1,41 +1,45 @@
 /**
- * Data folders that released programs wrote open whole: every value, lifetime and revision. The clocks stand at the day
- * after they were written: an outage of more than three days prolongs lifetimes (R12).
+ * Data directories that released versions wrote open whole: every value, TTL, revision and lease. The clock is set to
+ * an hour after they were written, when their leases are still live.
  */
 import assert from 'node:assert/strict'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { ACCOUNTS_LEVEL, ENGINE_LEVEL, FIRST_LEVEL } from '../../engine/level.ts'
+import { ACCOUNTS_LEVEL, ENGINE_LEVEL, FIRST_LEVEL, LEASES_LEVEL } from '../../engine/level.ts'
 import { httpRequest } from '../clients/http-client.ts'
 import { withCluster } from '../processes/cluster.ts'
 import { type NodeProcess, WRONG_CLOCK_ENTRY } from '../processes/node-process.ts'
 import { until } from '../processes/wait.ts'
 import { heldBy } from './backups.ts'
 import { madeMs, withoutFooters } from './contents.ts'
-import { readMade, unpack } from './files.ts'
+import { LAST_STORED_LEVEL, readMade, unpack } from './files.ts'
+import { renewAndRevoke } from './leases.ts'
 import { RELEASED } from './program.ts'
 import { comeBack } from './users.ts'
 
-const DAY_MS = 86_400_000
+const HOUR_MS = 3_600_000
+const DAY_MS = 24 * HOUR_MS
 
-for (let level = FIRST_LEVEL; level <= RELEASED.engineLevel; level++) {
+for (let level = FIRST_LEVEL; level <= LAST_STORED_LEVEL; level++) {
   test(`R7: a data folder of engine level ${level} opens whole, twice`, async () => {
-    const { contents, tables = {}, orders = {}, writtenBy } = await readMade('folder', level)
+    const { contents, tables = {}, orders = {}, leases = {}, writtenBy } = await readMade('folder', level)
     const judge = async (node: NodeProcess): Promise<void> => {
       const found = await heldBy(node, level)
       assert.deepEqual(withoutFooters(found.contents), withoutFooters(contents), `written by ${writtenBy}`)
       assert.deepEqual(found.tables, tables, `written by ${writtenBy}`)
       assert.deepEqual(found.orders, orders, `written by ${writtenBy}`)
+      assert.deepEqual(found.leases, leases, `written by ${writtenBy}`)
       if (level >= ACCOUNTS_LEVEL) await comeBack(node)
     }
-    await withFolder(level, DAY_MS, async (node) => {
+    await withFolder(level, HOUR_MS, async (node) => {
       await judge(node)
       // What this program made of it: a state and tables of its own.
       await node.kill()
       await node.restart()
       await judge(node)
+      if (level >= LEASES_LEVEL) await renewAndRevoke(node, leases)
     })
   })
 

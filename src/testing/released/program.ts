@@ -9,9 +9,9 @@ import { fileURLToPath } from 'node:url'
 import { runProgram } from '../processes/kvorum.ts'
 
 export const RELEASED: { readonly commit: string; readonly engineLevel: number } = {
-  commit: 'd70f034f',
+  commit: 'a04a0808',
   /** What it can execute (engine/level.ts). */
-  engineLevel: 8,
+  engineLevel: 9,
 }
 
 const ROOT = fileURLToPath(new URL('../../..', import.meta.url))

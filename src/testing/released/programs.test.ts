@@ -3,11 +3,10 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { SQL_LEVEL } from '../../engine/level.ts'
 import { SqlEngine } from '../engine/sql-engine.ts'
-import { readMade } from './files.ts'
-import { RELEASED } from './program.ts'
+import { LAST_STORED_LEVEL, readMade } from './files.ts'
 import { runPrograms } from './programs.ts'
 
-for (let level = SQL_LEVEL; level <= RELEASED.engineLevel; level++) {
+for (let level = SQL_LEVEL; level <= LAST_STORED_LEVEL; level++) {
   test(`R7: programs of SQL do at engine level ${level} what they did when it was released`, async () => {
     const { commands, replies, digests } = await readMade('programs', level)
     const now = runPrograms(new SqlEngine(undefined, level), commands)

@@ -2,16 +2,15 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { commandTable } from '../../engine/commands/command-table.ts'
-import { ENGINE_LEVEL, FIRST_LEVEL, ORDERS_LEVEL } from '../../engine/level.ts'
+import { FIRST_LEVEL, ORDERS_LEVEL } from '../../engine/level.ts'
 import { EngineClient } from '../engine/engine-client.ts'
-import { readMade } from './files.ts'
-import { RELEASED } from './program.ts'
+import { LAST_STORED_LEVEL, readMade } from './files.ts'
 import { run } from './replies.ts'
 
 const HINT =
   'An older node would do it otherwise: ask for the engine level where it is executed (engine/level.ts)'
 
-for (let level = FIRST_LEVEL; level <= Math.min(RELEASED.engineLevel, ENGINE_LEVEL); level++) {
+for (let level = FIRST_LEVEL; level <= LAST_STORED_LEVEL; level++) {
   test(`R7: commands do at engine level ${level} what they did when it was released`, async () => {
     const { commands, replies, digests } = await readMade('replies', level)
     const now = run(new EngineClient(undefined, undefined, level), commands)

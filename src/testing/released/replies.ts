@@ -5,7 +5,7 @@
  */
 import { createHash } from 'node:crypto'
 import { commandTable, internalCommands } from '../../engine/commands/command-table.ts'
-import { ACCOUNTS_LEVEL, FIRST_LEVEL, ORDERS_LEVEL } from '../../engine/level.ts'
+import { ACCOUNTS_LEVEL, FIRST_LEVEL, LEASES_LEVEL, ORDERS_LEVEL } from '../../engine/level.ts'
 import { toByteString } from '../../lib/bytes.ts'
 import { CommandScript } from '../engine/command-script.ts'
 import type { EngineClient, Word } from '../engine/engine-client.ts'
@@ -13,6 +13,7 @@ import { HashScript } from '../engine/hash-script.ts'
 import { ScriptScript } from '../engine/script-script.ts'
 import { SetScript } from '../engine/set-script.ts'
 import { StringScript } from '../engine/string-script.ts'
+import { leaseSession } from './leases.ts'
 import { ORDER_OPTIONS, orderSession } from './order-replies.ts'
 
 export interface Session {
@@ -42,7 +43,8 @@ const OPTIONS = `
 /** Plays a session of its own; `client` may be of another build. */
 export function play(client: EngineClient, level: number): Session {
   const orders = level >= ORDERS_LEVEL ? orderSession(level).map((words) => words.map(textOf)) : []
-  const commands = [...orders, ...optionCommands(level), ...randomCommands(level)]
+  const leases = level >= LEASES_LEVEL ? leaseSession() : []
+  const commands = [...leases, ...orders, ...optionCommands(level), ...randomCommands(level)]
   return { level, commands, ...run(client, commands) }
 }
 

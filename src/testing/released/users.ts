@@ -52,6 +52,9 @@ export async function fillUsers(node: NodeProcess): Promise<void> {
     node,
     "DROP USER dropped; DROP USER purged PURGE; EXECUTE AS USER 'ann' (SELECT id FROM shop.notes)",
   )
+  await until('the end of the purge', async () => {
+    return (await rowsOf(node, "SELECT 1 FROM system.users WHERE user_id = 'purged'")).length === 0
+  })
   const [user, password] = ANN.split(':')
   const answer = await httpRequest(node.options.httpPort, `${AUTH}/login`, {
     method: 'POST',
