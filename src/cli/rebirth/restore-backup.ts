@@ -113,7 +113,8 @@ async function chooseBackup({ backup, keyFile, untilMs, clusterId = '' }: Backup
     ? await offeredLog(target, chosen)
     : await loggedBehind(target, chosen, untilMs === null)
   if (untilMs !== null && untilMs > (logEnd?.toMs ?? head.timeMs)) throw tooLate(target, list, chosen, logEnd)
-  if (logEnd === null && !isAlone) note('No archived log follows the backup, so later writes are not restored')
+  if (logEnd === null && !isAlone)
+    note('No archived log follows the backup, so later writes are not restored')
   return {
     target,
     id: chosen.id,

@@ -23,7 +23,9 @@ function shutDown(cluster: SmallCluster, machines: readonly Machine[]): void {
   const closed = new Set<Machine>()
   for (const machine of machines) {
     const node = must(machine.node, 'node')
-    machine.sim.process.schedule(0, 'shut down', () => node.leave(1_000, () => node.close(() => closed.add(machine))))
+    machine.sim.process.schedule(0, 'shut down', () =>
+      node.leave(1_000, () => node.close(() => closed.add(machine))),
+    )
   }
   cluster.until('the nodes close', () => closed.size === machines.length)
   for (const machine of machines) machine.kill()

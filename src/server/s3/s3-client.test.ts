@@ -105,7 +105,10 @@ test('a listing that is an error, cut off or truncated is never taken for comple
 
 test('a PUT is repeated after 400 RequestTimeout and after a 200 with an error, but not after another 400', async () => {
   const put = (): Promise<void> => call((done) => writeObject(target, 'a', Buffer.from('x'), done))
-  const error = (status: number, code: string): Answer => ({ status, body: `<Error><Code>${code}</Code></Error>` })
+  const error = (status: number, code: string): Answer => ({
+    status,
+    body: `<Error><Code>${code}</Code></Error>`,
+  })
   answers = [error(400, 'RequestTimeout'), error(200, 'InternalError'), {}, error(400, 'BadDigest')]
   await put()
   assert.equal(asked.length, 3)
@@ -114,7 +117,10 @@ test('a PUT is repeated after 400 RequestTimeout and after a 200 with an error, 
 
 test('a 404 on DELETE is success, unless the bucket is missing', async () => {
   const remove = (): Promise<void> => call((done) => target.remove('a', done))
-  answers = ['NoSuchKey', 'NoSuchBucket'].map((code) => ({ status: 404, body: `<Error><Code>${code}</Code></Error>` }))
+  answers = ['NoSuchKey', 'NoSuchBucket'].map((code) => ({
+    status: 404,
+    body: `<Error><Code>${code}</Code></Error>`,
+  }))
   await remove()
   await assert.rejects(remove(), { code: 'NO_BUCKET' })
 })
@@ -122,7 +128,13 @@ test('a 404 on DELETE is success, unless the bucket is missing', async () => {
 test('an empty or cut-off 200 does not complete a multipart upload', async () => {
   const start = '<CompleteMultipartUploadResult><ETag>e</ETag>'
   for (const last of [' \n', `${start}</CompleteMultipartUploadResult>\n`]) {
-    answers = [{ body: '<UploadId>u1</UploadId>' }, { headers: { etag: 'e1' } }, {}, { body: start }, { body: last }]
+    answers = [
+      { body: '<UploadId>u1</UploadId>' },
+      { headers: { etag: 'e1' } },
+      {},
+      { body: start },
+      { body: last },
+    ]
     const writer = await call<ObjectWriter>((done) => target.write('a', done))
     await call<void>((done) => writer.append(Buffer.alloc(PART), done))
     const commit = call<void>((done) => writer.commit(done))

@@ -110,7 +110,8 @@ export class S3Client {
   #refused({ key }: S3Request, { status, headers, body }: S3Answer): Error {
     const { endpoint, bucket, region } = this.#settings
     const text = body.toString()
-    const code = xmlText(text, 'Code') || `status ${status}${status < 300 ? ' with an incomplete response' : ''}`
+    const code =
+      xmlText(text, 'Code') || `status ${status}${status < 300 ? ' with an incomplete response' : ''}`
     if (code === 'NoSuchBucket')
       return new PlaceError('NO_BUCKET', `There is no bucket ${bucket} at ${endpoint}`)
     if (code === 'NoSuchUpload')

@@ -58,7 +58,8 @@ export function s3Settings(place: string, environment: NodeJS.ProcessEnv): S3Set
   if (!isEndpoint(url))
     throw refuse('AWS_ENDPOINT_URL_S3 wants an address such as https://s3.example.org, without a user in it')
   const style = value('AWS_S3_ADDRESSING_STYLE') || 'path'
-  if (style !== 'path' && style !== 'virtual') throw refuse("AWS_S3_ADDRESSING_STYLE must be 'path' or 'virtual'")
+  if (style !== 'path' && style !== 'virtual')
+    throw refuse("AWS_S3_ADDRESSING_STYLE must be 'path' or 'virtual'")
   const { protocol, host, hostname, pathname } = new URL(url)
   if (style === 'virtual' && (isIP(hostname) !== 0 || hostname.startsWith('[')))
     throw refuse('AWS_S3_ADDRESSING_STYLE=virtual requires an endpoint with a host name, not an IP address')

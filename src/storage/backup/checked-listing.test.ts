@@ -31,7 +31,8 @@ function setUp() {
     node.flush(index)
     const piece = { first: index, last: index + 1, sinceMs: 0, engineLevel: 1, toWall: Number }
     place.wait((done) => writePiece({ target, clusterId, read, ...piece }, done))
-    return place.wait<TakenBackup>((done) => takeBackup({ source: backupSource(node), target, clock }, done)).id
+    return place.wait<TakenBackup>((done) => takeBackup({ source: backupSource(node), target, clock }, done))
+      .id
   })
   const list = target.list.bind(target)
   let listings = 0
@@ -40,7 +41,12 @@ function setUp() {
     listings = 0
     target.list = (prefix, done) => {
       const listing = listings++
-      list(prefix, (error, objects) => done(error, objects.filter(({ name }) => !isOmitted(name, listing))))
+      list(prefix, (error, objects) =>
+        done(
+          error,
+          objects.filter(({ name }) => !isOmitted(name, listing)),
+        ),
+      )
     }
   }
   const options = { target, clock, random: store.world.random, clusterId, keep: 24 }
@@ -77,7 +83,9 @@ test('a backup that is listed but not found keeps its tables', () => {
   const before = names()
   const read = target.read.bind(target)
   target.read = (name, offset, length, done) =>
-    name === `${ids[0]}.backup` ? done(codedError('ENOENT', name), Buffer.alloc(0)) : read(name, offset, length, done)
+    name === `${ids[0]}.backup`
+      ? done(codedError('ENOENT', name), Buffer.alloc(0))
+      : read(name, offset, length, done)
   cleanUp(null)
   assert.deepEqual(names(), before)
 })
