@@ -45,7 +45,7 @@ export class CommandContext {
   /** Everything that is stored, as this command sees it. */
   readonly rows: Rows
   readonly meter = new CostMeter()
-  readonly work = new Work()
+  readonly work = new Work(this.meter)
   readonly collections: CollectionIds
   readonly #runInner: RunInner
   /** For scripts, which call commands by name. */
@@ -286,7 +286,7 @@ export class CommandContext {
     this.#pad.begin()
     this.rows.begin(options.writable)
     this.meter.begin(this.isMetered)
-    this.work.begin(options.work)
+    this.work.begin(options.work, this.isMetered)
     this.readBytes = 0
     this.scannedBytes = 0
     this.isOwn = options.isOwn

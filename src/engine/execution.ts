@@ -3,7 +3,7 @@
 import type { CommandSpec, DecodedCommand } from '../protocol/commands.ts'
 import type { AclRules } from './accounts/acl/rules.ts'
 import type { CommandContext } from './context.ts'
-import type { WorkKind } from './state/work.ts'
+import type { WorkKind } from './state/legacy-limits.ts'
 
 /**
  * Executes one command; the reply is RESP3 bytes (protocol/reply.ts). A reply that is an error changed

@@ -51,3 +51,5 @@ export const ORDERS_LEVEL = 8
 export const LEASES_LEVEL = 9
 /** From this level on the cost meter (protocol/cost-meter.ts) limits what one command may do. */
 export const COST_METER_LEVEL = 10
+/** From this level on BYLEX ranges compare members as Redis does when their scores differ. */
+export const MIXED_LEX_LEVEL = 10

@@ -23,14 +23,17 @@ export function runInner(context: CommandContext, command: DecodedCommand): Buff
   if (!isClients) return NOT_IN_TRANSACTION
   context.spec = row
   context.database = command.database
-  context.work.next()
-  return execute(context, row, command.args)
+  context.work.legacy?.nextCommand()
+  const reply = execute(context, row, command.args)
+  context.work.endInner(reply)
+  return reply
 }
 
 export function execute(context: CommandContext, row: CommandRow, args: readonly Buffer[]): Buffer {
   if (!hasArity(row, args.length)) return wrongArity(row)
   if (context.growthRefused && grows(row, args)) return DISK_FULL
   if (context.entryIsFull && writesRecords(row)) return ENTRY_FULL
+  if (row.group !== 'internal') context.work.command(args)
   const staged = context.staged
   if (row.isTaking && context.engineLevel >= ORDERS_LEVEL) context.isTaking = true
   const reply = row.execute(context, args)

@@ -108,15 +108,8 @@ export const limits = {
   scanCursors: 16_384,
   /** Keys that one page of SCAN looks at, whatever COUNT says. */
   scanRows: 1_000,
-  /** Rows of collections, and of ranges, that one command looks at or changes; the same of a transaction or script. */
-  commandRows: 16_384,
-  transactionRows: 65_536,
-  /** Entries of collections that one command adds, changes or removes, or draws with repetition. */
+  /** Entries that RESTORE reads, that XREAD gives of several streams, or that a command draws with repetition. */
   commandEntries: 65_536,
-  /** Entries of collections that one command, transaction or script goes through or looks for. */
-  commandLookups: 4 * 1024 * 1024,
-  /** Members that ZUNION and its like, a search for places or SORT hold at once; each takes some 400 bytes of heap. */
-  gatheredMembers: 262_144,
   /** The reply of MGET, and of all commands of one transaction, in bytes. */
   multipleReplyBytes: 256 * MiB,
   /** The text of a script, in bytes. */

@@ -12,12 +12,20 @@ export const FRAME_BYTES = 8
 /** Shorter strings are copied faster byte by byte. */
 const SHORT_BYTES = 24
 
+/** Is told of memory before it is allocated, and throws to refuse it. */
+export interface Allocations {
+  allocate(bytes: number): void
+}
+
 export class ReplyWriter {
+  readonly #allocations: Allocations | null
   #bytes: Buffer
   #size = 0
 
   /** `bytes`: about what it will take, or less. */
-  constructor(bytes: number) {
+  constructor(bytes: number, allocations: Allocations | null = null) {
+    this.#allocations = allocations
+    allocations?.allocate(bytes + HEADER_BYTES)
     this.#bytes = Buffer.allocUnsafe(bytes + HEADER_BYTES)
   }
 
@@ -90,7 +98,9 @@ export class ReplyWriter {
   #reserve(bytes: number): void {
     const needed = this.#size + bytes
     if (needed <= this.#bytes.length) return
-    const grown = Buffer.allocUnsafe(Math.max(needed, 2 * this.#bytes.length))
+    const capacity = Math.max(needed, 2 * this.#bytes.length)
+    this.#allocations?.allocate(capacity - this.#bytes.length)
+    const grown = Buffer.allocUnsafe(capacity)
     this.#bytes.copy(grown, 0, 0, this.#size)
     this.#bytes = grown
   }

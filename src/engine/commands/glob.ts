@@ -4,6 +4,8 @@
  * class ends with the pattern, and nothing but an empty pattern matches an empty text.
  */
 
+import type { CostMeter } from '../../protocol/cost-meter.ts'
+
 const STAR = 0x2a
 const QUESTION = 0x3f
 const OPEN = 0x5b
@@ -14,7 +16,17 @@ const MINUS = 0x2d
 /** Stars that are tried inside one another; beyond it nothing matches. */
 const NESTING_MAX = 1000
 
+/** Steps are charged in groups of about this many, and each costs this much. */
+const STEPS_PER_CHARGE = 4_096
+const STEP_PRICE = 8
+
+/** Throws to end a match that costs too much: its time grows with the product of both lengths. */
+export type MatchMeter = Pick<CostMeter, 'charge'>
+
 interface Search {
+  readonly meter: MatchMeter | null
+  /** Bytes of the pattern that were visited and not charged yet. */
+  steps: number
   readonly pattern: Buffer
   readonly text: Buffer
   /**
@@ -24,8 +36,16 @@ interface Search {
 }
 
 /** Whether all of `text` matches; upper and lower case differ. */
-export function globMatches(pattern: Buffer, text: Buffer): boolean {
-  return matchFrom({ pattern, text, exhausted: false }, 0, 0, 0)
+export function globMatches(pattern: Buffer, text: Buffer, meter: MatchMeter | null = null): boolean {
+  const search = { meter, steps: 0, pattern, text, exhausted: false }
+  const matches = matchFrom(search, 0, 0, 0)
+  charge(search)
+  return matches
+}
+
+function charge(search: Search): void {
+  search.meter?.charge(search.steps * STEP_PRICE)
+  search.steps = 0
 }
 
 function matchFrom(search: Search, patternStart: number, textStart: number, nesting: number): boolean {
@@ -34,10 +54,11 @@ function matchFrom(search: Search, patternStart: number, textStart: number, nest
   let p = patternStart
   let t = textStart
   while (p < pattern.length && t < text.length) {
+    if (++search.steps > STEPS_PER_CHARGE) charge(search)
     const byte = pattern[p] as number
     if (byte === STAR) return matchStar(search, p, t, nesting)
     if (byte === OPEN) {
-      const end = matchClass(pattern, p, text[t] as number)
+      const end = matchClass(search, p, text[t] as number)
       if (end < 0) return false
       p = end
     } else if (byte === QUESTION) {
@@ -48,7 +69,7 @@ function matchFrom(search: Search, patternStart: number, textStart: number, nest
       p++
     }
     t++
-    if (t === text.length) while (pattern[p] === STAR) p++
+    if (t === text.length) for (; pattern[p] === STAR; p++) search.steps++
   }
   return p >= pattern.length && t === text.length
 }
@@ -60,7 +81,7 @@ function matchFrom(search: Search, patternStart: number, textStart: number, nest
 function matchStar(search: Search, star: number, textStart: number, nesting: number): boolean {
   const { pattern, text } = search
   let p = star
-  while (pattern[p + 1] === STAR) p++
+  for (; pattern[p + 1] === STAR; p++) search.steps++
   if (p + 1 === pattern.length) return true
   for (let t = textStart; t < text.length; t++) {
     if (matchFrom(search, p + 1, t, nesting + 1)) return true
@@ -74,7 +95,8 @@ function matchStar(search: Search, star: number, textStart: number, nesting: num
  * The class whose '[' is at `open`, against one byte: the offset behind the class, or -1 when it does not
  * match.
  */
-function matchClass(pattern: Buffer, open: number, byte: number): number {
+function matchClass(search: Search, open: number, byte: number): number {
+  const { pattern } = search
   let p = open + 1
   const negated = pattern[p] === CARET
   if (negated) p++
@@ -92,6 +114,7 @@ function matchClass(pattern: Buffer, open: number, byte: number): number {
     }
     p++
   }
+  search.steps += p - open
   if (found === negated) return -1
   return Math.min(p + 1, pattern.length)
 }

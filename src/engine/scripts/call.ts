@@ -145,11 +145,11 @@ function unknown({ context }: ScriptRun, [name, sub]: readonly Buffer[]): string
 function counted(run: ScriptRun, spec: CommandSpec, args: readonly Buffer[]): Buffer {
   const { context, machine } = run
   const before = context.scannedBytes
-  const { lookups } = context.work
+  const lookups = context.work.legacy?.visited ?? 0
   const reply = inner(run, spec, args)
   machine.work(context.scannedBytes - before)
   // One takes about as long as a step.
-  machine.spend(context.work.lookups - lookups)
+  machine.spend((context.work.legacy?.visited ?? 0) - lookups)
   return reply
 }
 

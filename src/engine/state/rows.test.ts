@@ -2,9 +2,10 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
-import { limits } from '../../protocol/limits.ts'
+import { CostMeter } from '../../protocol/cost-meter.ts'
 import { MapStore } from '../../testing/storage/map-store.ts'
 import { CommandAborted } from './abort.ts'
+import { LEGACY_LIMITS } from './legacy-limits.ts'
 import { Rows } from './rows.ts'
 import { Work } from './work.ts'
 
@@ -14,8 +15,8 @@ const VALUE = Buffer.from('x')
 const key = fc.integer({ min: 10, max: 59 }).map(String)
 
 function begin(store: MapStore): Rows {
-  const work = new Work()
-  work.begin('transaction')
+  const work = new Work(new CostMeter())
+  work.begin('transaction', false)
   const rows = new Rows(store, work)
   rows.begin(true)
   return rows
@@ -64,7 +65,7 @@ test('C13: a range reads no more than it gives, however much was put; what was d
     rows.put(name, null)
     rows.put(`${name}+`, null)
   }
-  const passes = Math.floor(limits.transactionRows / names.length)
+  const passes = Math.floor(LEGACY_LIMITS.transactionRows / names.length)
   assert.throws(() => {
     for (let i = 0; i < passes; i++) assert.equal(rows.range('1', '2', 10, 1).length, 0)
   }, CommandAborted)

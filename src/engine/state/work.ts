@@ -1,75 +1,162 @@
 /**
- * C13: how many rows and entries of collections one command may look at or change, so that no command holds up every
- * replica for long. The numbers follow from the state and the command alone: all replicas refuse alike.
+ * The prices of what Redis commands do, charged to the cost meter before the work (C13). Reading and writing stored rows
+ * is charged by rows.ts. Prices are measured nanoseconds; `npm run bench:cost` compares them with CPU time. They decide
+ * which commands are refused, so they change only with the cluster version.
  */
-import { limits } from '../../protocol/limits.ts'
-import { errorCodeReply } from '../../protocol/reply.ts'
-import type { WorkSize } from '../commands/command.ts'
-import { CommandAborted } from './abort.ts'
 
-const WAY_ON = 'nothing was changed: take smaller steps, or go through it with SCAN, HSCAN or SSCAN'
+import { HASHED_LENGTH_MAX, mapKey } from '../../lib/map-key.ts'
+import type { CostMeter } from '../../protocol/cost-meter.ts'
+import { ReplyWriter } from '../../protocol/reply-writer.ts'
+import { LegacyLimits, type WorkKind } from './legacy-limits.ts'
 
-/** plain: a read by itself, which no other replica runs. */
-export type WorkKind = 'plain' | 'command' | 'transaction'
+export const PRICE = {
+  /** A command, each of its arguments, and each byte of them. */
+  command: 1_500,
+  argument: 400,
+  argumentByte: 1,
+  /** A byte that native code copies or compares, and one that a JavaScript loop visits. */
+  copiedByte: 0.5,
+  scannedByte: 3,
+  digestedByte: 12,
+  /** An entry of a collection that is visited, and one that is added, changed or removed. */
+  visitedEntry: 50,
+  changedEntry: 600,
+  /** An entry that a search passes over in its record, bucket or node. */
+  skippedEntry: 8,
+  /** Splitting a bucket; passing through a node of an order; rewriting one. */
+  splitBucket: 5_000,
+  visitedNode: 600,
+  changedNode: 1_500,
+  /** One random choice of a member. */
+  draw: 400,
+  /** A small object or buffer that outlives its loop, with its share of garbage collection. */
+  object: 250,
+  /** One comparison of a sort, without the bytes compared. */
+  comparison: 100,
+  /** Parsing or printing a double that is not an integer. */
+  double: 3_000,
+  /** Computing a position and its distance; printing them. */
+  place: 1_500,
+  printedPlace: 8_000,
+  /** An operand of INCRBYFLOAT, and one with an exponent or many digits, all of which are computed. */
+  floatOperand: 8_000,
+  largeFloatOperand: 400_000,
+} as const
 
-/** The cluster's own commands, and DEL and its like, which leave rows for later, look at few. */
-export function workOf({ work }: { readonly work: WorkSize }, writable: boolean): WorkKind {
-  if (work === 'others') return 'transaction'
-  return writable ? 'command' : 'plain'
-}
-
-/** Refuses what would hold too many members at once, plain reads too: a large collection does not fit into the heap. */
-export function assureRoomFor(members: number): void {
-  if (members > limits.gatheredMembers) throw new CommandAborted(tooMany(limits.gatheredMembers, 'members'))
-}
+/** The heap that a view of a buffer takes, and a member with its score and its slot in a map. */
+export const VIEW_BYTES = 120
+const MEMBER_BYTES = 400
 
 export class Work {
-  #rowsMax = Number.POSITIVE_INFINITY
-  #entriesMax = Number.POSITIVE_INFINITY
-  #rows = 0
-  #entries = 0
-  #lookupsMax = Number.POSITIVE_INFINITY
-  /** Entries that were gone through or looked for since the command began. */
-  lookups = 0
+  readonly #meter: CostMeter
+  /** Null from COST_METER_LEVEL on. */
+  legacy: LegacyLimits | null = null
+  /** Memory that is garbage once the current command of a transaction or script ends. */
+  #temporaryBytes = 0
+  #gatheredBytes = 0
 
-  /** A command begins. */
-  begin(kind: WorkKind): void {
-    this.#rows = 0
-    this.#entries = 0
-    this.#rowsMax = kind === 'transaction' ? limits.transactionRows : limits.commandRows
-    if (kind === 'plain') this.#rowsMax = Number.POSITIVE_INFINITY
-    this.#entriesMax = kind === 'plain' ? Number.POSITIVE_INFINITY : limits.commandEntries
-    this.#lookupsMax = kind === 'plain' ? Number.POSITIVE_INFINITY : limits.commandLookups
-    this.lookups = 0
+  constructor(meter: CostMeter) {
+    this.#meter = meter
   }
 
-  /** One more command of a transaction or script: entries are counted for each. */
-  next(): void {
-    this.#entries = 0
+  begin(kind: WorkKind, isMetered: boolean): void {
+    this.legacy = isMetered ? null : new LegacyLimits(kind)
+    this.#temporaryBytes = 0
+    this.#gatheredBytes = 0
   }
 
+  /** Parsing the arguments of a client's command. */
+  command(args: readonly Buffer[]): void {
+    let bytes = 0
+    for (const { length } of args) bytes += length
+    this.charge(PRICE.command + args.length * PRICE.argument + bytes * PRICE.argumentByte)
+  }
+
+  /** A command of a transaction or script has ended; whoever keeps its reply holds those bytes. */
+  endInner(reply: Buffer): void {
+    this.#meter.release(this.#temporaryBytes)
+    this.#temporaryBytes = 0
+    this.#gatheredBytes = 0
+    this.copy(reply.length)
+  }
+
+  charge(units: number): void {
+    this.#meter.charge(units)
+  }
+
+  copy(bytes: number): void {
+    this.#meter.charge(bytes * PRICE.copiedByte)
+  }
+
+  scan(bytes: number): void {
+    this.#meter.charge(bytes * PRICE.scannedByte)
+  }
+
+  /** Memory that the current command needs until it ends. */
+  hold(bytes: number): void {
+    this.#temporaryBytes += bytes
+    this.#meter.hold(bytes)
+  }
+
+  /** A new buffer that is filled by copying. */
+  allocate(bytes: number): void {
+    this.hold(bytes)
+    this.copy(bytes)
+  }
+
+  /** Small objects or views that live until the command ends. */
+  objects(count: number): void {
+    this.hold(count * VIEW_BYTES)
+    this.charge(count * PRICE.object)
+  }
+
+  /** The command holds `members` at once. Only the largest number counts, since earlier lists are garbage by then. */
+  gather(members: number, bytesEach: number = MEMBER_BYTES): void {
+    const more = members * bytesEach - this.#gatheredBytes
+    if (more <= 0) return
+    this.#gatheredBytes += more
+    this.hold(more)
+  }
+
+  /** The same for commands that had a limit on members before the cost meter. */
+  assureRoomFor(members: number): void {
+    this.legacy?.gather(members)
+    this.gather(members)
+  }
+
+  /** The key under which a Map or Set finds a name. */
+  keyOf(name: Buffer): string {
+    this.charge(
+      PRICE.object + name.length * (name.length > HASHED_LENGTH_MAX ? PRICE.digestedByte : PRICE.scannedByte),
+    )
+    return mapKey(name)
+  }
+
+  /** Sorting `count` items that are compared by `bytes` in all. */
+  sort(count: number, bytes: number): void {
+    const rounds = 32 - Math.clz32(count)
+    this.charge(rounds * (count * PRICE.comparison + bytes / 8))
+  }
+
+  /** A writer that charges each buffer that it allocates. It must not be used after the command has ended. */
+  replyWriter(bytes: number): ReplyWriter {
+    return new ReplyWriter(bytes, this)
+  }
+
+  /** Rows of collections and ranges. */
   rows(count: number): void {
-    this.#rows += count
-    if (this.#rows > this.#rowsMax) throw new CommandAborted(tooMany(this.#rowsMax, 'rows'))
+    this.legacy?.rows(count)
   }
 
+  /** Entries that are visited or looked up. */
   look(entries: number): void {
-    this.lookups += entries
-    if (this.lookups > this.#lookupsMax) throw new CommandAborted(tooMany(this.#lookupsMax, 'entries'))
+    this.legacy?.visit(entries)
+    this.charge(entries * PRICE.visitedEntry)
   }
 
+  /** Entries that are added, changed or removed. */
   entries(count: number): void {
-    this.expect(count)
-    this.#entries += count
+    this.legacy?.change(count)
+    this.charge(count * PRICE.changedEntry)
   }
-
-  /** Refuses at once what will change so many more entries. */
-  expect(entries: number): void {
-    if (this.#entries + entries <= this.#entriesMax) return
-    throw new CommandAborted(tooMany(this.#entriesMax, 'entries'))
-  }
-}
-
-function tooMany(limit: number, what: string): Buffer {
-  return errorCodeReply('TOO_LARGE', `more than ${limit} ${what} in one step; ${WAY_ON}`)
 }

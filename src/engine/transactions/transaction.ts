@@ -37,6 +37,8 @@ function execute(context: CommandContext, args: readonly Buffer[]): Buffer {
     const reply = context.runInner(command)
     bytes += reply.length
     if (bytes > limits.multipleReplyBytes) throw new CommandAborted(TOO_LARGE)
+    // The reply, and its copy in that of the transaction.
+    context.meter.hold(2 * reply.length)
     return reply
   })
   effects.place = 0

@@ -5,7 +5,6 @@
 import type { ByteReader } from '../../../lib/byte-reader.ts'
 import type { ByteWriter } from '../../../lib/byte-writer.ts'
 import { HalfSipHash } from '../../../lib/half-sip-hash.ts'
-import { limits } from '../../../protocol/limits.ts'
 
 const SALT_SIZE = 8
 
@@ -47,7 +46,7 @@ const SHAPE: Shape = {
   anewBytes: 256 * 1024,
   elementBytes: 96,
   streamEntryBytes: 256,
-  turnRows: limits.commandRows,
+  turnRows: 16_384,
 }
 
 export class CollectionIds {

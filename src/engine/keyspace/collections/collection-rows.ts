@@ -33,6 +33,10 @@ export class CollectionRows {
     this.#storedId = head.id
   }
 
+  get work(): Work {
+    return this.#host.work
+  }
+
   /** All of them, buckets first. */
   get range(): KeyRange {
     const prefix = collectionPrefix(this.#physicalDatabase, this.takeId())

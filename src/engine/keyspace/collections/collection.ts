@@ -6,6 +6,7 @@ import { assert, must } from '../../../lib/assert.ts'
 import { WRONG_TYPE } from '../../commands/arguments.ts'
 import type { CommandContext } from '../../context.ts'
 import type { NoticeClass } from '../../effects/notice-classes.ts'
+import type { Work } from '../../state/work.ts'
 import { type KeyRecord, RecordType } from '../records.ts'
 import { CollectionRows } from './collection-rows.ts'
 import { Dictionary } from './dictionary.ts'
@@ -37,6 +38,8 @@ const NOTICES: Readonly<Record<CollectionType, NoticeClass>> = {
   [RecordType.stream]: 't',
 }
 
+/** Its head, rows, dictionary or order, and their maps. */
+const OBJECTS_PER_COLLECTION = 6
 const NOTHING = Buffer.alloc(0)
 
 export class Collection {
@@ -51,6 +54,7 @@ export class Collection {
 
   /** Of the current database. `record` is that of the key; null = the collection is new. */
   constructor(context: CommandContext, key: Buffer, type: CollectionType, record: KeyRecord | null) {
+    context.work.objects(OBJECTS_PER_COLLECTION)
     this.#context = context
     this.key = key
     this.type = type
@@ -59,6 +63,10 @@ export class Collection {
     const { elementBytes, streamEntryBytes } = context.collections.shape
     const inlineBytes = type === RecordType.stream ? streamEntryBytes : elementBytes
     this.rows = new CollectionRows(context, context.databases.idOf(context.database), this.head, inlineBytes)
+  }
+
+  get work(): Work {
+    return this.#context.work
   }
 
   /** Of hashes, sets, and sorted sets whose entries are rows. */

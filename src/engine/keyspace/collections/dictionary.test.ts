@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { type Random, SeededRandom } from '../../../lib/random.ts'
+import { CostMeter } from '../../../protocol/cost-meter.ts'
 import { MapStore, MISS } from '../../../testing/storage/map-store.ts'
 import { Rows } from '../../state/rows.ts'
 import { Work } from '../../state/work.ts'
@@ -26,7 +27,7 @@ const SHAPE = { smallBytes: 60, splitBytes: 48, joinBytes: 16, entryBytes: 32, t
 /** One collection, whose commands each begin with what the last one wrote. */
 class Fixture {
   readonly store = new MapStore({ random: new SeededRandom(3) })
-  readonly work = new Work()
+  readonly work = new Work(new CostMeter())
   readonly host: CollectionHost = {
     rows: new Rows(this.store, this.work),
     work: this.work,
@@ -221,7 +222,7 @@ test('many names are found in small entries without a walk for each, also behind
       return at
     },
   }
-  const work = new Work()
+  const work = new Work(new CostMeter())
   const host = { rows: new Rows(new MapStore(), work), work, collections: new CollectionIds() }
   const head = newHead(RecordType.hash)
   const names = new Dictionary(head, new CollectionRows(host, 1, head), form, host.collections, work)

@@ -6,9 +6,9 @@
  * Load is the sum of what the entries take, long ones counted for less. Entries stand in the order in which they came,
  * changed ones in their place. An empty bucket has no row.
  */
-import { type ByteString, toByteString } from '../../../lib/bytes.ts'
+import type { ByteString } from '../../../lib/bytes.ts'
 import { varintSize } from '../../../lib/varint.ts'
-import type { Work } from '../../state/work.ts'
+import { PRICE, type Work } from '../../state/work.ts'
 import type { CollectionIds } from './collection-ids.ts'
 import type { CollectionRows } from './collection-rows.ts'
 import {
@@ -40,6 +40,8 @@ const BUCKETS_PER_NAME = 10
 const DRAWN_TOGETHER = 4_096
 /** So many names to look for are worth an index of small entries, each of which is gone through otherwise. */
 const INDEXED_FROM = 32
+/** What a bucket of short names takes. */
+const BUCKET_BYTES = 384
 const NOTHING = Buffer.alloc(0)
 
 export class Dictionary {
@@ -74,7 +76,7 @@ export class Dictionary {
   get(name: Buffer): Buffer | null {
     const entries = this.#head.entries ?? this.#bucket(this.#numberOf(name)).entries
     const isIndexed = entries === this.#indexed
-    const at = isIndexed ? (this.#places.get(toByteString(name)) ?? -1) : findEntry(entries, name, this.#form)
+    const at = isIndexed ? (this.#places.get(this.#work.keyOf(name)) ?? -1) : this.#find(entries, name)
     return at < 0 ? null : this.#rest(entries, at, name)
   }
 
@@ -92,7 +94,7 @@ export class Dictionary {
     this.#work.entries(1)
     const bucket = this.#head.entries === null ? this.#bucket(this.#numberOf(name)) : null
     const entries = bucket?.entries ?? (this.#head.entries as Buffer)
-    const at = findEntry(entries, name, this.#form)
+    const at = this.#find(entries, name)
     const before = at < 0 ? null : this.#rest(entries, at, name)
     const rest = next(before)
     if (before?.equals(rest)) return before
@@ -120,6 +122,7 @@ export class Dictionary {
       this.set(name, rest)
       return
     }
+    this.#work.charge(this.#head.members * PRICE.visitedEntry)
     let place = 0
     while (place < entries.length) {
       const { nameAt, nameEnd } = nameIn(entries, place)
@@ -149,7 +152,7 @@ export class Dictionary {
     this.#work.entries(1)
     const { entries } = this.#head
     if (entries === null) return this.#deleteFromBucket(name)
-    const at = findEntry(entries, name, this.#form)
+    const at = this.#find(entries, name)
     if (at < 0) return null
     const before = this.#rest(entries, at, name)
     this.#head.entries = replaced(entries, at, name, before, NOTHING)
@@ -175,6 +178,7 @@ export class Dictionary {
     const { entries, buckets, members } = this.#head
     this.#work.look(Math.min(count, members))
     if (entries !== null) {
+      this.#work.charge(members * PRICE.visitedEntry)
       eachEntry(entries, this.#form, visit)
       return 0
     }
@@ -183,6 +187,7 @@ export class Dictionary {
     let found = 0
     for (let looked = 0; looked < count * BUCKETS_PER_NAME && found < count; looked++) {
       const bucket = this.#bucket(bucketOf(reverseBits(at), buckets))
+      this.#work.scan(bucket.entries.length)
       const from = at
       eachEntry(bucket.entries, this.#form, (all, nameAt, nameEnd, end) => {
         // A bucket that was two: its first half was told.
@@ -204,6 +209,7 @@ export class Dictionary {
     const places = 3 * Math.ceil(members / buckets) + 3
     for (let left = count; left > 0; ) {
       // One in three or four holds a name: so most names cost one miss.
+      this.#work.charge(3 * Math.min(left, DRAWN_TOGETHER) * PRICE.draw)
       const drawn = Array.from({ length: 3 * Math.min(left, DRAWN_TOGETHER) }, () => {
         return { number: next() % buckets, place: next() % places }
       })
@@ -224,9 +230,22 @@ export class Dictionary {
     this.#buckets.clear()
   }
 
+  #find(entries: Buffer, name: Buffer): number {
+    this.#chargeSearch(entries)
+    return findEntry(entries, name, this.#form)
+  }
+
+  /** Going through the entries of the record, or of one bucket. */
+  #chargeSearch(entries: Buffer): void {
+    const count =
+      entries === this.#head.entries ? this.#head.members : Math.min(entries.length, BUCKET_BYTES) / 4
+    this.#work.charge(PRICE.object + count * PRICE.skippedEntry + entries.length)
+  }
+
   #indexSmall(entries: Buffer): void {
     if (entries === this.#indexed) return
     this.#work.look(this.#head.members)
+    this.#work.objects(this.#head.members)
     this.#indexed = entries
     this.#places = new Map()
     let start = 0
@@ -243,7 +262,7 @@ export class Dictionary {
 
   #deleteFromBucket(name: Buffer): Buffer | null {
     const bucket = this.#bucket(this.#numberOf(name))
-    const at = findEntry(bucket.entries, name, this.#form)
+    const at = this.#find(bucket.entries, name)
     if (at < 0) return null
     const before = this.#rest(bucket.entries, at, name)
     this.#change(bucket, replaced(bucket.entries, at, name, before, NOTHING))
@@ -258,6 +277,7 @@ export class Dictionary {
   #split(): void {
     const number = this.#head.buckets++
     const from = this.#bucket(partnerOf(number))
+    this.#work.charge(PRICE.splitBucket + from.entries.length * PRICE.scannedByte)
     const stay: Buffer[] = []
     const go: Buffer[] = []
     eachEntry(from.entries, this.#form, (all, nameAt, nameEnd, end) => {
@@ -284,6 +304,9 @@ export class Dictionary {
   /** About two thirds full each. */
   #toRows(entries: Buffer): void {
     const head = this.#head
+    this.#work.objects(head.members)
+    this.#work.hold(2 * entries.length)
+    this.#work.scan(entries.length)
     head.load = 0
     eachEntry(entries, this.#form, (_all, nameAt, _nameEnd, end) => {
       head.load += this.#loadOf(end - nameAt)
@@ -307,6 +330,7 @@ export class Dictionary {
   }
 
   #numberOf(name: Buffer): number {
+    this.#work.charge(PRICE.visitedEntry + name.length * PRICE.scannedByte)
     return bucketOf(this.#ids.hash.hash(name), this.#head.buckets)
   }
 
@@ -323,12 +347,15 @@ export class Dictionary {
   }
 
   #keep(number: number, row: Buffer | null): Bucket {
+    this.#work.objects(1)
     const bucket = { entries: row ?? NOTHING, existed: row !== null, isChanged: false }
     this.#buckets.set(number, bucket)
     return bucket
   }
 
   #change(bucket: Bucket, entries: Buffer): void {
+    this.#work.copy(entries.length)
+    if (!bucket.isChanged) this.#work.hold(entries.length)
     bucket.entries = entries
     bucket.isChanged = true
   }
@@ -353,6 +380,7 @@ export class Dictionary {
   }
 
   #drawSmall(entries: Buffer, count: number, next: () => number, visit: VisitEntry): void {
+    this.#chargeSearch(entries)
     const starts: number[] = []
     for (let at = 0; at < entries.length; at = visitEntry(entries, at, this.#form, null)) starts.push(at)
     for (let left = count; left > 0; left--) {

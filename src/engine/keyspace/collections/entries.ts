@@ -236,6 +236,7 @@ export function textOf(rows: CollectionRows, entries: Buffer, at: number): Buffe
 
 /** The same of many entries, whose texts begin `at` bytes behind their start: what is not in memory is one miss. */
 export function textsOf(rows: CollectionRows, entries: readonly Buffer[], at: number): Buffer[] {
+  rows.work.objects(entries.length)
   const texts = entries.map((entry) => readText(entry, at))
   const long = texts.filter(({ bytes }) => bytes === null)
   const values = rows.getAll(

@@ -43,11 +43,12 @@ export function ranksReply(
 ): Buffer {
   const { start, count, isBackwards } = ranks
   const bytes = count === 0 ? 0 : (head.bytes / head.members + ENTRY_FRAME_BYTES) * count
-  const reply = new OrderReply(telling, frame, count, bytes)
   const isLong = head.root !== 0 && count > context.collections.shape.turnRows
   if (isLong && context.takesTurns && frame.isPart !== true) {
-    throw new LongOrderRead(head, rows, ranks, reply, telling)
+    throw new LongOrderRead(head, rows, ranks, new OrderReply(telling, frame, count, bytes, null), telling)
   }
+  context.work.charge(count * (telling.price ?? 0))
+  const reply = new OrderReply(telling, frame, count, bytes, context.work)
   if (isBackwards) order.eachBack(start + count - 1, count, reply.add)
   else order.each(start, count, reply.add)
   if (!reply.isTooLarge && reply.rows.length > 0) reply.fill(rows.getAll(RowKind.value, reply.rows))

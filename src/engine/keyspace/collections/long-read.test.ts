@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { must } from '../../../lib/assert.ts'
-import { limits } from '../../../protocol/limits.ts'
 import { EngineClient } from '../../../testing/engine/engine-client.ts'
+import { LEGACY_LIMITS } from '../../state/legacy-limits.ts'
 import { CollectionIds } from './collection-ids.ts'
 import type { LongOrderRead } from './long-order-read.ts'
 import { LongRead } from './long-read.ts'
@@ -104,7 +104,7 @@ test('C13: what a large list, sorted set or stream tells in slices is what it te
 test('C13: within a transaction a large one is refused by name', () => {
   const alone = { ...SHAPE, splitBytes: 10, joinBytes: 1 }
   const client = new EngineClient(undefined, undefined, undefined, new CollectionIds(alone))
-  const members = limits.transactionRows + 6_464
+  const members = LEGACY_LIMITS.transactionRows + 6_464
   for (let first = 0; first < members; first += 4_000) {
     client.run('SADD', 'set', ...Array.from({ length: 4_000 }, (_, i) => `member ${first + i}`))
   }

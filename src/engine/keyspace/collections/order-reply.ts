@@ -4,7 +4,7 @@
  */
 import { must } from '../../../lib/assert.ts'
 import { limits } from '../../../protocol/limits.ts'
-import { ReplyWriter } from '../../../protocol/reply-writer.ts'
+import { type Allocations, ReplyWriter } from '../../../protocol/reply-writer.ts'
 import { REPLY_TOO_LARGE } from '../../commands/arguments.ts'
 import { readText, rowOfText } from './entries.ts'
 import type { OrderForm } from './order-form.ts'
@@ -22,6 +22,8 @@ export interface Frame {
 /** How entries of one type stand in a reply. */
 export interface EntryTelling {
   readonly form: OrderForm
+  /** What writing an entry costs, beyond visiting and copying it. */
+  readonly price?: number
   /** The entry at `at`; `isLong`: all but its text, which comes behind it. */
   write(reply: ReplyWriter, entries: Buffer, at: number, isLong: boolean): void
   longText(text: Buffer): Buffer
@@ -35,6 +37,7 @@ export const NO_FRAME: Frame = { type: '*', before: NOTHING, after: NOTHING }
 
 export class OrderReply {
   readonly #telling: EntryTelling
+  readonly #allocations: Allocations | null
   readonly #after: Buffer
   readonly #pieces: Buffer[] = []
   #piece: ReplyWriter
@@ -44,11 +47,18 @@ export class OrderReply {
   #rows: number[] = []
   #places: number[] = []
 
-  /** `count` entries follow, which take `bytes`, about. */
-  constructor(telling: EntryTelling, { type, before, after }: Frame, count: number, bytes: number) {
+  /** `count` entries follow, which take `bytes`, about. `allocations` is null for a reply that is built in slices. */
+  constructor(
+    telling: EntryTelling,
+    { type, before, after }: Frame,
+    count: number,
+    bytes: number,
+    allocations: Allocations | null,
+  ) {
+    this.#allocations = allocations
     this.#telling = telling
     this.#after = after
-    this.#piece = new ReplyWriter(Math.min(Math.ceil(bytes), FIRST_BYTES_MAX))
+    this.#piece = new ReplyWriter(Math.min(Math.ceil(bytes), FIRST_BYTES_MAX), allocations)
     this.#piece.reply(before)
     this.#piece.header(type, count)
   }
@@ -73,14 +83,17 @@ export class OrderReply {
       this.#pieces.push(this.#piece.finish(), NOTHING)
       this.#rows.push(row)
       this.#places.push(this.#pieces.length - 1)
-      this.#piece = new ReplyWriter(LATER_BYTES)
+      this.#piece = new ReplyWriter(LATER_BYTES, this.#allocations)
     }
     return !this.isTooLarge
   }
 
   fill(values: readonly (Buffer | null)[]): void {
     for (const [i, place] of this.#places.entries()) {
-      this.#pieces[place] = this.#telling.longText(must(values[i], 'long value'))
+      const value = must(values[i], 'long value')
+      // Its piece, and its part of the whole reply.
+      this.#allocations?.allocate(2 * value.length)
+      this.#pieces[place] = this.#telling.longText(value)
     }
     this.#rows = []
     this.#places = []

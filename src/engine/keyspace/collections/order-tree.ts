@@ -3,6 +3,7 @@
  * its children (C8). A command changes nodes in memory; flush() writes each once. order-node.ts has the layout.
  */
 import { assert, must } from '../../../lib/assert.ts'
+import { PRICE } from '../../state/work.ts'
 import type { Shape } from './collection-ids.ts'
 import type { CollectionRows } from './collection-rows.ts'
 import { spliced } from './entries.ts'
@@ -243,6 +244,7 @@ export class OrderTree {
   #partsOf(node: Node, self: NewChild): readonly NewChild[] {
     const { nodeBytes, fullBytes } = this.#shape
     const { bytes } = node
+    this.#rows.work.charge(PRICE.changedNode + bytes.length)
     if (bytes.length === CONTENT_AT) return NONE
     if (bytes.length - CONTENT_AT <= nodeBytes) return [self]
     if (bytes[0] === 0) {
@@ -267,6 +269,8 @@ export class OrderTree {
   /** A leaf for each run; `known` is that of the run at `place`, whose entries may be others now. */
   #leavesOf(runs: readonly Run[], separator: Buffer, place: number, known: Node | null): NewChild[] {
     return runs.map(({ bytes, count }, i) => {
+      this.#rows.work.charge(PRICE.changedNode)
+      this.#rows.work.allocate(bytes.length)
       const leaf = Buffer.concat([LEAF, bytes])
       return {
         number: i === place && known !== null ? this.#set(known, leaf) : this.#newNode(leaf).number,
@@ -358,9 +362,10 @@ export class OrderTree {
   }
 
   #node(number: number): Node {
-    const known = this.#nodes.get(number)
-    if (known !== undefined) return known
-    return this.#keep(number, must(this.#rows.get(RowKind.node, number), 'node'), true)
+    const node =
+      this.#nodes.get(number) ?? this.#keep(number, must(this.#rows.get(RowKind.node, number), 'node'), true)
+    this.#rows.work.charge(PRICE.visitedNode + node.bytes.length)
+    return node
   }
 
   /** Reads all of them, together. */
@@ -378,6 +383,7 @@ export class OrderTree {
   }
 
   #keep(number: number, bytes: Buffer, existed: boolean): Node {
+    this.#rows.work.objects(1)
     const node = { number, bytes, existed, isChanged: false }
     this.#nodes.set(number, node)
     return node

@@ -4,8 +4,8 @@
  * tell where an entry belongs. A small sorted set is one end. Ranks count from 0. flush() writes what changed.
  */
 import { assert } from '../../../lib/assert.ts'
-import { limits } from '../../../protocol/limits.ts'
-import type { Work } from '../../state/work.ts'
+import { LEGACY_LIMITS } from '../../state/legacy-limits.ts'
+import { PRICE, type Work } from '../../state/work.ts'
 import type { CollectionIds } from './collection-ids.ts'
 import type { CollectionRows } from './collection-rows.ts'
 import { longText, rowOfText, spliced, textsOf } from './entries.ts'
@@ -208,6 +208,7 @@ export class Order {
 
   /** Entries whose key is below `key`, which may be the beginning of one. */
   countBelow(key: Buffer): number {
+    this.#chargeEnds()
     const { count } = entriesBelow(this.#form, this.#front.bytes, 0, key)
     if (count < this.#front.count) return count
     const behind = entriesBelow(this.#form, this.#back.bytes, 0, key).count
@@ -219,6 +220,7 @@ export class Order {
   add(entry: Buffer): void {
     const run = { bytes: entry, count: 1 }
     const key = keyOfEntry(this.#form, entry, 0)
+    this.#chargeEnds()
     this.#come(run)
     const front = entriesBelow(this.#form, this.#front.bytes, 0, key)
     const back = entriesBelow(this.#form, this.#back.bytes, 0, key)
@@ -275,6 +277,14 @@ export class Order {
 
   #openTree(length: number): OrderTree {
     return new OrderTree(this.#head, this.#rows, this.#form, this.#ids.shape, length)
+  }
+
+  /** A search by key goes through both ends. */
+  #chargeEnds(): void {
+    const entries = this.#front.count + this.#back.count
+    this.#work.charge(
+      PRICE.object + entries * PRICE.skippedEntry + this.#front.bytes.length + this.#back.bytes.length,
+    )
   }
 
   #isInFront(rank: number): boolean {
@@ -348,6 +358,7 @@ export class Order {
 
   #come({ bytes, count }: Run): void {
     if (!this.#form.isByText) this.#work.entries(count)
+    this.#work.copy(bytes.length)
     for (let at = 0; at < bytes.length; at = entryEnd(this.#form, bytes, at)) {
       this.#head.bytes += bytesOfEntry(this.#form, bytes, at)
     }
@@ -363,6 +374,7 @@ export class Order {
 
   /** C13: of ranks [from, to). Those in the tree count when their leaves are read, for a walk may end early. */
   #lookAtEnds(from: number, to: number): void {
+    this.#work.charge(Math.min(from, this.#front.count) * PRICE.skippedEntry)
     const treeAt = this.#front.count
     const inTree = Math.min(to, treeAt + this.#tree.length) - Math.max(from, treeAt)
     this.#work.look(to - from - Math.max(0, inTree))
@@ -374,12 +386,13 @@ export class Order {
     const { prefix, isByText } = this.#form
     const gone = parts.reduce((left, [from, to]) => left - (to - from), this.length)
     if (isByText || gone < anewFrom || gone < this.length / 2) return false
+    this.#work.objects(this.length - gone)
     const stays: Buffer[] = []
     const keep = (entries: Buffer, at: number, end: number) => stays.push(entries.subarray(at, end))
     for (const [from, to] of parts) this.each(from, to - from, keep)
     const long = stays.filter((entry) => rowOfText(entry, prefix) !== 0)
     // More than one command may delete can only go so.
-    const bytesMax = gone > limits.commandEntries ? 64 * anewBytes : anewBytes
+    const bytesMax = gone > LEGACY_LIMITS.changedEntries ? 64 * anewBytes : anewBytes
     if (long.reduce((sum, entry) => sum + bytesOfEntry(this.#form, entry, 0), 0) > bytesMax) return false
     const values = textsOf(this.#rows, long, prefix)
     this.clear()

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { SeededRandom } from '../../../lib/random.ts'
+import { CostMeter } from '../../../protocol/cost-meter.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { MapStore } from '../../../testing/storage/map-store.ts'
 import type { CommandContext } from '../../context.ts'
@@ -20,7 +21,7 @@ const SHAPE = { smallBytes: 60, splitBytes: 48, joinBytes: 16, entryBytes: 32, t
 /** A set of the numbers below `count`, and what draws need of a context. */
 function setOf(count: number): { context: CommandContext; set: Collection } {
   const random = new SeededRandom(count)
-  const work = new Work()
+  const work = new Work(new CostMeter())
   const host = {
     rows: new Rows(new MapStore(), work),
     work,

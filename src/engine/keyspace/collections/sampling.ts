@@ -6,6 +6,7 @@ import { limits } from '../../../protocol/limits.ts'
 import { errorCodeReply, errorReply } from '../../../protocol/reply.ts'
 import type { CommandContext } from '../../context.ts'
 import { CommandAborted } from '../../state/abort.ts'
+import { PRICE } from '../../state/work.ts'
 import type { Collection } from './collection.ts'
 import type { EntryPlace } from './entries.ts'
 
@@ -13,6 +14,8 @@ import type { EntryPlace } from './entries.ts'
 const MEMBERS_PER_DRAWN = 32
 /** Draws in vain, one behind the other, after which all are gone through: most of them are not there. */
 const VAIN_ROUNDS = 16
+/** The heap that an EntryPlace takes. */
+const PLACE_BYTES = 64
 
 /** The lowest count that there is, below 0. */
 export const COUNT_MIN = 1n - 2n ** 63n
@@ -61,7 +64,7 @@ export function drawDifferent(
   if (MEMBERS_PER_DRAWN * count < collection.head.members) {
     const seen = new Set<string>()
     const found = drawWhile(context, collection, count, (one) => {
-      const name = one.entries.toString('latin1', one.nameAt, one.nameEnd)
+      const name = context.work.keyOf(one.entries.subarray(one.nameAt, one.nameEnd))
       return !seen.has(name) && isThere(one) && seen.add(name).has(name)
     })
     if (found.length === count) return found
@@ -94,7 +97,9 @@ function drawWhile(
   return found
 }
 
-function allOf({ names }: Collection, isThere: IsThere): EntryPlace[] {
+function allOf({ head, names, work }: Collection, isThere: IsThere): EntryPlace[] {
+  work.gather(head.members, PLACE_BYTES)
+  work.charge(head.members * PRICE.object)
   const all: EntryPlace[] = []
   names.each((entries, nameAt, nameEnd, end) => {
     const one = { entries, nameAt, nameEnd, end }

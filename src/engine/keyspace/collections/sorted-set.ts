@@ -4,6 +4,8 @@
  */
 import { type ByteString, toByteString } from '../../../lib/bytes.ts'
 import type { CommandContext } from '../../context.ts'
+import { MIXED_LEX_LEVEL } from '../../level.ts'
+import { PRICE } from '../../state/work.ts'
 import { RecordType } from '../records.ts'
 import { Collection, openCollection } from './collection.ts'
 import { encodeEntry, findScored, nameIn, scoreBytes, scoreOf, textSize, writeText } from './entries.ts'
@@ -55,6 +57,7 @@ export class SortedSet {
     if (this.#head.entries === null) return this.collection.names.need(members)
     this.#context.work.look(members.length)
     if (members.length < INDEXED_FROM || this.#known !== null) return
+    this.#context.work.objects(this.length)
     const known = new Map<ByteString, number>()
     this.each(0, this.length, (member, score) => known.set(toByteString(member), score))
     this.#known = known
@@ -69,6 +72,7 @@ export class SortedSet {
     scoreAfter: (before: number | null, place: number) => number | null,
   ): void {
     if (this.#head.root === 0 || members.length < LEAVES_FROM) return
+    this.#context.work.objects(members.length)
     const keys = members.flatMap((member, place) => {
       const before = this.scoreOf(member)
       const after = scoreAfter(before, place)
@@ -85,6 +89,8 @@ export class SortedSet {
       const rest = this.collection.names.get(member)
       return rest === null ? null : scoreOf(rest, 0)
     }
+    const searched = this.#known === null ? this.length * PRICE.skippedEntry + this.#order.small.length : 0
+    this.#context.work.charge(PRICE.object + member.length + searched)
     if (this.#known !== null) return this.#known.get(toByteString(member)) ?? null
     const at = findScored(this.#order.small, member)
     return at < 0 ? null : scoreOf(this.#order.small, at)
@@ -106,6 +112,8 @@ export class SortedSet {
 
   /** Gives a new one all of its members, which differ and are in order, in one step. */
   fill(members: readonly { readonly member: Buffer; readonly score: number }[]): void {
+    this.#context.work.objects(members.length)
+    this.#context.work.allocate(2 * members.reduce((sum, { member }) => sum + member.length, 0))
     const entries = members.map(({ member, score }) => entryOf(member, scoreBytes(score)))
     this.#order.fill(Buffer.concat(entries), members.length)
     this.#growOut()
@@ -135,7 +143,13 @@ export class SortedSet {
     return this.#order.countBelow(isInclusive ? nextBytes(key) : key)
   }
 
-  /** The same by the bytes of members, while all have one score. */
+  /** Whether BYLEX ranges must be found by visiting members: the order is theirs only while all have one score. */
+  get isMixedForLex(): boolean {
+    if (this.length === 0 || this.#context.engineLevel < MIXED_LEX_LEVEL) return false
+    return scoreOf(this.#order.entryAt(0), 0) !== scoreOf(this.#order.entryAt(this.length - 1), 0)
+  }
+
+  /** The same as countBelow() by the bytes of members, while all have one score. */
   countBelowMember(member: Buffer, isInclusive: boolean): number {
     if (this.length === 0) return 0
     const score = this.#order.entryAt(0).subarray(0, SCORE_SIZE)
@@ -158,6 +172,7 @@ export class SortedSet {
     const { anewFrom } = this.#context.collections.shape
     if (to - rank >= anewFrom && to - rank >= this.length / 2) return this.#keepAnew(rank, to)
     if (this.#head.entries === null) {
+      this.#context.work.objects(to - rank)
       const members: Buffer[] = []
       this.each(rank, to - rank, (member) => members.push(member))
       this.need(members)
@@ -178,6 +193,7 @@ export class SortedSet {
 
   /** Deletes [from, to) by building what stays under another id. */
   #keepAnew(from: number, to: number): void {
+    this.#context.work.objects(this.length - (to - from))
     const stays: Buffer[] = []
     const keep = (entries: Buffer, at: number, end: number) => stays.push(entries.subarray(at, end))
     this.#order.each(0, from, keep)
@@ -191,6 +207,8 @@ export class SortedSet {
   #growOut(): void {
     const { small } = this.#order
     if (this.#head.entries === null || small.length <= this.#context.collections.shape.smallBytes) return
+    this.#context.work.charge(this.length * 3 * PRICE.object)
+    this.#context.work.allocate(2 * small.length)
     const entries: Buffer[] = []
     this.#order.each(0, this.length, (all, at) => {
       const { nameAt, nameEnd } = nameIn(all, at + SCORE_SIZE)

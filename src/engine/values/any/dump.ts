@@ -13,6 +13,7 @@ import { COLLECTIONS_LEVEL, DUMP_12_LEVEL } from '../../level.ts'
 import type { Field } from '../hash/fields.ts'
 import { STRING_BYTES_MAX, STRING_TOO_LONG } from '../string/strings.ts'
 import { DumpVersion, decodeDump, encodeDump, isDump } from './rdb/dump-form.ts'
+import { DUMP_BYTE_PRICE } from './rdb/rdb-reader.ts'
 import { putCollection, readWhole, type Whole } from './whole.ts'
 
 const FIRST_OPTION = 3
@@ -54,6 +55,8 @@ export function dump(context: CommandContext, args: readonly Buffer[]): Buffer {
   const bytes = bytesToTell(record)
   if (bytes > limits.requestBytes) return tooLarge(record)
   context.scannedBytes += bytes * CHECKSUM_WEIGHT
+  context.work.hold(2 * bytes)
+  context.work.charge(bytes * DUMP_BYTE_PRICE)
   const whole = readWhole(context, key, record)
   const toWall = (ms: number): number => context.wallTime.toWall(ms)
   const told: Whole = whole.type === 'hash' ? { ...whole, fields: timed(whole.fields, toWall) } : whole
@@ -77,8 +80,9 @@ export function restore(context: CommandContext, args: readonly Buffer[]): Buffe
   const ms = parseInteger(time)
   if (ms === null) return NOT_AN_INTEGER
   if (ms < 0) return INVALID_TTL
+  context.work.charge(payload.length * DUMP_BYTE_PRICE)
   if (!isDump(payload, context.engineLevel >= DUMP_12_LEVEL ? 12 : 11)) return WRONG_PAYLOAD
-  const whole = decodeDump(payload, context.engineLevel)
+  const whole = decodeDump(payload, context.engineLevel, context.work)
   if (Buffer.isBuffer(whole)) return whole
   if (whole.type === 'string' && whole.value.length > STRING_BYTES_MAX) return STRING_TOO_LONG
   const fromMs = options.absolute ? context.wallTime.offsetMs : context.nowMs
@@ -151,7 +155,7 @@ export const dumpCommands: readonly CommandRow[] = [
     does: 'grow',
     since: '2.6.0',
     summary: 'Makes a key from what DUMP gave.',
-    note: `every type, streams without consumer groups; at most ${grouped(limits.commandEntries)} entries, fewer when they are long`,
+    note: `every type, streams without consumer groups; at most ${grouped(limits.commandEntries)} entries`,
     uses: 'OW update',
     categories: ['@keyspace', '@write', '@slow', '@dangerous'],
     execute: restore,

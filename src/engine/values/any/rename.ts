@@ -1,5 +1,3 @@
-/** RENAME, RENAMENX, COPY and MOVE: a key's value and expiry in another place. */
-import { grouped } from '../../../lib/grouped.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { errorCodeReply, errorReply, integerReply, OK_REPLY } from '../../../protocol/reply.ts'
 import { databaseOf, optionWord, SYNTAX_ERROR } from '../../commands/arguments.ts'
@@ -103,7 +101,7 @@ function putInto(
 ): boolean {
   const isTaken = context.within(database, () => context.read(key) !== null)
   if (isTaken && !replace) return false
-  if (record.type !== RecordType.string) context.work.expect(membersOf(record.value))
+  if (record.type !== RecordType.string) context.work.legacy?.expectChanges(membersOf(record.value))
   // Rows say nothing of long elements, which every node would hold in its memory at once.
   if (hasOrder(record.type) && decodeHead(record.type, record.value).bytes > limits.entryWriteBytes) {
     throw new CommandAborted(TOO_LARGE)
@@ -118,8 +116,7 @@ function putInto(
   return true
 }
 
-/** Their rows are written anew. */
-const REBUILT = `collections have at most ${grouped(limits.commandEntries)} entries, fewer when they are long`
+const REBUILT = 'a collection is rewritten, within the [cost limit](#cost-limit)'
 
 export const renameCommands: readonly CommandRow[] = [
   command(115, 'rename', {

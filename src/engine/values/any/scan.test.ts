@@ -5,6 +5,7 @@ import { SeededRandom } from '../../../lib/random.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { EngineClient, type Word } from '../../../testing/engine/engine-client.ts'
 import { MapStore } from '../../../testing/storage/map-store.ts'
+import { LEGACY_LIMITS } from '../../state/legacy-limits.ts'
 import { CURSOR_END, encodePlace } from './scan.ts'
 
 /** Runs SCAN to its end; the pages' keys. */
@@ -160,7 +161,7 @@ describe('beside other commands', () => {
 
   test('C13: KEYS of more than a transaction looks at is refused by name, and nothing of it stays', () => {
     const client = new EngineClient()
-    for (let i = 0; i <= limits.transactionRows; i += 5_000) {
+    for (let i = 0; i <= LEGACY_LIMITS.transactionRows; i += 5_000) {
       const pairs = Array.from({ length: 5_000 }, (_, j) => [`k${i + j}`, 'x'])
       client.run('MSET', ...pairs.flat())
     }

@@ -4,7 +4,6 @@
  * them. What is there from the first page to the last is given exactly once.
  */
 import { type ByteString, fromByteString, readU32, toByteString, writeU32 } from '../../../lib/bytes.ts'
-import { grouped } from '../../../lib/grouped.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { arrayReply, bulkReply, NULL_REPLY, textReply } from '../../../protocol/reply.ts'
 import { type CommandRow, command } from '../../commands/command.ts'
@@ -14,6 +13,7 @@ import { INVALID_CURSOR, type Paging, parsePaging } from '../../keyspace/collect
 import { recordRange, userKeyOf } from '../../keyspace/keys.ts'
 import { KeyRecord, RECORD_HEADER_SIZE } from '../../keyspace/records.ts'
 import { FIRST_LEVEL, RANGES_LEVEL } from '../../level.ts'
+import { PRICE } from '../../state/work.ts'
 
 /** The first page, and the cursor that says that there is none behind. */
 export const CURSOR_END = '0'
@@ -51,6 +51,8 @@ function keys(context: CommandContext, [pattern]: readonly Buffer[]): Buffer {
   let from: ByteString | null = ''
   while (from !== null) {
     const page: Page = readPage(context, from, options)
+    context.work.objects(page.keys.length)
+    context.work.allocate(2 * page.keys.reduce((sum, { length }) => sum + length, 0))
     for (const key of page.keys) found.push(bulkReply(key))
     from = page.last === null ? null : `${toByteString(page.last)}\0`
   }
@@ -94,8 +96,9 @@ function readPage(context: CommandContext, from: ByteString, { count, pattern, t
   for (const { key, value } of rows) {
     const record = new KeyRecord(value)
     if (context.hides(record.expiresAt) || (type !== null && type !== record.typeName)) continue
+    context.work.charge(PRICE.object + key.length)
     const name = userKeyOf(key)
-    if (pattern === null || globMatches(pattern, name)) found.push(name)
+    if (pattern === null || globMatches(pattern, name, context.work)) found.push(name)
   }
   const last = rows[count - 1]
   return { keys: found, last: last === undefined ? null : userKeyOf(last.key) }
@@ -122,7 +125,7 @@ export const scanCommands: readonly CommandRow[] = [
     syntax: 'pattern:pattern',
     since: '1.0.0',
     summary: 'Lists the keys that match a pattern.',
-    note: `by itself read in pages: no single moment, but what stays there is listed exactly once; within \`MULTI\` and scripts one step, of ${grouped(limits.transactionRows)} keys at most`,
+    note: `by itself read in pages: no single moment, but what stays there is listed exactly once; within \`MULTI\` and scripts one step`,
     categories: ['@keyspace', '@read', '@slow', '@dangerous'],
     execute: keys,
   }),

@@ -64,7 +64,7 @@ function collectionOf(
     case 'list':
       return makeList(context, key, whole.elements, encoding)
     case 'sortedSet':
-      return makeSortedSet(context, key, inOrder([...whole.members]), encoding).collection
+      return makeSortedSet(context, key, inOrder(context.work, [...whole.members]), encoding).collection
     case 'stream':
       return makeStream(context, key, whole)
   }

@@ -19,6 +19,8 @@ const INVALID_TYPE = errorReply(
 )
 const INVALID_OVERFLOW = errorReply('ERR Invalid OVERFLOW type specified')
 const ONLY_GET = errorReply('ERR BITFIELD_RO only supports the GET subcommand')
+/** Fields are read and written bit by bit, as BigInts. */
+const OPERATION_PRICE = 6_000
 const HASH = 0x23
 /** Words of each operation, its name included. */
 const WORDS: Readonly<Record<string, number>> = { GET: 3, SET: 4, INCRBY: 4, OVERFLOW: 2 }
@@ -43,6 +45,7 @@ export const bitfield = command(305, 'bitfield', {
   execute: (context, args) => {
     const operations = parseOperations(args)
     if (Buffer.isBuffer(operations)) return operations
+    context.work.charge(operations.length * OPERATION_PRICE)
     const key = args[0] as Buffer
     const record = readString(context, key)
     if (Buffer.isBuffer(record)) return record
@@ -50,6 +53,7 @@ export const bitfield = command(305, 'bitfield', {
     const size = sizeWanted(operations)
     if (size === 0) return readAll(before, operations)
     if (size > STRING_BYTES_MAX) return STRING_TOO_LONG
+    context.work.allocate(Math.max(size, before.length))
     const after = grown(before, size)
     const replies = operations.map((operation) => run(after, operation))
     if (!after.equals(before)) {
@@ -70,6 +74,7 @@ export const bitfieldRo = command(306, 'bitfield_ro', {
   execute: (context, args) => {
     const operations = parseOperations(args)
     if (Buffer.isBuffer(operations)) return operations
+    context.work.charge(operations.length * OPERATION_PRICE)
     if (sizeWanted(operations) > 0) return ONLY_GET
     const record = readString(context, args[0] as Buffer)
     return Buffer.isBuffer(record) ? record : readAll(bytesOf(record), operations)

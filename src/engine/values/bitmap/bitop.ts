@@ -7,6 +7,7 @@ import { RecordType } from '../../keyspace/records.ts'
 import { bytesOf, grown, readString } from '../string/strings.ts'
 
 const FIRST_SOURCE = 2
+const BYTE_PRICE = 3
 const ONE_SOURCE = errorReply('ERR BITOP NOT must be called with a single source key.')
 
 /** Changes `into` by the bytes of a further source. */
@@ -45,9 +46,14 @@ export const bitop = command(304, 'bitop', {
       if (Buffer.isBuffer(record)) return record
       const bytes = bytesOf(record)
       context.scannedBytes += bytes.length
+      context.work.charge(bytes.length * BYTE_PRICE)
       sources.push(bytes)
     }
-    const result = combine === null ? inverted(sources[0] as Buffer) : combined(sources, combine)
+    const size = sources.reduce((most, source) => Math.max(most, source.length), 0)
+    context.work.allocate(size)
+    // AND clears what lies after each shorter source.
+    if (word === 'AND') context.work.copy((sources.length * size) / 8)
+    const result = combine === null ? inverted(sources[0] as Buffer) : combined(sources, size, combine)
     store(context, target, result)
     return integerReply(result.length)
   },
@@ -62,8 +68,7 @@ function store(context: CommandContext, target: Buffer, result: Buffer): void {
   }
 }
 
-function combined(sources: readonly Buffer[], combine: Combine): Buffer {
-  const size = sources.reduce((most, source) => Math.max(most, source.length), 0)
+function combined(sources: readonly Buffer[], size: number, combine: Combine): Buffer {
   const result = grown(sources[0] as Buffer, size)
   for (const source of sources.slice(1)) combine(result, source)
   return result

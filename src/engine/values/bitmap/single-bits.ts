@@ -17,6 +17,8 @@ import { BIT_OFFSET_OUT_OF_RANGE, bitAt, countBits, findBit, parseBitOffset } fr
 const NO_BIT = errorReply('ERR bit is not an integer or out of range')
 const NO_SEARCHED_BIT = errorReply('ERR The bit argument must be 1 or 0.')
 
+const SEARCHED_BITS = 8 * 1024
+
 /** A range of bytes or bits as clients give it; without an end it goes to the end of the string. */
 interface BitRange {
   readonly start: Integer
@@ -85,6 +87,7 @@ export const bitcount = command(302, 'bitcount', {
     if (range.end !== null && isReversed(range.start, range.end)) return integerReply(0)
     const { from, to } = bitSpan(range, bytes.length)
     context.scannedBytes += Math.max(to - from, 0) / 8
+    context.work.scan(Math.max(to - from, 0) / 8)
     return integerReply(countBits(bytes, from, to))
   },
 })
@@ -108,7 +111,13 @@ export const bitpos = command(303, 'bitpos', {
     if (record === null) return integerReply(bit === 0 ? 0 : -1)
     const bytes = record.value
     const { from, to } = bitSpan(range, bytes.length)
-    const found = findBit(bytes, bit, from, to)
+    let found = -1
+    // In parts, so that an early match is not charged for the rest.
+    for (let at = from; found < 0 && at < to; at += SEARCHED_BITS) {
+      const end = Math.min(at + SEARCHED_BITS, to)
+      context.work.scan((end - at) / 8)
+      found = findBit(bytes, bit, at, end)
+    }
     context.scannedBytes += Math.max((found < 0 ? to : found) - from, 0) / 8
     const isBehind = found < 0 && bit === 0 && range.end === null && from < to
     return integerReply(isBehind ? to : found)

@@ -1,5 +1,3 @@
-/** GEOSEARCH and GEOSEARCHSTORE: members within a circle or a box; and GEORADIUS, which came before them. */
-import { grouped } from '../../../lib/grouped.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { arrayReply, bulkReply, EMPTY_ARRAY_REPLY, integerReply } from '../../../protocol/reply.ts'
 import { REPLY_TOO_LARGE, refuseLongNames } from '../../commands/arguments.ts'
@@ -7,7 +5,7 @@ import { command } from '../../commands/command.ts'
 import type { CommandContext } from '../../context.ts'
 import { openSortedSet, type SortedSet } from '../../keyspace/collections/sorted-set.ts'
 import { ORDERS_LEVEL } from '../../level.ts'
-import { assureRoomFor } from '../../state/work.ts'
+import { PRICE } from '../../state/work.ts'
 import { bytesOf, inOrder, type Scored, storeMembers } from '../zset/members.ts'
 import { type Place, placeOfScore, scoresOf } from './cells.ts'
 import { parseRadius, parseSearch, placeOfMember, type Search } from './search-words.ts'
@@ -79,6 +77,10 @@ function answer(context: CommandContext, set: SortedSet | null, search: Search):
   const found = set === null ? [] : searchIn(set, search)
   if (target === null) {
     if (bytesOf(found) > limits.multipleReplyBytes) return REPLY_TOO_LARGE
+    context.work.allocate(3 * bytesOf(found))
+    context.work.charge(
+      found.length * (search.withPlace || search.withDistance ? PRICE.printedPlace : PRICE.place),
+    )
     return found.length === 0 ? EMPTY_ARRAY_REPLY : arrayReply(found.map((one) => foundReply(one, search)))
   }
   // Doors bound only keys that have a fixed place.
@@ -88,10 +90,11 @@ function answer(context: CommandContext, set: SortedSet | null, search: Search):
     return { member, score: storesDistance ? distance / shape.unit : score }
   })
   const event = context.spec.name === 'geosearchstore' ? 'geosearchstore' : 'georadiusstore'
-  return integerReply(storeMembers(context, target, inOrder(members), event))
+  return integerReply(storeMembers(context, target, inOrder(context.work, members), event))
 }
 
 function searchIn(set: SortedSet, { shape, count, order, takesAny }: Search): Found[] {
+  const { work } = set.collection
   const found: Found[] = []
   const enough = takesAny ? count : Number.POSITIVE_INFINITY
   for (const cell of cellsOf(shape)) {
@@ -99,13 +102,15 @@ function searchIn(set: SortedSet, { shape, count, order, takesAny }: Search): Fo
     const { min, max } = scoresOf(cell)
     const start = set.countBelow(min, false)
     set.each(start, set.countBelow(max, false) - start, (member, score) => {
+      work.charge(PRICE.place)
       const place = placeOfScore(score)
       const distance = distanceWithin(shape, place)
       if (distance !== null) found.push({ member, score, place, distance })
-      assureRoomFor(found.length)
+      work.assureRoomFor(found.length)
       return found.length < enough
     })
   }
+  work.sort(found.length, 0)
   if (order === 'near') found.sort((a, b) => a.distance - b.distance)
   if (order === 'far') found.sort((a, b) => b.distance - a.distance)
   return found.slice(0, count)
@@ -130,7 +135,6 @@ const row = {
   work: 'large',
   since: '6.2.0',
   level: ORDERS_LEVEL,
-  note: `an area with more than ${grouped(limits.gatheredMembers)} members wants \`COUNT … ANY\``,
 } as const
 
 const older = { ...row, since: '3.2.0' } as const

@@ -57,6 +57,7 @@ export function bytesOfValue(hash: Collection, { bytes, row }: Text): Buffer {
 
 /** Every field in the order of its hash, those that are due included. */
 export function fieldsOf(hash: Collection): Field[] {
+  hash.work.objects(3 * hash.head.members)
   const found: (FieldRest & { name: Buffer })[] = []
   hash.names.each((entries, nameAt, nameEnd, end) => {
     found.push({
@@ -87,7 +88,8 @@ export function makeHash(
 ): Collection {
   const hash = new Collection(context, key, RecordType.hash, null)
   hash.head.encoding = encoding ?? encodingOf(context, fields)
-  const different = new Map(fields.map((field) => [toByteString(field.name), field]))
+  context.work.objects(3 * fields.length)
+  const different = new Map(fields.map((field) => [context.work.keyOf(field.name), field]))
   const entries: Buffer[] = []
   for (const { name, value, expiresAt } of different.values()) {
     entries.push(encodeEntry(name, changeRest(context, hash, name, null, value, expiresAt)))

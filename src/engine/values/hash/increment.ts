@@ -5,8 +5,8 @@ import { command } from '../../commands/command.ts'
 import { addIntegers, parseInteger } from '../../commands/integers.ts'
 import type { CommandContext } from '../../context.ts'
 import { COLLECTIONS_LEVEL } from '../../level.ts'
-import { NOT_A_FLOAT, NOT_FINITE } from '../string/increment-float.ts'
-import { addLongDoubles, formatLongDouble, INFINITE, parseLongDouble, ZERO } from '../string/long-double.ts'
+import { NOT_A_FLOAT, NOT_FINITE, parseOperand } from '../string/increment-float.ts'
+import { addLongDoubles, formatLongDouble, INFINITE, ZERO } from '../string/long-double.ts'
 import { bytesOfValue, findField, openOrNewHash } from './fields.ts'
 import { storeFields } from './write.ts'
 
@@ -29,11 +29,11 @@ function hincrby(context: CommandContext, args: readonly Buffer[]): Buffer {
 
 /** HINCRBYFLOAT key field increment: the number afterwards, as it is stored. */
 function hincrbyfloat(context: CommandContext, args: readonly Buffer[]): Buffer {
-  const amount = parseLongDouble(args[2] as Buffer)
+  const amount = parseOperand(context, args[2] as Buffer)
   if (amount === null) return NOT_A_FLOAT
   if (amount === INFINITE) return INFINITE_INCREMENT
   const sum = change(context, args, (value) => {
-    const before = value === null ? ZERO : parseLongDouble(value)
+    const before = value === null ? ZERO : parseOperand(context, value)
     if (before === null) return VALUE_NOT_A_FLOAT
     const after = before === INFINITE ? before : addLongDoubles(before, amount)
     return after === INFINITE ? NOT_FINITE : formatLongDouble(after)

@@ -1,7 +1,7 @@
 /** HRANDFIELD: fields by chance, the same on every node. Those that are due are never drawn. */
 import { limits } from '../../../protocol/limits.ts'
 import { EMPTY_ARRAY_REPLY, errorReply, NULL_REPLY } from '../../../protocol/reply.ts'
-import { FRAME_BYTES, ReplyWriter } from '../../../protocol/reply-writer.ts'
+import { FRAME_BYTES } from '../../../protocol/reply-writer.ts'
 import { NOT_AN_INTEGER, optionWord, REPLY_TOO_LARGE, SYNTAX_ERROR } from '../../commands/arguments.ts'
 import { command } from '../../commands/command.ts'
 import { type Integer, parseInteger } from '../../commands/integers.ts'
@@ -28,7 +28,7 @@ function hrandfield(context: CommandContext, [key, word, ...options]: readonly B
 function one(context: CommandContext, hash: Collection): Buffer {
   const fields = drawAny(context, hash, 1, (field) => isShown(context, field))
   if (fields.length === 0) return NULL_REPLY
-  const reply = new ReplyWriter(0)
+  const reply = context.work.replyWriter(0)
   writeFields(reply, hash, fields, 'names')
   return reply.finish()
 }
@@ -39,7 +39,7 @@ function several(context: CommandContext, hash: Collection, count: Integer, show
   if ((bytes / members) * most > limits.multipleReplyBytes) return REPLY_TOO_LARGE
   const draw = count < 0 ? drawAny : drawDifferent
   const fields = draw(context, hash, most, (field) => isShown(context, field))
-  const reply = new ReplyWriter(2 * FRAME_BYTES * fields.length)
+  const reply = context.work.replyWriter(2 * FRAME_BYTES * fields.length)
   reply.header(shown === 'both' ? '&' : '*', fields.length)
   writeFields(reply, hash, fields, shown)
   return reply.size > limits.multipleReplyBytes ? REPLY_TOO_LARGE : reply.finish()

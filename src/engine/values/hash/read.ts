@@ -2,7 +2,7 @@
 import { must } from '../../../lib/assert.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { bulkReply, integerReply, NULL_REPLY } from '../../../protocol/reply.ts'
-import { FRAME_BYTES, ReplyWriter } from '../../../protocol/reply-writer.ts'
+import { FRAME_BYTES } from '../../../protocol/reply-writer.ts'
 import { REPLY_TOO_LARGE } from '../../commands/arguments.ts'
 import { command } from '../../commands/command.ts'
 import type { CommandContext } from '../../context.ts'
@@ -37,7 +37,7 @@ function hmget(context: CommandContext, [key, ...names]: readonly Buffer[]): Buf
   )
   const long = hash?.rows.getAll(RowKind.value, rows) ?? []
   let next = 0
-  const reply = new ReplyWriter(bytes + FRAME_BYTES * names.length)
+  const reply = context.work.replyWriter(bytes + FRAME_BYTES * names.length)
   reply.header('*', names.length)
   for (const field of fields) {
     if (field === null) reply.reply(NULL_REPLY)

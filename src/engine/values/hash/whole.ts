@@ -1,7 +1,7 @@
 /** HGETALL, HKEYS, HVALS and HSCAN: all fields of a hash, together or in pages. */
 import { limits } from '../../../protocol/limits.ts'
 import { EMPTY_ARRAY_REPLY, mapReply } from '../../../protocol/reply.ts'
-import { FRAME_BYTES, ReplyWriter } from '../../../protocol/reply-writer.ts'
+import { FRAME_BYTES } from '../../../protocol/reply-writer.ts'
 import { REPLY_TOO_LARGE } from '../../commands/arguments.ts'
 import { command } from '../../commands/command.ts'
 import { globMatches } from '../../commands/glob.ts'
@@ -42,12 +42,13 @@ function whole(context: CommandContext, [key]: readonly Buffer[], shown: Shown):
   const { bytes, members } = hash.head
   if (bytes > limits.multipleReplyBytes) return REPLY_TOO_LARGE
   unlessLong(context, hash, TELLINGS[shown])
+  context.work.objects(members)
   const fields: EntryPlace[] = []
   hash.names.each((entries, nameAt, nameEnd, end) => {
     const field = { entries, nameAt, nameEnd, end }
     if (isShown(context, field)) fields.push(field)
   })
-  const reply = new ReplyWriter(bytes + 2 * FRAME_BYTES * members)
+  const reply = context.work.replyWriter(bytes + 2 * FRAME_BYTES * members)
   reply.header(shown === 'both' ? '%' : '*', fields.length)
   writeFields(reply, hash, fields, shown)
   return reply.finish()
@@ -67,9 +68,10 @@ function hscan(context: CommandContext, [key, word, ...words]: readonly Buffer[]
   const next = hash.names.page(cursor, count, (entries, nameAt, nameEnd, end) => {
     const field = { entries, nameAt, nameEnd, end }
     if (!isShown(context, field)) return
-    if (pattern === null || globMatches(pattern, entries.subarray(nameAt, nameEnd))) fields.push(field)
+    if (pattern === null || globMatches(pattern, entries.subarray(nameAt, nameEnd), context.work))
+      fields.push(field)
   })
-  const reply = new ReplyWriter(2 * FRAME_BYTES * (fields.length + 1))
+  const reply = context.work.replyWriter(2 * FRAME_BYTES * (fields.length + 1))
   reply.header('*', 2)
   reply.bulk(Buffer.from(String(next)))
   reply.header('*', withValues ? 2 * fields.length : fields.length)

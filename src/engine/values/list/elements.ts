@@ -9,6 +9,7 @@ import type { Encoding } from '../../keyspace/collections/head.ts'
 import { RowKind } from '../../keyspace/collections/row-keys.ts'
 import { RecordType } from '../../keyspace/records.ts'
 import { CommandAborted } from '../../state/abort.ts'
+import { PRICE } from '../../state/work.ts'
 import { encodingOfNew, growEncoding } from './encoding.ts'
 
 /** Of a list: its head is on the left. */
@@ -40,11 +41,12 @@ export function newList(context: CommandContext, key: Buffer): Collection {
 
 /** `count` elements from `rank` on, or backwards from it; null: they are more than one reply may tell. */
 export function readElements(
-  { order, rows }: Collection,
+  { order, rows, work }: Collection,
   rank: number,
   count: number,
   isBackwards = false,
 ): Buffer[] | null {
+  work.objects(count)
   const entries: Buffer[] = []
   let bytes = 0
   const visit = (all: Buffer, at: number, end: number): boolean => {
@@ -58,7 +60,8 @@ export function readElements(
 }
 
 /** However many these are. */
-export function allElements({ order, rows }: Collection): Buffer[] {
+export function allElements({ order, rows, work }: Collection): Buffer[] {
+  work.objects(order.length)
   const entries: Buffer[] = []
   order.each(0, order.length, (all, at, end) => {
     entries.push(all.subarray(at, end))
@@ -90,12 +93,14 @@ export function eachEqual(
     compared += bytes
     if (compared > limits.multipleReplyBytes) throw new CommandAborted(TOO_MUCH_ALIKE)
     context.scannedBytes += bytes
+    context.work.charge(part.length * PRICE.object + bytes * PRICE.copiedByte)
     return equalAmong(list, element, part).every(({ rank }) => visit(rank))
   }
   const look = (entries: Buffer, at: number, end: number): boolean => {
     const rank = isBackwards ? order.length - 1 - passed : passed
     passed++
     if (Math.floor(readVarint(entries, at) / 2) === length) {
+      context.work.charge(PRICE.comparison)
       const row = rowOfText(entries, at)
       if (row !== 0 || element.compare(entries, end - length, end) === 0) alike.push({ rank, row })
     }
@@ -135,6 +140,7 @@ export function pushElements(
 ): void {
   const { head, order, rows } = list
   growEncoding(context, head, elements)
+  context.work.objects(elements.length)
   const entries = elements.map((element) => longText(rows, element))
   if (end === 'LEFT') order.insert(0, entries.reverse())
   else order.insert(order.length, entries)
@@ -149,6 +155,7 @@ export function makeList(
 ): Collection {
   const list = newList(context, key)
   list.head.encoding = encoding ?? encodingOfNew(context, elements)
+  context.work.objects(elements.length)
   list.order.fill(Buffer.concat(elements.map((element) => longText(list.rows, element))), elements.length)
   return list
 }

@@ -33,7 +33,7 @@ function pop(end: End) {
     if (count === 0) return EMPTY_ARRAY_REPLY
     const elements = popElements(context, list, end, Number(count))
     if (elements === null) return REPLY_TOO_LARGE
-    return word === undefined ? bulkReply(elements[0] as Buffer) : membersReply('*', elements)
+    return word === undefined ? bulkReply(elements[0] as Buffer) : membersReply(context.work, '*', elements)
   }
 }
 
@@ -50,7 +50,9 @@ export function popFirst(context: CommandContext, { keys, end, count }: Multiple
     if (Buffer.isBuffer(list)) return list
     if (list === null) continue
     const elements = popElements(context, list, end, count)
-    return elements === null ? REPLY_TOO_LARGE : arrayReply([bulkReply(key), membersReply('*', elements)])
+    return elements === null
+      ? REPLY_TOO_LARGE
+      : arrayReply([bulkReply(key), membersReply(context.work, '*', elements)])
   }
   return null
 }

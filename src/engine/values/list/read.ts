@@ -91,6 +91,7 @@ function lpos(context: CommandContext, [key, element, ...options]: readonly Buff
   let left = Math.abs(rank)
   if (list !== null) {
     eachEqual(context, list, element as Buffer, { isBackwards: rank < 0, most }, (place) => {
+      context.work.objects(1)
       if (--left <= 0) found.push(integerReply(place))
       return found.length < (count ?? 1)
     })

@@ -1,6 +1,5 @@
 /** SINTER, SINTERCARD, SUNION, SDIFF, and the forms that store what they find. */
 
-import { type ByteString, toByteString } from '../../../lib/bytes.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { errorReply, integerReply, setReply } from '../../../protocol/reply.ts'
 import { optionWord, REPLY_TOO_LARGE, SYNTAX_ERROR } from '../../commands/arguments.ts'
@@ -11,6 +10,7 @@ import type { CommandContext } from '../../context.ts'
 import type { Collection } from '../../keyspace/collections/collection.ts'
 import { Encoding } from '../../keyspace/collections/head.ts'
 import { COLLECTIONS_LEVEL } from '../../level.ts'
+import { PRICE, VIEW_BYTES } from '../../state/work.ts'
 import { GatheredSet } from './gathered-set.ts'
 import { makeSet, membersOf, openSet } from './members.ts'
 
@@ -27,7 +27,9 @@ function sinter(context: CommandContext, keys: readonly Buffer[]): Buffer {
   const sets = openSets(context, keys)
   if (Buffer.isBuffer(sets)) return sets
   const [smallest, ...others] = bySize(sets)
-  return smallest === undefined ? EMPTY_SET : membersReply('~', inAll(others, membersOf(smallest)))
+  return smallest === undefined
+    ? EMPTY_SET
+    : membersReply(context.work, '~', inAll(others, membersOf(smallest)))
 }
 
 /** SINTERSTORE destination key... */
@@ -60,7 +62,7 @@ function sunion(context: CommandContext, keys: readonly Buffer[]): Buffer {
   const sets = openSets(context, keys)
   if (Buffer.isBuffer(sets)) return sets
   const found = union(context, sets)
-  return found === null ? REPLY_TOO_LARGE : membersReply('~', found.members)
+  return found === null ? REPLY_TOO_LARGE : membersReply(context.work, '~', found.members)
 }
 
 /** SUNIONSTORE destination key... */
@@ -74,7 +76,7 @@ function sunionstore(context: CommandContext, [key, ...keys]: readonly Buffer[])
 /** SDIFF key...: what the first set has and no other. */
 function sdiff(context: CommandContext, keys: readonly Buffer[]): Buffer {
   const sets = openSets(context, keys)
-  return Buffer.isBuffer(sets) ? sets : membersReply('~', difference(context, sets).members)
+  return Buffer.isBuffer(sets) ? sets : membersReply(context.work, '~', difference(context, sets).members)
 }
 
 /** SDIFFSTORE destination key... */
@@ -85,10 +87,10 @@ function sdiffstore(context: CommandContext, [key, ...keys]: readonly Buffer[]):
 }
 
 function openSets(context: CommandContext, keys: readonly Buffer[]): Sets | Buffer {
-  const known = new Map<ByteString, Collection | null>()
+  const known = new Map<string, Collection | null>()
   const sets: (Collection | null)[] = []
   for (const key of keys) {
-    const name = toByteString(key)
+    const name = context.work.keyOf(key)
     const before = known.get(name)
     const set = before === undefined ? openSet(context, key) : before
     if (Buffer.isBuffer(set)) return set
@@ -118,6 +120,8 @@ function countInAll(smallest: Collection, others: readonly Collection[], limit: 
   let found = 0
   let cursor = 0
   for (let size = Math.min(limit, smallest.head.members); ; size *= 2) {
+    smallest.work.gather(size, VIEW_BYTES)
+    smallest.work.charge(size * PRICE.object)
     const members: Buffer[] = []
     cursor = smallest.names.page(cursor, size, (entries, nameAt, nameEnd) => {
       members.push(entries.subarray(nameAt, nameEnd))

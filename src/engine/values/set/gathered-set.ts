@@ -1,8 +1,3 @@
-/**
- * A set that is no key, or not yet: what SUNION and its like find, one member after the other. Order and encoding are
- * those that Redis comes to when it does the same.
- */
-import { type ByteString, toByteString } from '../../../lib/bytes.ts'
 import type { CommandContext } from '../../context.ts'
 import { Encoding } from '../../keyspace/collections/head.ts'
 import { encodingWith, intsetMax, isInteger, sortIntegers } from './encoding.ts'
@@ -12,7 +7,7 @@ export class GatheredSet {
   encoding: Encoding
   /** Of all members. */
   bytes = 0
-  #members = new Map<ByteString, Buffer>()
+  #members = new Map<string, Buffer>()
 
   constructor(context: CommandContext, encoding: Encoding = Encoding.intset) {
     this.#context = context
@@ -32,17 +27,21 @@ export class GatheredSet {
   }
 
   get members(): Buffer[] {
+    if (this.encoding === Encoding.intset) this.#context.work.sort(this.size, this.bytes)
     const members = [...this.#members.values()]
     return this.encoding === Encoding.intset ? sortIntegers(members) : members
   }
 
   add(member: Buffer): void {
-    const name = toByteString(member)
+    const { work } = this.#context
+    const name = work.keyOf(member)
     if (this.#members.has(name)) return
+    work.objects(1)
+    work.hold(member.length)
     const encoding = encodingWith(this.#context, this.encoding, member, this.size + 1, () => this.#longest())
     if (encoding !== this.encoding) {
       // Integers that stood in their own order keep it.
-      this.#members = new Map(this.members.map((one) => [toByteString(one), one]))
+      this.#members = new Map(this.members.map((one) => [work.keyOf(one), one]))
       this.encoding = encoding
     }
     this.#members.set(name, member)
@@ -50,7 +49,7 @@ export class GatheredSet {
   }
 
   delete(member: Buffer): void {
-    if (this.#members.delete(toByteString(member))) this.bytes -= member.length
+    if (this.#members.delete(this.#context.work.keyOf(member))) this.bytes -= member.length
   }
 
   /** Once all were added: integers alone become an intset if they are few enough. */

@@ -1,6 +1,6 @@
 /** Members of sets: how they are found, read in Redis' order, added, removed, and put into a new set together. */
 import { limits } from '../../../protocol/limits.ts'
-import { FRAME_BYTES, ReplyWriter } from '../../../protocol/reply-writer.ts'
+import { FRAME_BYTES } from '../../../protocol/reply-writer.ts'
 import { REPLY_TOO_LARGE } from '../../commands/arguments.ts'
 import type { CommandContext } from '../../context.ts'
 import { Collection, openCollection } from '../../keyspace/collections/collection.ts'
@@ -9,6 +9,7 @@ import { textSize, type VisitEntry, writeText } from '../../keyspace/collections
 import { Encoding } from '../../keyspace/collections/head.ts'
 import { unlessLong } from '../../keyspace/collections/long-read.ts'
 import { RecordType } from '../../keyspace/records.ts'
+import { PRICE, VIEW_BYTES } from '../../state/work.ts'
 import { compareIntegers, encodingWith, isInteger, sortIntegers } from './encoding.ts'
 import { GatheredSet } from './gathered-set.ts'
 
@@ -21,8 +22,10 @@ export function openSet(context: CommandContext, key: Buffer): Collection | null
 }
 
 /** Every member in the order in which Redis tells them, while its encoding has one. */
-function eachMember({ head, names }: Collection, visit: VisitEntry): void {
+function eachMember({ head, names, work }: Collection, visit: VisitEntry): void {
   if (head.encoding !== Encoding.intset || head.entries !== null) return names.each(visit)
+  work.gather(head.members, VIEW_BYTES)
+  work.sort(head.members, head.bytes)
   const members: Buffer[] = []
   names.each((entries, nameAt, nameEnd) => members.push(entries.subarray(nameAt, nameEnd)))
   for (const member of sortIntegers(members)) visit(member, 0, member.length, member.length)
@@ -30,6 +33,8 @@ function eachMember({ head, names }: Collection, visit: VisitEntry): void {
 
 /** The same as a list of views. */
 export function membersOf(set: Collection): Buffer[] {
+  set.work.gather(set.head.members, VIEW_BYTES)
+  set.work.charge(set.head.members * PRICE.object)
   const members: Buffer[] = []
   eachMember(set, (entries, nameAt, nameEnd) => members.push(entries.subarray(nameAt, nameEnd)))
   return members
@@ -40,7 +45,7 @@ export function wholeReply(context: CommandContext, set: Collection): Buffer {
   const { bytes, members } = set.head
   if (bytes > limits.multipleReplyBytes) return REPLY_TOO_LARGE
   unlessLong(context, set, { type: '~', names: true, values: false })
-  const reply = new ReplyWriter(bytes + FRAME_BYTES * members)
+  const reply = context.work.replyWriter(bytes + FRAME_BYTES * members)
   reply.header('~', members)
   eachMember(set, (entries, nameAt, nameEnd) => reply.bulk(entries, nameAt, nameEnd))
   return reply.finish()
@@ -81,7 +86,9 @@ export function makeSet(
   }
   const set = new Collection(context, key, RecordType.set, null)
   set.head.encoding = encoding
-  const entries = Buffer.allocUnsafe(members.reduce((size, { length }) => size + textSize(length), 0))
+  const size = members.reduce((sum, { length }) => sum + textSize(length), 0)
+  context.work.allocate(size)
+  const entries = Buffer.allocUnsafe(size)
   let at = 0
   for (const member of members) {
     at = writeText(entries, at, member)

@@ -1,5 +1,3 @@
-/** SPOP and SRANDMEMBER: members by chance. */
-import { toByteString } from '../../../lib/bytes.ts'
 import {
   bulkReply,
   EMPTY_ARRAY_REPLY,
@@ -38,7 +36,7 @@ function spop(context: CommandContext, args: readonly Buffer[]): Buffer {
   if (count === 0) return EMPTY_SET
   if (count >= set.head.members) return popAll(context, set, word === undefined)
   const popped = drawDifferent(context, set, Number(count)).map(nameOf)
-  const reply = word === undefined ? bulkReply(popped[0] as Buffer) : membersReply('~', popped)
+  const reply = word === undefined ? bulkReply(popped[0] as Buffer) : membersReply(context.work, '~', popped)
   if (isErrorReply(reply)) return reply
   if (GONE_PER_STAYING * (set.head.members - popped.length) <= popped.length) {
     keepOthers(context, set, popped)
@@ -60,10 +58,10 @@ function popAll(context: CommandContext, set: Collection, isSingle: boolean): Bu
 
 /** Puts a new set in the place of one that loses most of its members. */
 function keepOthers(context: CommandContext, set: Collection, popped: readonly Buffer[]): void {
-  const gone = new Set(popped.map(toByteString))
+  const gone = new Set(popped.map((member) => context.work.keyOf(member)))
   const isIntset = set.head.encoding === Encoding.intset
   const others = new GatheredSet(context, isIntset ? Encoding.intset : Encoding.listpack)
-  for (const member of membersOf(set)) if (!gone.has(toByteString(member))) others.add(member)
+  for (const member of membersOf(set)) if (!gone.has(context.work.keyOf(member))) others.add(member)
   const expiresAt = context.read(set.key)?.expiresAt ?? 0
   makeSet(context, set.key, others.members, others.encoding).save(expiresAt)
   context.notify('s', 'spop', set.key)
@@ -81,7 +79,7 @@ function srandmember(context: CommandContext, args: readonly Buffer[]): Buffer {
   if (set === null || count === 0) return word === undefined ? NULL_REPLY : EMPTY_ARRAY_REPLY
   const draw = count < 0 ? drawAny : drawDifferent
   const drawn = draw(context, set, Math.abs(Number(count))).map(nameOf)
-  return word === undefined ? bulkReply(drawn[0] as Buffer) : membersReply('*', drawn)
+  return word === undefined ? bulkReply(drawn[0] as Buffer) : membersReply(context.work, '*', drawn)
 }
 
 function nameOf({ entries, nameAt, nameEnd }: EntryPlace): Buffer {

@@ -56,8 +56,9 @@ function sscan(context: CommandContext, [key, word, ...options]: readonly Buffer
   if (Buffer.isBuffer(paging)) return paging
   const { next, members } = readPage(set, cursor, paging.count)
   const { pattern } = paging
-  const shown = pattern === null ? members : members.filter((member) => globMatches(pattern, member))
-  return arrayReply([textReply(String(next)), membersReply('*', shown)])
+  const shown =
+    pattern === null ? members : members.filter((member) => globMatches(pattern, member, context.work))
+  return arrayReply([textReply(String(next)), membersReply(context.work, '*', shown)])
 }
 
 /** What Redis tells together, because of its encoding, comes together and in order, if it is no more than a page. */

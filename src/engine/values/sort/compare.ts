@@ -1,5 +1,6 @@
 /** The order in which SORT puts elements: by numbers or by bytes, their own or those that stand for them. */
 import { parseDouble } from '../../commands/doubles.ts'
+import { PRICE, type Work } from '../../state/work.ts'
 
 /** An element, and what it is compared by. */
 interface Item {
@@ -11,11 +12,17 @@ interface Item {
 
 /** Null: what should be a number is none. `weights` stand for the elements; null: they stand for themselves. */
 export function sorted(
+  work: Work,
   elements: readonly Buffer[],
   weights: readonly (Buffer | null)[] | null,
   isByText: boolean,
   isDescending: boolean,
 ): Buffer[] | null {
+  const lengthOf = (texts: readonly (Buffer | null)[]): number =>
+    texts.reduce((sum, text) => sum + (text?.length ?? 0), 0)
+  const bytes = lengthOf(elements) + lengthOf(weights ?? [])
+  work.sort(elements.length, bytes)
+  if (!isByText) work.charge(elements.length * 3 * PRICE.object + bytes * PRICE.scannedByte)
   const items: Item[] = []
   for (const [i, element] of elements.entries()) {
     const text = weights === null ? element : (weights[i] ?? null)

@@ -6,6 +6,7 @@
 import { limits } from '../../../protocol/limits.ts'
 import type { CommandContext } from '../../context.ts'
 import { RecordType } from '../../keyspace/records.ts'
+import { PRICE } from '../../state/work.ts'
 import { bytesOfValue, findField, openHash } from '../hash/fields.ts'
 
 const HASH = 0x23
@@ -52,6 +53,7 @@ export class SortPattern {
     const values: (Buffer | null)[] = []
     let bytes = 0
     context.work.rows(elements.length)
+    context.work.charge(elements.length * PRICE.object + this.nameBytes(elements))
     context.rows.needEach(elements, (element) => {
       if (bytes > limits.multipleReplyBytes) return
       const value = this.#valueOf(context, element)

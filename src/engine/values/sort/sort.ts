@@ -4,7 +4,7 @@
  */
 import { limits } from '../../../protocol/limits.ts'
 import { errorCodeReply, errorReply, integerReply, NULL_REPLY } from '../../../protocol/reply.ts'
-import { FRAME_BYTES, ReplyWriter } from '../../../protocol/reply-writer.ts'
+import { FRAME_BYTES } from '../../../protocol/reply-writer.ts'
 import { REPLY_TOO_LARGE, refuseLongNames, WRONG_TYPE } from '../../commands/arguments.ts'
 import { type CommandRow, command } from '../../commands/command.ts'
 import type { CommandContext } from '../../context.ts'
@@ -12,7 +12,7 @@ import type { Collection } from '../../keyspace/collections/collection.ts'
 import { openSortedSet, type SortedSet } from '../../keyspace/collections/sorted-set.ts'
 import { RecordType } from '../../keyspace/records.ts'
 import { ORDERS_LEVEL } from '../../level.ts'
-import { assureRoomFor } from '../../state/work.ts'
+import { LEGACY_LIMITS } from '../../state/legacy-limits.ts'
 import { makeList, openList, readElements } from '../list/elements.ts'
 import { membersOf, openSet } from '../set/members.ts'
 import { sorted } from './compare.ts'
@@ -22,7 +22,7 @@ import type { SortPattern } from './pattern.ts'
 const NO_NUMBERS = errorReply("ERR One or more scores can't be converted into double")
 const TOO_MANY = errorCodeReply(
   'TOO_LARGE',
-  `more than ${limits.commandEntries} entries to sort or to look up in one step`,
+  `more than ${LEGACY_LIMITS.changedEntries} entries to sort or to look up in one step`,
 )
 const NAMES_TOO_LONG = errorCodeReply(
   'TOO_LARGE',
@@ -51,7 +51,7 @@ function sortBy(context: CommandContext, args: readonly Buffer[], mayStore: bool
   const values = valuesOf(context, elements, options.gets)
   if (Buffer.isBuffer(values)) return values
   const { destination } = options
-  return destination === null ? valuesReply(values) : store(context, destination, values)
+  return destination === null ? valuesReply(context, values) : store(context, destination, values)
 }
 
 /** Doors may give SORT as SORT_RO: either right will do. */
@@ -120,20 +120,21 @@ function inOrder(context: CommandContext, source: Source, options: SortOptions):
   // As in Redis: what is stored, or read by a script, must not depend on how a set is kept.
   const isForced = options.isUnsorted && isSet && (options.destination !== null || context.effects.isScripted)
   if (options.isUnsorted && !isForced) {
-    assureRoomFor(isSet ? length : size)
+    context.work.assureRoomFor(isSet ? length : size)
     const found = isSet
       ? source.read(0, length, false)?.slice(start, start + size)
       : source.read(isDescending ? length - 1 - start : start, size, isDescending)
     return found ?? REPLY_TOO_LARGE
   }
-  if (length > limits.commandEntries) return TOO_MANY
+  if (length > LEGACY_LIMITS.changedEntries && !context.isMetered) return TOO_MANY
+  context.work.gather(length)
   const elements = source.read(0, length, false)
   if (elements === null) return REPLY_TOO_LARGE
   const by = isForced ? null : options.by
   if (by !== null && namesTooMuch([by], elements)) return NAMES_TOO_LONG
   const weights = by?.valuesOf(context, elements)
   if (weights === null) return REPLY_TOO_LARGE
-  const found = sorted(elements, weights ?? null, isForced || options.isByText, isDescending)
+  const found = sorted(context.work, elements, weights ?? null, isForced || options.isByText, isDescending)
   return found === null ? NO_NUMBERS : found.slice(start, start + size)
 }
 
@@ -144,7 +145,8 @@ function valuesOf(
   gets: readonly SortPattern[],
 ): readonly (Buffer | null)[] | Buffer {
   if (gets.length === 0) return elements
-  if (elements.length * gets.length > limits.commandEntries) return TOO_MANY
+  if (elements.length * gets.length > LEGACY_LIMITS.changedEntries && !context.isMetered) return TOO_MANY
+  context.work.objects(elements.length * gets.length)
   if (namesTooMuch(gets, elements)) return NAMES_TOO_LONG
   const columns: (readonly (Buffer | null)[])[] = []
   let bytes = 0
@@ -163,9 +165,9 @@ function namesTooMuch(patterns: readonly SortPattern[], elements: readonly Buffe
   return patterns.reduce((sum, pattern) => sum + pattern.nameBytes(elements), 0) > limits.requestBytes
 }
 
-function valuesReply(values: readonly (Buffer | null)[]): Buffer {
+function valuesReply({ work }: CommandContext, values: readonly (Buffer | null)[]): Buffer {
   const bytes = values.reduce((sum, value) => sum + (value?.length ?? 0), 0)
-  const reply = new ReplyWriter(bytes + FRAME_BYTES * values.length)
+  const reply = work.replyWriter(bytes + FRAME_BYTES * values.length)
   reply.header('*', values.length)
   for (const value of values) {
     if (value === null) reply.reply(NULL_REPLY)
@@ -196,7 +198,7 @@ const row = {
   group: 'generic',
   work: 'large',
   level: ORDERS_LEVEL,
-  note: 'up to 65 536 elements, 16 384 with a pattern and `STORE`; `ALPHA` compares bytes; equal weights leave the order as it is',
+  note: '`ALPHA` compares bytes; equal weights leave the order as it is',
 } as const
 const SORTING =
   '[BY by-pattern:pattern] [LIMIT offset:integer count:integer] [GET get-pattern:pattern]... [ASC | DESC] [ALPHA]'

@@ -30,7 +30,7 @@ function xdel(context: CommandContext, [key, ...words]: readonly Buffer[]): Buff
   const ids = words.map((word) => parseId(word))
   if (!ids.every((id) => id !== null)) return INVALID_ID
   const { head, order } = stream
-  context.work.expect(ids.length)
+  context.work.legacy?.expectChanges(ids.length)
   const found = new Set<number>()
   context.rows.needEach(ids, (id) => {
     const rank = rankOf(order, id)

@@ -42,6 +42,7 @@ function xread(context: CommandContext, args: readonly Buffer[]): Buffer {
     const range = { ...EVERY_ENTRY, from, count: read.count }
     const part = entriesReply(context, stream, range, { type: '*', before, after: NOTHING, isPart })
     if (isErrorReply(part)) return part
+    context.work.allocate(part.length)
     parts.push(part)
     bytes += part.length
     if (bytes > limits.multipleReplyBytes) return REPLY_TOO_LARGE

@@ -9,6 +9,7 @@ import { textStart } from '../../keyspace/collections/entries.ts'
 import { ranksReply } from '../../keyspace/collections/long-order-read.ts'
 import { STREAM_ORDER } from '../../keyspace/collections/order-form.ts'
 import { type EntryTelling, type Frame, NO_FRAME } from '../../keyspace/collections/order-reply.ts'
+import { PRICE } from '../../state/work.ts'
 import { ranksBetween } from './entries.ts'
 import { FIRST_ID, ID_SIZE, ID_TEXT_MAX, LAST_ID, writeIdText } from './ids.ts'
 
@@ -29,11 +30,14 @@ export const EVERY_ENTRY: EntryRange = {
 
 /** '*1' and its line end. */
 const ONE_HEADER_BYTES = 4
+/** Of a reply of the shortest fields. */
+const REPLY_BYTE_PRICE = 6
 /** An id as text, until it is copied. */
 const idBytes = Buffer.alloc(ID_TEXT_MAX)
 
 const TELLING: EntryTelling = {
   form: STREAM_ORDER,
+  price: 2 * PRICE.object,
   write: (reply, entries, at, isLong) => {
     reply.header('*', 2)
     reply.bulk(idBytes, 0, writeIdText(idBytes, entries, at))
@@ -56,7 +60,10 @@ export function entriesReply(
   const { start, end } = ranksBetween(stream.order, from, to)
   const told = Math.max(0, Math.min(count, end - start))
   const ranks = { start: isBackwards ? end - told : start, count: told, isBackwards }
-  return ranksReply(context, stream, ranks, TELLING, frame)
+  const reply = ranksReply(context, stream, ranks, TELLING, frame)
+  // How many fields there are is not known before; the reply's memory, charged first, bounds them.
+  context.work.charge(reply.length * REPLY_BYTE_PRICE)
+  return reply
 }
 
 /** The first or last entry by itself; null when there is none. */

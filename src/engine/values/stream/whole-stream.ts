@@ -15,7 +15,8 @@ export interface WholeStream {
   readonly entries: readonly StreamEntry[]
 }
 
-export function wholeStream({ head, order, rows }: Collection): WholeStream {
+export function wholeStream({ head, order, rows, work }: Collection): WholeStream {
+  work.objects(3 * order.length)
   const { lastId, highestDeletedId, added } = head
   const found: Buffer[] = []
   order.each(0, order.length, (entries, at, end) => found.push(entries.subarray(at, end)))

@@ -1,11 +1,31 @@
 /** INCRBYFLOAT: a string as a decimal number; its expiry stays. */
 import { bulkReply, errorReply } from '../../../protocol/reply.ts'
 import { command } from '../../commands/command.ts'
-import { addLongDoubles, formatLongDouble, INFINITE, parseLongDouble, ZERO } from './long-double.ts'
+import type { CommandContext } from '../../context.ts'
+import { PRICE } from '../../state/work.ts'
+import {
+  addLongDoubles,
+  formatLongDouble,
+  INFINITE,
+  type Infinite,
+  type LongDouble,
+  parseLongDouble,
+  ZERO,
+} from './long-double.ts'
 import { readString, replaceString } from './strings.ts'
 
 export const NOT_A_FLOAT = errorReply('ERR value is not a valid float')
 export const NOT_FINITE = errorReply('ERR increment would produce NaN or Infinity')
+
+const SHORT_BYTES = 64
+const EXPONENT = /[ep]/i
+
+/** Parses one side of a sum, and charges its share of computing and printing the sum. */
+export function parseOperand({ work }: CommandContext, text: Buffer): LongDouble | Infinite | null {
+  const isLarge = text.length > SHORT_BYTES || EXPONENT.test(text.toString('latin1'))
+  work.charge(isLarge ? PRICE.largeFloatOperand : PRICE.floatOperand)
+  return parseLongDouble(text)
+}
 
 /** The number afterwards, as it is stored. */
 export const incrbyfloat = command(220, 'incrbyfloat', {
@@ -19,8 +39,8 @@ export const incrbyfloat = command(220, 'incrbyfloat', {
     const [key, increment] = args as [Buffer, Buffer]
     const record = readString(context, key)
     if (Buffer.isBuffer(record)) return record
-    const before = record === null ? ZERO : parseLongDouble(record.value)
-    const amount = parseLongDouble(increment)
+    const before = record === null ? ZERO : parseOperand(context, record.value)
+    const amount = parseOperand(context, increment)
     if (before === null || amount === null) return NOT_A_FLOAT
     if (before === INFINITE || amount === INFINITE) return NOT_FINITE
     const sum = addLongDoubles(before, amount)

@@ -21,6 +21,7 @@ const TOO_LONG = errorReply(
 )
 /** One cell takes as long as looking at so many bytes. */
 const BYTES_PER_CELL = 2
+const CELL_PRICE = 6
 
 interface LcsOptions {
   length: boolean
@@ -54,6 +55,7 @@ export const lcs = command(221, 'lcs', {
     const cells = (a.length + 1) * (b.length + 1)
     if (cells > limits.lcsCells) return TOO_LONG
     context.scannedBytes += cells * BYTES_PER_CELL
+    context.work.charge(cells * CELL_PRICE)
     const lengths = lengthTable(a, b)
     const total = integerReply(lengths[lengths.length - 1] as number)
     if (options.length) return total

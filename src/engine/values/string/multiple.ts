@@ -23,6 +23,8 @@ export const mget = command(206, 'mget', {
       // One key may be named a million times: the values must not be copied before they are counted.
       bytes += isString ? record.value.length : 0
       if (bytes > limits.multipleReplyBytes) return REPLY_TOO_LARGE
+      // Its own reply, and its part of the whole.
+      context.work.allocate(isString ? 2 * record.value.length : 0)
       items.push(isString ? bulkReply(record.value) : NULL_REPLY)
     }
     return arrayReply(items)

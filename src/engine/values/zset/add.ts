@@ -76,7 +76,7 @@ function addAll(
   const { head } = set.collection
   const first = found === null ? (members[0] as Scored).member.length : 0
   head.encoding = encodingWith(context, head.encoding, members.length, first)
-  context.work.expect(members.length)
+  context.work.legacy?.expectChanges(members.length)
   const names = members.map(({ member }) => member)
   set.need(names)
   set.needLeaves(names, (before, place) => {

@@ -1,6 +1,3 @@
-/** ZUNION, ZINTER, ZDIFF, ZINTERCARD, and the forms that store what they find. */
-import { type ByteString, toByteString } from '../../../lib/bytes.ts'
-import { grouped } from '../../../lib/grouped.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { errorReply, integerReply } from '../../../protocol/reply.ts'
 import { NOT_AN_INTEGER, optionWord, REPLY_TOO_LARGE, SYNTAX_ERROR } from '../../commands/arguments.ts'
@@ -9,7 +6,8 @@ import { parseDouble } from '../../commands/doubles.ts'
 import { parseInteger } from '../../commands/integers.ts'
 import type { CommandContext } from '../../context.ts'
 import { ORDERS_LEVEL } from '../../level.ts'
-import { assureRoomFor } from '../../state/work.ts'
+import { LEGACY_LIMITS } from '../../state/legacy-limits.ts'
+import { PRICE, type Work } from '../../state/work.ts'
 import { inOrder, membersReply, type Scored, storeMembers } from './members.ts'
 import { allOf, openSources, type Source } from './sources.ts'
 
@@ -31,6 +29,7 @@ interface Weighted {
 }
 
 interface Wanted {
+  readonly work: Work
   /** Null where there is no such key. */
   readonly sources: readonly (Source | null)[]
   weights: readonly number[]
@@ -59,7 +58,9 @@ function tell(
     const wanted = parseWanted(context, args, { withWeights, withScores: true })
     if (Buffer.isBuffer(wanted)) return wanted
     const found = combine(wanted)
-    return found === null ? REPLY_TOO_LARGE : membersReply(inOrder(found), wanted.withScores)
+    return found === null
+      ? REPLY_TOO_LARGE
+      : membersReply(context.work, inOrder(context.work, found), wanted.withScores)
   }
 }
 
@@ -73,11 +74,15 @@ function store(
     if (Buffer.isBuffer(wanted)) return wanted
     // It has all members of the largest source: what cannot be stored is not gathered.
     if (combine === union) {
-      context.work.expect(wanted.sources.reduce((most, source) => Math.max(most, source?.length ?? 0), 0))
+      context.work.legacy?.expectChanges(
+        wanted.sources.reduce((most, source) => Math.max(most, source?.length ?? 0), 0),
+      )
     }
     const found = combine(wanted)
     if (found === null) return REPLY_TOO_LARGE
-    return integerReply(storeMembers(context, destination as Buffer, inOrder(found), context.spec.name))
+    return integerReply(
+      storeMembers(context, destination as Buffer, inOrder(context.work, found), context.spec.name),
+    )
   }
 }
 
@@ -87,15 +92,15 @@ function zintercard(context: CommandContext, args: readonly Buffer[]): Buffer {
   if (Buffer.isBuffer(wanted)) return wanted
   const [smallest, ...others] = bySize(wanted)
   if (smallest === undefined || wanted.sources.includes(null)) return integerReply(0)
-  return integerReply(countInAll(smallest.source, others, wanted.limit))
+  return integerReply(countInAll(wanted, smallest.source, others))
 }
 
 /** Goes on in larger and larger pages until there are `limit`. */
-function countInAll(smallest: Source, others: readonly Weighted[], limit: number): number {
+function countInAll({ work, limit }: Wanted, smallest: Source, others: readonly Weighted[]): number {
   let found = 0
   let cursor = 0
   for (let size = Math.min(limit, smallest.length); ; size *= 2) {
-    assureRoomFor(size)
+    work.assureRoomFor(size)
     const { next, members } = smallest.page(cursor, size)
     found += inAll(others, members).length
     if (next === 0 || found >= limit) return Math.min(found, limit)
@@ -104,18 +109,21 @@ function countInAll(smallest: Source, others: readonly Weighted[], limit: number
 }
 
 function union(wanted: Wanted): Scored[] | null {
-  const found = new Map<ByteString, Scored>()
+  const found = new Map<string, Scored>()
   let bytes = 0
   for (const { source, weight } of bySize(wanted)) {
     if (Math.max(source.bytes, bytes) > limits.multipleReplyBytes) return null
-    for (const { member, score } of allOf(source)) {
-      const name = toByteString(member)
+    for (const { member, score } of allOf(wanted.work, source)) {
+      const name = wanted.work.keyOf(member)
       const value = orZero(weight * score)
       const before = found.get(name)
-      if (before === undefined) bytes += member.length
+      if (before === undefined) {
+        bytes += member.length
+        wanted.work.hold(member.length)
+      }
       found.set(name, { member, score: before === undefined ? value : wanted.aggregate(before.score, value) })
     }
-    assureRoomFor(found.size)
+    wanted.work.assureRoomFor(found.size)
   }
   return [...found.values()]
 }
@@ -123,10 +131,11 @@ function union(wanted: Wanted): Scored[] | null {
 function intersection(wanted: Wanted): Scored[] {
   const [smallest, ...others] = bySize(wanted)
   if (smallest === undefined || wanted.sources.includes(null)) return []
-  const common = inAll(others, allOf(smallest.source)).map(({ member, score }) => {
+  const common = inAll(others, allOf(wanted.work, smallest.source)).map(({ member, score }) => {
     return { member, score: orZero(smallest.weight * score) }
   })
   return others.reduce((found, { source, weight }) => {
+    wanted.work.charge(found.length * PRICE.object)
     source.need(found.map(({ member }) => member))
     return found.map(({ member, score }) => {
       return { member, score: wanted.aggregate(score, (source.scoreOf(member) as number) * weight) }
@@ -134,19 +143,23 @@ function intersection(wanted: Wanted): Scored[] {
   }, common)
 }
 
-function difference({ sources: [first, ...others] }: Wanted): Scored[] {
+function difference({ work, sources: [first, ...others] }: Wanted): Scored[] {
   if (first == null || others.includes(first)) return []
   const sources = [...new Set(others)].filter((source) => source !== null)
   const sizes = sources.reduce((sum, { length }) => sum + length, 0)
   // To look for each member in each of the others, or to go through all of them: whichever is less.
-  if ((first.length * (sources.length - 1)) / 2 <= sizes || sizes > limits.gatheredMembers) {
-    return sources.reduce((found, source) => {
-      source.need(found.map(({ member }) => member))
-      return found.filter(({ member }) => source.scoreOf(member) === null)
-    }, allOf(first))
+  if ((first.length * (sources.length - 1)) / 2 <= sizes || sizes > LEGACY_LIMITS.gatheredMembers) {
+    return sources.reduce(
+      (found, source) => {
+        source.need(found.map(({ member }) => member))
+        return found.filter(({ member }) => source.scoreOf(member) === null)
+      },
+      allOf(work, first),
+    )
   }
-  const gone = new Set(sources.flatMap(allOf).map(({ member }) => toByteString(member)))
-  return allOf(first).filter(({ member }) => !gone.has(toByteString(member)))
+  const nameOf = ({ member }: Scored): string => work.keyOf(member)
+  const gone = new Set(sources.flatMap((source) => allOf(work, source)).map(nameOf))
+  return allOf(work, first).filter((one) => !gone.has(nameOf(one)))
 }
 
 /** Those of `members` that all of the others have. */
@@ -179,6 +192,7 @@ function parseWanted(
   const sources = openSources(context, args.slice(0, Number(count)))
   if (Buffer.isBuffer(sources)) return sources
   const wanted: Wanted = {
+    work: context.work,
     sources,
     weights: [],
     aggregate: AGGREGATES.get('SUM') as Aggregate,
@@ -224,9 +238,6 @@ const row = {
   group: 'sorted-set',
   since: '6.2.0',
   level: ORDERS_LEVEL,
-  note:
-    `gathers ${grouped(limits.gatheredMembers)} members at most; keys named more than once: ` +
-    `up to ${grouped(limits.commandLookups)} members or 64 MiB, each mention counted`,
 } as const
 const storing = { ...row, does: 'grow', uses: 'OW update, RO access' } as const
 

@@ -1,7 +1,7 @@
 /** Members with their scores: as lists in their order, in replies, and as a new sorted set. */
 import { limits } from '../../../protocol/limits.ts'
 import { bulkReply } from '../../../protocol/reply.ts'
-import { FRAME_BYTES, ReplyWriter } from '../../../protocol/reply-writer.ts'
+import { FRAME_BYTES } from '../../../protocol/reply-writer.ts'
 import { REPLY_TOO_LARGE } from '../../commands/arguments.ts'
 import { doubleText } from '../../commands/doubles.ts'
 import type { CommandContext } from '../../context.ts'
@@ -11,6 +11,7 @@ import { ranksReply as tellRanks } from '../../keyspace/collections/long-order-r
 import { SORTED_SET_ORDER } from '../../keyspace/collections/order-form.ts'
 import { type EntryTelling, NO_FRAME } from '../../keyspace/collections/order-reply.ts'
 import { newSortedSet, type SortedSet } from '../../keyspace/collections/sorted-set.ts'
+import { PRICE, type Work } from '../../state/work.ts'
 import { encodingOf } from './encoding.ts'
 
 export interface Scored {
@@ -30,6 +31,9 @@ export interface Telling {
   readonly withScores: boolean
 }
 
+/** The heap that a Scored takes. */
+const SCORED_BYTES = 160
+
 /** All of them, or those of some ranks, from the lowest score on or from the highest. */
 export function membersOf(
   set: SortedSet,
@@ -38,6 +42,8 @@ export function membersOf(
 ): Scored[] {
   const found: Scored[] = []
   if (count === 0) return found
+  set.collection.work.gather(count, SCORED_BYTES)
+  set.collection.work.charge(count * PRICE.object)
   const take = (member: Buffer, score: number) => {
     found.push({ member, score })
   }
@@ -47,7 +53,8 @@ export function membersOf(
 }
 
 /** By score, and where that is equal by the bytes of members. */
-export function inOrder(members: Scored[]): Scored[] {
+export function inOrder(work: Work, members: Scored[]): Scored[] {
+  work.sort(members.length, bytesOf(members))
   return members.sort((a, b) => {
     if (a.score !== b.score) return a.score < b.score ? -1 : 1
     return a.member.compare(b.member)
@@ -60,10 +67,11 @@ export function bytesOf(members: readonly Scored[]): number {
 }
 
 /** A list of members, or of pairs of member and score. */
-export function membersReply(members: readonly Scored[], withScores: boolean): Buffer {
+export function membersReply(work: Work, members: readonly Scored[], withScores: boolean): Buffer {
   const bytes = bytesOf(members)
   if (bytes > limits.multipleReplyBytes) return REPLY_TOO_LARGE
-  const reply = new ReplyWriter(bytes + (withScores ? 3 : 1) * FRAME_BYTES * members.length)
+  if (withScores) work.charge(members.length * PRICE.double)
+  const reply = work.replyWriter(bytes + (withScores ? 3 : 1) * FRAME_BYTES * members.length)
   reply.header(withScores ? '&' : '*', members.length)
   for (const { member, score } of members) {
     reply.bulk(member)
@@ -79,6 +87,7 @@ const tellMember: EntryTelling['write'] = (reply, entries, at) => {
 const MEMBERS: EntryTelling = { form: SORTED_SET_ORDER, write: tellMember, longText: bulkReply }
 const PAIRS: EntryTelling = {
   ...MEMBERS,
+  price: PRICE.double,
   write: (reply, entries, at, isLong) => {
     tellMember(reply, entries, at, isLong)
     reply.double(doubleText(scoreOf(entries, at)))

@@ -15,6 +15,7 @@ import { type MultiplePop, parseMultiplePop as parsePop } from '../../commands/m
 import type { CommandContext } from '../../context.ts'
 import { openSortedSet, type SortedSet } from '../../keyspace/collections/sorted-set.ts'
 import { ORDERS_LEVEL } from '../../level.ts'
+import { PRICE } from '../../state/work.ts'
 import { bytesOf, membersOf, membersReply, type Scored } from './members.ts'
 import { removeRanks } from './remove.ts'
 
@@ -31,6 +32,8 @@ export function popMembers(
 ): Scored[] | Buffer {
   const taken = Math.min(Number(count), set.length)
   const ranks = { start: end === 'MIN' ? 0 : set.length - taken, count: taken }
+  // Each member becomes a part of the reply, with its score.
+  set.collection.work.charge(taken * PRICE.double)
   const members = membersOf(set, ranks, end === 'MAX')
   if (bytesOf(members) > limits.multipleReplyBytes) return REPLY_TOO_LARGE
   removeRanks(set, ranks, end === 'MIN' ? 'zpopmin' : 'zpopmax')
@@ -49,7 +52,7 @@ function pop(end: End): (context: CommandContext, args: readonly Buffer[]) => Bu
     if (set === null || count === 0) return EMPTY_ARRAY_REPLY
     const members = popMembers(set, { end, count })
     if (Buffer.isBuffer(members)) return members
-    return word === undefined ? pairReply(members[0] as Scored) : membersReply(members, true)
+    return word === undefined ? pairReply(members[0] as Scored) : membersReply(context.work, members, true)
   }
 }
 

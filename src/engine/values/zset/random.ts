@@ -34,7 +34,9 @@ function zrandmember(context: CommandContext, [key, word, ...options]: readonly 
   const { bytes } = set.collection.head
   if ((bytes / set.length) * Math.abs(count) > limits.multipleReplyBytes) return REPLY_TOO_LARGE
   const drawn = draw(context, set, count)
-  return word === undefined ? bulkReply((drawn[0] as Scored).member) : membersReply(drawn, withScores)
+  return word === undefined
+    ? bulkReply((drawn[0] as Scored).member)
+    : membersReply(context.work, drawn, withScores)
 }
 
 function parseCount(word: Buffer, options: readonly Buffer[]): number | Buffer {

@@ -52,7 +52,7 @@ function zrangestore(context: CommandContext, [destination, ...args]: readonly B
   const set = openSortedSet(context, args[0] as Buffer)
   if (Buffer.isBuffer(set)) return set
   const ranks = set === null ? null : ranksOf(set, query)
-  context.work.expect(ranks?.count ?? 0)
+  context.work.legacy?.expectChanges(ranks?.count ?? 0)
   const found = set === null || ranks === null ? [] : membersOf(set, ranks)
   return integerReply(storeMembers(context, destination as Buffer, found, 'zrangestore'))
 }

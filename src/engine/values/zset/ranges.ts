@@ -4,7 +4,8 @@ import { NOT_AN_INTEGER } from '../../commands/arguments.ts'
 import { parseBound } from '../../commands/doubles.ts'
 import { type Integer, parseInteger } from '../../commands/integers.ts'
 import type { SortedSet } from '../../keyspace/collections/sorted-set.ts'
-import type { Ranks } from './members.ts'
+import { PRICE } from '../../state/work.ts'
+import { membersOf, type Ranks, type Scored } from './members.ts'
 
 const NOT_A_SCORE = errorReply('ERR min or max is not a float')
 const NOT_A_STRING = errorReply('ERR min or max not valid string range item')
@@ -25,7 +26,7 @@ export function parseRange(
   isReversed = false,
 ): FindRanks | Buffer {
   if (kind === 'rank') return parseRanks(from, to, isReversed)
-  return kind === 'score' ? parseScores(from, to) : parseStrings(from, to)
+  return kind === 'score' ? parseScores(from, to) : parseStrings(from, to, isReversed)
 }
 
 function parseRanks(from: Buffer, to: Buffer, isReversed: boolean): FindRanks | Buffer {
@@ -58,19 +59,59 @@ function parseScore(text: Buffer): { readonly score: number; readonly isOpen: bo
   return score === null ? null : { score, isOpen }
 }
 
-function parseStrings(from: Buffer, to: Buffer): FindRanks | Buffer {
-  const min = parseString(from, true)
-  const max = parseString(to, false)
-  return min === null || max === null ? NOT_A_STRING : (set) => between(min(set), max(set))
+/** One end of a BYLEX range. */
+interface LexBound {
+  /** How many members lie below it, in a set whose members all have one score. */
+  readonly rankIn: (set: SortedSet) => number
+  /** Whether the member is on the inner side of it. */
+  readonly admits: (member: Buffer) => boolean
 }
 
-/** How many members lie below that end of a range. */
-function parseString(text: Buffer, isLower: boolean): ((set: SortedSet) => number) | null {
+function parseStrings(from: Buffer, to: Buffer, isReversed: boolean): FindRanks | Buffer {
+  const min = parseString(from, true)
+  const max = parseString(to, false)
+  if (min === null || max === null) return NOT_A_STRING
+  return (set) =>
+    set.isMixedForLex ? visitRange(set, min, max, isReversed) : between(min.rankIn(set), max.rankIn(set))
+}
+
+function parseString(text: Buffer, isLower: boolean): LexBound | null {
   const [sign, next = 0] = text
-  if (sign === LOWEST && next === 0) return () => 0
-  if (sign === HIGHEST && next === 0) return ({ length }) => length
+  if (sign === LOWEST && next === 0) return { rankIn: () => 0, admits: () => isLower }
+  if (sign === HIGHEST && next === 0) return { rankIn: ({ length }) => length, admits: () => !isLower }
   if (sign !== OPEN && sign !== CLOSED) return null
-  return (set) => set.countBelowMember(text.subarray(1), isLower === (sign === OPEN))
+  const bound = text.subarray(1)
+  return {
+    rankIn: (set) => set.countBelowMember(bound, isLower === (sign === OPEN)),
+    admits: (member) => {
+      const order = member.compare(bound)
+      return order === 0 ? sign === CLOSED : order > 0 === isLower
+    },
+  }
+}
+
+/**
+ * As Redis does in a listpack: nothing unless the first and last member allow a match, else from the first member
+ * that the near end admits, for as long as the far end admits them.
+ */
+function visitRange(set: SortedSet, min: LexBound, max: LexBound, isReversed: boolean): Ranks {
+  const { length } = set
+  const memberAt = (start: number): Buffer => (membersOf(set, { start, count: 1 })[0] as Scored).member
+  if (!min.admits(memberAt(length - 1)) || !max.admits(memberAt(0))) return between(0, 0)
+  const [near, far] = isReversed ? [max, min] : [min, max]
+  let skipped = 0
+  let count = 0
+  const visit = (member: Buffer): boolean => {
+    set.collection.work.charge(2 * PRICE.object + member.length)
+    if (count === 0 && !near.admits(member)) skipped++
+    else if (far.admits(member)) count++
+    else return false
+    return true
+  }
+  if (isReversed) set.eachBack(length - 1, length, visit)
+  else set.each(0, length, visit)
+  const start = isReversed ? length - skipped - count : skipped
+  return between(start, start + count)
 }
 
 function between(start: number, end: number): Ranks {

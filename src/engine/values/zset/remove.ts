@@ -12,7 +12,7 @@ function zrem(context: CommandContext, [key, ...members]: readonly Buffer[]): Bu
   const set = openSortedSet(context, key as Buffer)
   if (Buffer.isBuffer(set)) return set
   if (set === null) return integerReply(0)
-  context.work.expect(members.length)
+  context.work.legacy?.expectChanges(members.length)
   set.need(members)
   set.needLeaves(members, () => null)
   let removed = 0

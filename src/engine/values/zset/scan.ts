@@ -2,7 +2,7 @@
 import { general } from '../../../lua/numbers.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { arrayReply, textReply } from '../../../protocol/reply.ts'
-import { FRAME_BYTES, ReplyWriter } from '../../../protocol/reply-writer.ts'
+import { FRAME_BYTES } from '../../../protocol/reply-writer.ts'
 import { command } from '../../commands/command.ts'
 import { doubleText } from '../../commands/doubles.ts'
 import { globMatches } from '../../commands/glob.ts'
@@ -12,6 +12,7 @@ import { Encoding } from '../../keyspace/collections/head.ts'
 import { INVALID_CURSOR, NO_PAGE, parseCursor, parsePaging } from '../../keyspace/collections/paging.ts'
 import { openSortedSet, type SortedSet } from '../../keyspace/collections/sorted-set.ts'
 import { ORDERS_LEVEL } from '../../level.ts'
+import { PRICE } from '../../state/work.ts'
 import { membersOf, type Scored } from './members.ts'
 
 /** Digits with which Redis shows the scores of large sets here, and only here. */
@@ -28,9 +29,10 @@ function zscan(context: CommandContext, [key, word, ...options]: readonly Buffer
   if (Buffer.isBuffer(paging)) return paging
   const { next, members } = readPage(set, cursor, paging.count)
   const { pattern } = paging
-  const shown = pattern === null ? members : members.filter(({ member }) => globMatches(pattern, member))
+  const shown =
+    pattern === null ? members : members.filter(({ member }) => globMatches(pattern, member, context.work))
   const isLarge = set.collection.head.encoding === Encoding.skiplist
-  return arrayReply([textReply(String(next)), pageReply(shown, isLarge)])
+  return arrayReply([textReply(String(next)), pageReply(context, shown, isLarge)])
 }
 
 /** What Redis tells together, because of its encoding, comes together and in order, if it is no more than a page. */
@@ -49,8 +51,9 @@ function readPage(
   return { next, members }
 }
 
-function pageReply(members: readonly Scored[], isLarge: boolean): Buffer {
-  const reply = new ReplyWriter(4 * FRAME_BYTES * members.length)
+function pageReply({ work }: CommandContext, members: readonly Scored[], isLarge: boolean): Buffer {
+  work.charge(members.length * PRICE.double)
+  const reply = work.replyWriter(4 * FRAME_BYTES * members.length)
   reply.header('*', 2 * members.length)
   for (const { member, score } of members) {
     reply.bulk(member)

@@ -10,6 +10,7 @@ import { patch } from '../../../testing/patch.ts'
 import { MapStore } from '../../../testing/storage/map-store.ts'
 import { parseNoticeClasses } from '../../effects/notice-classes.ts'
 import { SortedSet } from '../../keyspace/collections/sorted-set.ts'
+import { LEGACY_LIMITS } from '../../state/legacy-limits.ts'
 
 /** Scores and members, in turn. */
 function pairs(from: number, count: number): Word[] {
@@ -171,7 +172,7 @@ test('C13: a key that is named again and again is no work without end', () => {
 
 test('C13: no read gathers more members than the heap has room for', () => {
   const client = new EngineClient()
-  const members = limits.gatheredMembers + 1
+  const members = LEGACY_LIMITS.gatheredMembers + 1
   for (let from = 0; from < members; from += 30_000) {
     const numbers = Array.from({ length: Math.min(30_000, members - from) }, (_, i) => from + i)
     client.run('ZADD', 'large', ...numbers.flatMap((n) => [n, n]))

@@ -1,5 +1,3 @@
-/** What ZUNION and its like take: sorted sets, and sets, whose members have the score 1. */
-import { type ByteString, toByteString } from '../../../lib/bytes.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { errorCodeReply } from '../../../protocol/reply.ts'
 import { WRONG_TYPE } from '../../commands/arguments.ts'
@@ -7,14 +5,15 @@ import type { CommandContext } from '../../context.ts'
 import { Collection } from '../../keyspace/collections/collection.ts'
 import { openSortedSet, type SortedSet } from '../../keyspace/collections/sorted-set.ts'
 import { type KeyRecord, RecordType } from '../../keyspace/records.ts'
-import { assureRoomFor } from '../../state/work.ts'
+import { LEGACY_LIMITS } from '../../state/legacy-limits.ts'
+import { PRICE, type Work } from '../../state/work.ts'
 import { membersOf, type Scored } from './members.ts'
 
 const SCORE_IN_SETS = 1
-/** Each mention of a key counts, and a short command may have a million of the same. */
+/** Below the cost meter's version. Each mention of a key counts, and a short command may have a million of the same. */
 const TOO_OFTEN = errorCodeReply(
   'TOO_LARGE',
-  `keys that are named again have more than ${limits.commandLookups} entries or ${limits.requestBytes} bytes`,
+  `keys that are named again have more than ${LEGACY_LIMITS.visitedEntries} entries or ${limits.requestBytes} bytes`,
 )
 
 export interface Source {
@@ -34,18 +33,19 @@ export function openSources(
   context: CommandContext,
   keys: readonly Buffer[],
 ): readonly (Source | null)[] | Buffer {
-  const known = new Map<ByteString, Source | null>()
+  const known = new Map<string, Source | null>()
   const sources: (Source | null)[] = []
   let repeated = 0
   let repeatedBytes = 0
   for (const key of keys) {
-    const name = toByteString(key)
+    const name = context.work.keyOf(key)
     const before = known.get(name)
     const source = before === undefined ? openSource(context, key) : before
     if (Buffer.isBuffer(source)) return source
     repeated += before?.length ?? 0
     repeatedBytes += before?.bytes ?? 0
-    if (repeated > limits.commandLookups || repeatedBytes > limits.requestBytes) return TOO_OFTEN
+    const isTooOften = repeated > LEGACY_LIMITS.visitedEntries || repeatedBytes > limits.requestBytes
+    if (isTooOften && !context.isMetered) return TOO_OFTEN
     known.set(name, source)
     sources.push(source)
   }
@@ -53,8 +53,8 @@ export function openSources(
 }
 
 /** All members. */
-export function allOf(source: Source): Scored[] {
-  assureRoomFor(source.length)
+export function allOf(work: Work, source: Source): Scored[] {
+  work.assureRoomFor(source.length)
   return source.page(0, source.length).members
 }
 
@@ -75,6 +75,7 @@ function ofSet(context: CommandContext, key: Buffer, record: KeyRecord): Source 
     need: (members) => names.need(members),
     scoreOf: (member) => (names.has(member) ? SCORE_IN_SETS : null),
     page: (cursor, count) => {
+      context.work.charge(count * PRICE.object)
       const members: Scored[] = []
       const next = names.page(cursor, count, (entries, nameAt, nameEnd) => {
         members.push({ member: entries.subarray(nameAt, nameEnd), score: SCORE_IN_SETS })

@@ -7,6 +7,7 @@ import { ByteWriter } from '../../../../lib/byte-writer.ts'
 import { toByteString } from '../../../../lib/bytes.ts'
 import { crc64 } from '../../../../lib/crc64.ts'
 import { COLLECTIONS_LEVEL, ENGINE_LEVEL, ORDERS_LEVEL } from '../../../level.ts'
+import type { Work } from '../../../state/work.ts'
 import type { Field } from '../../hash/fields.ts'
 import type { Scored } from '../../zset/members.ts'
 import type { Whole } from '../whole.ts'
@@ -112,9 +113,13 @@ export function isDump(bytes: Buffer, newest: number): boolean {
  * What a dump that isDump() passed holds, or the error reply when it is damaged, too large, or of a type that the
  * engine level does not know.
  */
-export function decodeDump(bytes: Buffer, level: number = ENGINE_LEVEL): Whole | Buffer {
+export function decodeDump(
+  bytes: Buffer,
+  level: number = ENGINE_LEVEL,
+  work: Work | null = null,
+): Whole | Buffer {
   try {
-    const reader = new RdbReader(bytes.subarray(0, bytes.length - FOOTER_SIZE))
+    const reader = new RdbReader(bytes.subarray(0, bytes.length - FOOTER_SIZE), work)
     if (level < COLLECTIONS_LEVEL && reader.peek() !== RdbType.string) throw new DumpError()
     return readValue(reader, level)
   } catch (error) {

@@ -1,7 +1,10 @@
-/** Reads the bytes of a dump, which may be anything: what is damaged or cut off ends with an error. */
-import { type ByteString, toByteString } from '../../../../lib/bytes.ts'
+import { mapKey } from '../../../../lib/map-key.ts'
 import { limits } from '../../../../protocol/limits.ts'
 import { errorCodeReply, errorReply } from '../../../../protocol/reply.ts'
+import type { Work } from '../../../state/work.ts'
+
+/** Parsing or checksumming a byte of a dump. */
+export const DUMP_BYTE_PRICE = 8
 
 const BAD_FORMAT = errorReply('ERR Bad data format')
 const TOO_LARGE = errorCodeReply(
@@ -23,10 +26,12 @@ export class DumpError extends Error {
 /** A place that moves forward; what it gives out are views. */
 export class RdbReader {
   readonly #bytes: Buffer
+  readonly #work: Work | null
   #at = 0
   #unpackedBytes = 0
 
-  constructor(bytes: Buffer) {
+  constructor(bytes: Buffer, work: Work | null = null) {
+    this.#work = work
     this.#bytes = bytes
   }
 
@@ -75,6 +80,8 @@ export class RdbReader {
   unpacks(bytes: number): void {
     this.#unpackedBytes += bytes
     if (this.#unpackedBytes > limits.requestBytes) throw new DumpError(TOO_LARGE)
+    this.#work?.hold(bytes)
+    this.#work?.charge(bytes * DUMP_BYTE_PRICE)
   }
 
   #take(size: number): number {
@@ -94,6 +101,6 @@ export function checkCount(entries: number): void {
 export function checkNames(names: readonly Buffer[]): void {
   checkCount(names.length)
   if (names.some(({ length }) => length > limits.keyBytes)) throw new DumpError(TOO_LARGE)
-  const different = new Set<ByteString>(names.map(toByteString))
+  const different = new Set(names.map(mapKey))
   if (names.length === 0 || different.size < names.length) throw new DumpError()
 }
