@@ -161,8 +161,11 @@ export const limits = {
   sqlSchemaBytes: 32 * MiB,
   /** Options of one namespace, in bytes. */
   sqlOptionBytes: 4 * KiB,
-  /** Columns of a table, dropped ones included. */
+  /** Columns of a table, and its columns including all dropped ones. Role `user` can fill half of each. */
   sqlColumns: 1_000,
+  sqlColumnSlots: 8_000,
+  /** Role `user` cannot add a default that takes the defaults of a table beyond this many bytes. */
+  sqlUserDefaultBytes: 1 * KiB,
   /** Indexes of a table. */
   sqlIndexes: 64,
   /** Names of namespaces, tables, columns, indexes and constraints, in characters. */

@@ -1,15 +1,17 @@
 /**
- * The leader's loop that completes indexes and constraints of tables that had rows when they were made: it goes through
- * the rows of its own store and proposes their keys in slices, and says in the schema when it has come to the end, or
- * what was in the way. Another leader begins anew, which does no harm.
+ * Index backfill: the leader's job that validates existing rows for schema changes and removes the entries of dropped
+ * indexes. It scans its own store and proposes the keys in batches, one table after another in rotation. When all passes
+ * have succeeded or a row has failed one, it proposes the end of the change (Q18). A new leader starts the passes again.
  */
 
 import { internalCommands } from '../../engine/commands/command-table.ts'
 import { encodeFill, type TableWork, workOf } from '../../engine/programs/fill.ts'
+import { encodeStep } from '../../engine/tables/cold/job-steps.ts'
 import type { Engine } from '../../engine/types.ts'
 import { must } from '../../lib/assert.ts'
 import type { ByteString } from '../../lib/bytes.ts'
-import { OK_REPLY } from '../../protocol/reply.ts'
+import { errorCodeOf } from '../../protocol/kv-reply.ts'
+import { isErrorReply, OK_REPLY } from '../../protocol/reply.ts'
 import { readOutcome } from '../../sql/program/outcome.ts'
 import {
   indexAt,
@@ -29,6 +31,8 @@ import type { ExecuteDone } from '../execute.ts'
 
 /** Rows that are proposed together at most, each some microseconds of every replica's time. */
 const SLICE_ROWS = 1_000
+/** A batch that was too large is halved; after each success it grows by this factor. */
+const BATCH_GROWTH = 1.25
 /** Before what failed is tried again. */
 const INTERVAL_MS = 200
 
@@ -41,8 +45,15 @@ export interface TableFillerOptions {
 
 interface Job {
   readonly table: TableDefinition
+  /** The passes that remain, the current one first. */
+  readonly passes: Pass[]
+  batchRows: number
+}
+
+interface Pass {
   readonly work: TableWork
-  readonly range: PlaceRange
+  /** What has not been processed yet. */
+  range: PlaceRange
   /** Where rows have owners, others lie between those that it is about. */
   readonly isMeant: (place: ByteString) => boolean
   /** What the command calls a row. */
@@ -52,10 +63,12 @@ interface Job {
 export class TableFiller {
   readonly #options: TableFillerOptions
   #isBusy = false
+  #nowMs = 0
   #nextMs = 0
-  #sliceRows = SLICE_ROWS
-  /** The schema in which nothing was left to do. */
-  #idle: Catalogue | null = null
+  /** By table id, in the order of their next batches. */
+  readonly #jobs = new Map<number, Job>()
+  /** The schema that the jobs were derived from. */
+  #catalogue: Catalogue | null = null
 
   constructor(options: TableFillerOptions) {
     this.#options = options
@@ -63,82 +76,121 @@ export class TableFiller {
 
   /** Called every 10 ms while something is under way. */
   tick(nowMs: number): void {
-    const { catalogue } = this.#options.engine.tables
-    if (this.#isBusy || catalogue === this.#idle || nowMs < this.#nextMs || !this.#options.leads()) return
-    const job = nextJob(catalogue)
-    if (job === null) {
-      this.#idle = catalogue
-      return
-    }
-    this.#isBusy = true
-    this.#sliceRows = SLICE_ROWS
-    // Time to wait for when it fails; else the next one begins as soon as this one is done.
-    this.#nextMs = nowMs + INTERVAL_MS
-    this.#go(job, job.range.from)
+    this.#nowMs = nowMs
+    if (!this.#isBusy && nowMs >= this.#nextMs) this.#next()
   }
 
-  /** The next slice, behind `place`. */
-  #go(job: Job, from: ByteString): void {
-    const { store, submit } = this.#options
-    const { table, work, range, isMeant, nameOf } = job
-    const take = (error: Error | null, rows: readonly Row[]): void => {
-      if (error !== null) return this.#rest()
-      const last = rows.at(-1)
-      if (last === undefined) return this.#end(job, '')
-      const keys = rows
-        .map(({ key }) => key)
-        .filter(isMeant)
-        .map(nameOf)
-      if (keys.length === 0) return this.#go(job, `${last.key}\0`)
-      const args = encodeFill(table, work, keys)
-      submit({ code: internalCommands.fillIndexes.code, args }, ({ error: refused, reply }) => {
-        if (refused !== null) return this.#rest()
-        if (reply.equals(OK_REPLY)) return this.#go(job, `${last.key}\0`)
-        const outcome = readOutcome(reply)
-        if (outcome?.kind !== 'failed') return this.#rest()
-        // Together they are more than one command may do (Q8).
-        if (outcome.failure.form.isOfStatement !== true || keys.length === 1)
-          return this.#end(job, outcome.failure.message)
-        this.#sliceRows = rows.length >> 1
-        this.#go(job, from)
-      })
-    }
-    store.fetchRange(from, range.to, this.#sliceRows, take, 1)
-  }
-
-  /** Says in the schema what has become of it: `problem` is '' when all is well. */
-  #end({ table, work }: Job, problem: string): void {
-    const change = { id: table.id, before: table.version, after: endedTable(table, work, problem) }
-    const tables = [{ ...change, isEmptied: false, isEmpty: false }]
-    const args = [encodeSchemaChange({ namespaces: [], tables })]
-    this.#options.submit({ code: internalCommands.changeSchema.code, args }, () => this.#rest())
-  }
-
-  #rest(): void {
+  #next(): void {
     this.#isBusy = false
+    if (!this.#options.leads()) return
+    this.#updateJobs()
+    if (this.#jobs.size === 0) return
+    const job = this.#jobs.values().next().value as Job
+    this.#jobs.delete(job.table.id)
+    this.#jobs.set(job.table.id, job)
+    this.#isBusy = true
+    const pass = job.passes[0] as Pass
+    const take = (error: Error | null, rows: readonly Row[]): void => {
+      if (error !== null) return this.#pause()
+      if (rows.length > 0) return this.#propose(job, pass, rows)
+      if (job.passes.length === 1) return this.#end(job.table, pass.work, '')
+      job.passes.shift()
+      this.#next()
+    }
+    this.#options.store.fetchRange(pass.range.from, pass.range.to, job.batchRows, take, 1)
+  }
+
+  #updateJobs(): void {
+    const { catalogue } = this.#options.engine.tables
+    if (catalogue === this.#catalogue) return
+    this.#catalogue = catalogue
+    for (const [id, { table }] of this.#jobs) if (catalogue.tableById(id) !== table) this.#jobs.delete(id)
+    for (const table of catalogue.tables) {
+      if (this.#jobs.has(table.id)) continue
+      const passes = workOf(table).map((work) => passOf(table, work))
+      if (passes.length > 0) this.#jobs.set(table.id, { table, passes, batchRows: SLICE_ROWS })
+    }
+  }
+
+  #propose(job: Job, pass: Pass, rows: readonly Row[]): void {
+    const scanned = rows.map(({ key }) => key)
+    const keys = scanned.filter(pass.isMeant)
+    const continueAfter = (key: ByteString | undefined): void => {
+      pass.range = { from: `${must(key, 'last key of a batch')}\0`, to: pass.range.to }
+      job.batchRows = Math.min(SLICE_ROWS, Math.ceil(job.batchRows * BATCH_GROWTH))
+      this.#next()
+    }
+    if (keys.length === 0) return continueAfter(scanned.at(-1))
+    const args = encodeFill(job.table, pass.work, keys.map(pass.nameOf))
+    this.#options.submit({ code: internalCommands.fillIndexes.code, args }, ({ error, reply }) => {
+      if (error !== null) return this.#pause()
+      if (reply.equals(OK_REPLY)) return continueAfter(scanned.at(-1))
+      if (!isErrorReply(reply)) {
+        const last = keys[Number(reply.toString('latin1', 1)) - 1]
+        job.batchRows = scanned.indexOf(last as ByteString) + 1
+        return continueAfter(last)
+      }
+      const failure = failureOf(reply)
+      if (failure === null) return this.#pause()
+      if (!failure.isOfBatch || keys.length === 1) return this.#end(job.table, pass.work, failure.problem)
+      job.batchRows = rows.length >> 1
+      this.#next()
+    })
+  }
+
+  /** Proposes the outcome of the passes: `problem` is '' if all rows have passed. */
+  #end(table: TableDefinition, work: TableWork, problem: string): void {
+    const { engine, submit } = this.#options
+    const isCurrent = (): boolean => engine.tables.catalogue.tableById(table.id) === table
+    if (!isCurrent()) return this.#next()
+    const job = engine.tables.cold.schemaJobOf(table.id)
+    const command = job === null ? endInDefinition(table, work, problem) : endOfJob(job.number, work, problem)
+    submit(command, () => (isCurrent() ? this.#pause() : this.#next()))
+  }
+
+  #pause(): void {
+    this.#isBusy = false
+    this.#nextMs = this.#nowMs + INTERVAL_MS
   }
 }
 
-function nextJob(catalogue: Catalogue): Job | null {
-  for (const table of catalogue.tables) {
-    const work = workOf(table)
-    if (work !== null) return jobOf(table, work)
+/** Why a batch failed, and whether a smaller one may succeed; null if the same batch can be retried. */
+function failureOf(reply: Buffer): { readonly problem: string; readonly isOfBatch: boolean } | null {
+  const outcome = readOutcome(reply)
+  if (outcome?.kind === 'failed') {
+    return { problem: outcome.failure.message, isOfBatch: outcome.failure.form.isOfStatement === true }
   }
-  return null
+  if (errorCodeOf(reply.toString('utf8', 1)) !== 'TOO_LARGE') return null
+  return { problem: 'validating one row exceeds the cost limit of a command', isOfBatch: true }
 }
 
-function jobOf(table: TableDefinition, work: TableWork): Job {
+function passOf(table: TableDefinition, work: TableWork): Pass {
   const index = work.kind === 'drop' ? must(table.indexes[work.place], 'dropped index').id : null
   if (isOwned(table)) {
     const isMeant = (place: ByteString): boolean =>
       index === null ? kindAt(place) === kinds.row : indexAt(place) === index
-    return { table, work, range: tableRange(table.id), isMeant, nameOf: placeInTable }
+    return { work, range: tableRange(table.id), isMeant, nameOf: placeInTable }
   }
   const places = TablePlaces.of(table, '')
   const isMeant = (): boolean => true
-  if (index === null) return { table, work, range: places.range(kinds.row), isMeant, nameOf: ownPart }
+  if (index === null) return { work, range: places.range(kinds.row), isMeant, nameOf: ownPart }
   const range = { from: places.index(index), to: places.index(index + 1) }
-  return { table, work, range, isMeant, nameOf: (place) => place.slice(range.from.length) }
+  return { work, range, isMeant, nameOf: (place) => place.slice(range.from.length) }
+}
+
+/** Commits or rolls back a pending change. The message of a failure starts with its SQLSTATE. */
+function endOfJob(job: number, { kind }: TableWork, problem: string): OwnCommand {
+  const state = problem === '' ? 'completed' : 'failed'
+  const message = problem === '' ? '' : `${kind === 'fill' ? '23505' : '23514'}: ${problem}`
+  const step = encodeStep({ kind: 'end', job, file: -1, state, message })
+  return { code: internalCommands.stepJob.code, args: [step] }
+}
+
+/** Ends the removal of an index, or a validation that began at cluster version 9. */
+function endInDefinition(table: TableDefinition, work: TableWork, problem: string): OwnCommand {
+  const change = { id: table.id, before: table.version, after: endedTable(table, work, problem) }
+  const tables = [{ ...change, isEmptied: false, isEmpty: false }]
+  return { code: internalCommands.changeSchema.code, args: [encodeSchemaChange({ namespaces: [], tables })] }
 }
 
 function endedTable(table: TableDefinition, { kind, place }: TableWork, problem: string): TableDefinition {

@@ -1,18 +1,19 @@
 /**
- * Completes what the schema says of tables that have rows already, some rows with each command, whose keys the leader
- * names: they enter an index that fills, are judged by a new constraint, or leave an index that was dropped. Writes
- * keep up what they change meanwhile. A command that would take too much is refused, and the leader names fewer.
+ * Index backfill and constraint validation at apply. The leader names a batch of existing rows; the command adds them to
+ * a new index, tests them against a new check, or removes entries of a dropped index. Writes maintain the rows that they
+ * change meanwhile. A batch that would read too much is refused, and the leader names fewer rows.
  */
 
 import { ByteReader } from '../../lib/byte-reader.ts'
 import { ByteWriter } from '../../lib/byte-writer.ts'
 import { type ByteString, fromByteString, toByteString } from '../../lib/bytes.ts'
-import { OK_REPLY } from '../../protocol/reply.ts'
+import { integerReply, OK_REPLY } from '../../protocol/reply.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { failedReply, PLAN_AGAIN } from '../../sql/program/outcome.ts'
 import { INDEX_SIZE, ownerAt, ownPart, placeOf, TablePlaces } from '../../sql/rows/places.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
 import { isOwned, type TableDefinition } from '../../sql/schema/definition.ts'
+import { isUnvalidated } from '../../sql/schema/pending-change.ts'
 import type { CommandContext } from '../context.ts'
 import { CommandAborted } from '../state/abort.ts'
 import { Budget } from './budget.ts'
@@ -21,7 +22,7 @@ import { EntryMoment } from './entry-moment.ts'
 import { TableRows } from './table-rows.ts'
 import { shapeOf } from './table-shape.ts'
 
-/** What is left to be done of a table. `place`: of the index or check in its list. */
+/** One pass over a table. `place` is the position of the index or check, in the pending definition if there is one. */
 export interface TableWork {
   readonly kind: 'fill' | 'check' | 'drop'
   readonly place: number
@@ -31,14 +32,24 @@ const KINDS = ['fill', 'check', 'drop'] as const
 /** What constraints see of who acts, and when. */
 const HEAD = { isKept: true, rowsFor: 0, nowMs: 0, user: 'root', owner: '' }
 
-/** The first of what is left; null: the table is as its definition says. */
-export function workOf({ indexes, checks }: TableDefinition): TableWork | null {
+/** A batch ends early at this cost, about 50 ms, so that other commands do not wait long behind it. */
+const BATCH_COST = 50_000_000
+/** It also ends after this many owners: the rows of each may have to be fetched, which restarts the command. */
+const BATCH_OWNERS = 64
+/** Meter charges for decoding a row, and for each column of its index entry. */
+const ROW_COST = 2_000
+const INDEX_COLUMN_COST = 1_000
+
+/** The passes that must succeed before the table's definition is next replaced; none if it is complete. */
+export function workOf(table: TableDefinition): readonly TableWork[] {
+  const { indexes, checks } = table.pending ?? table
+  const validations = [
+    ...indexes.flatMap((index, place) => (isUnvalidated(index) ? [{ kind: 'fill', place } as const] : [])),
+    ...checks.flatMap((check, place) => (isUnvalidated(check) ? [{ kind: 'check', place } as const] : [])),
+  ]
+  if (table.pending !== undefined) return validations
   const dropped = indexes.findIndex(({ state }) => state === 'dropped')
-  if (dropped >= 0) return { kind: 'drop', place: dropped }
-  const filling = indexes.findIndex(({ state }) => state === 'filling')
-  if (filling >= 0) return { kind: 'fill', place: filling }
-  const checking = checks.findIndex(({ state }) => state === 'checking')
-  return checking < 0 ? null : { kind: 'check', place: checking }
+  return dropped < 0 ? validations.slice(0, 1) : [{ kind: 'drop', place: dropped }]
 }
 
 /**
@@ -58,6 +69,7 @@ export function encodeFill(
   return [writer.finish(), ...keys.map(fromByteString)]
 }
 
+/** Replies OK, or with the number of keys that were processed if the batch ended early. */
 export function fillRows(context: CommandContext, [head, ...args]: readonly Buffer[]): Buffer {
   const reader = new ByteReader(head as Buffer)
   const [id, version] = [reader.u32(), reader.u32()]
@@ -66,9 +78,10 @@ export function fillRows(context: CommandContext, [head, ...args]: readonly Buff
   if (table?.version !== version) return PLAN_AGAIN
   try {
     const keys = args.map(toByteString)
-    if (isOwned(table)) runForOwners(context, table, work, keys)
-    else run(context, table, TablePlaces.of(table, ''), work, keys)
-    return OK_REPLY
+    const count = isOwned(table)
+      ? runForOwners(context, table, work, keys)
+      : run(context, table, TablePlaces.of(table, ''), work, keys)
+    return count === keys.length ? OK_REPLY : integerReply(count)
   } catch (error) {
     if (error instanceof SqlFailure) throw new CommandAborted(failedReply(error, 0))
     throw error
@@ -81,7 +94,7 @@ function runForOwners(
   table: TableDefinition,
   work: TableWork,
   parts: readonly ByteString[],
-): void {
+): number {
   const owners = new Map<string, ByteString[]>()
   for (const part of parts) {
     const place = placeOf(table.id, part)
@@ -92,43 +105,61 @@ function runForOwners(
     keys.push(work.kind === 'drop' ? own.slice(INDEX_SIZE) : own)
   }
   try {
-    for (const [owner, keys] of owners) run(context, table, TablePlaces.of(table, owner), work, keys)
+    let count = 0
+    for (const [owner, keys] of [...owners].slice(0, context.isMetered ? BATCH_OWNERS : owners.size)) {
+      count += run(context, table, TablePlaces.of(table, owner), work, keys)
+      if (isBatchFull(context)) break
+    }
+    return count
   } catch (error) {
     if (!(error instanceof SqlFailure) || error.form.isOfStatement === true) throw error
     throw new SqlFailure('ROW_OF_ONE_USER')
   }
 }
 
+function isBatchFull({ isMetered, meter }: CommandContext): boolean {
+  return isMetered && meter.cost >= BATCH_COST
+}
+
+/** Returns how many of `keys` were processed: at least one, and all unless the batch is full. */
 function run(
   context: CommandContext,
   table: TableDefinition,
   places: TablePlaces,
   { kind, place }: TableWork,
   keys: readonly ByteString[],
-): void {
-  const { rows } = context
+): number {
+  const { rows, meter } = context
   const shape = shapeOf(table)
   if (kind === 'drop') {
     const index = places.index(table.indexes[place]?.id ?? 0)
     for (const key of keys) rows.putIndex(index + key, null)
-    return
+    return keys.length
   }
   const budget = new Budget()
   const own = new TableRows(context, shape, places, budget)
   own.needSome(keys)
+  meter.charge(keys.length * ROW_COST)
+  const { indexes, checks } = table.pending ?? table
   const found = keys.flatMap((key) => {
     const bytes = own.get(key)
     return bytes === null ? [] : [{ key, row: new StoredRow().set(table, places.row(key), bytes) }]
   })
   if (kind === 'fill') {
-    const index = shape.indexes.find(({ definition }) => definition === table.indexes[place])
-    if (index !== undefined) own.enterIndex(index, found)
-    return
+    const index = shape.indexes.find(({ definition }) => definition === indexes[place])
+    if (index === undefined) return keys.length
+    meter.charge(found.length * index.types.length * INDEX_COLUMN_COST)
+    own.enterIndex(index, found)
+    return keys.length
   }
-  const check = shape.checks.find(({ name }) => name === table.checks[place]?.name)
-  for (const { row } of found) {
-    if (check === undefined || obeys(row, check, new EntryMoment(context, HEAD, budget))) continue
-    const code = shape.hasKey ? 'OLD_ROW_VIOLATION' : 'CHECK_VIOLATION'
-    throw new SqlFailure(code, [table.name, check.name, ...own.valuesIn(table.primaryKey, row)])
+  // The checks of a pending change come last, and one may have the name of a check that it replaces.
+  const check = shape.checks.findLast(({ name }) => name === checks[place]?.name)
+  for (const { key, row } of found) {
+    if (check !== undefined && !obeys(row, check, new EntryMoment(context, HEAD, budget))) {
+      const code = shape.hasKey ? 'OLD_ROW_VIOLATION' : 'CHECK_VIOLATION'
+      throw new SqlFailure(code, [table.name, check.name, ...own.valuesIn(table.primaryKey, row)])
+    }
+    if (isBatchFull(context)) return keys.indexOf(key) + 1
   }
+  return keys.length
 }

@@ -17,7 +17,7 @@ export interface IndexPlace {
 /** Throws SqlFailure when the row is too long for the index. */
 export function placeIn(places: TablePlaces, index: IndexShape, row: Tuple, key: ByteString): IndexPlace {
   const { id, columns, isUnique } = index.definition
-  const values = valuesOf(row, columns)
+  const values = valuesOf(index.pending?.view(row) ?? row, columns)
   const place = places.index(id) + encodeIndexColumns(index.types, values)
   if (isUnique && !values.includes(null)) return { index, key: place, holder: key }
   return { index, key: place + key, holder: null }

@@ -339,10 +339,14 @@ export class TableRows {
   }
 
   /** For texts of errors: the names of columns, and what the row has there. */
-  valuesIn(ids: readonly number[], row: Tuple): readonly [names: string, values: string] {
+  valuesIn(
+    ids: readonly number[],
+    row: Tuple,
+    all = this.shape.columns,
+  ): readonly [names: string, values: string] {
     const columns = ids.map((id) =>
       must(
-        this.shape.columns.find((column) => column.id === id),
+        all.find((column) => column.id === id),
         'column',
       ),
     )
@@ -353,11 +357,12 @@ export class TableRows {
     return [columns.map(({ name }) => name).join(', '), values.join(', ')]
   }
 
-  #takenIn({ definition }: IndexShape, row: Tuple): SqlFailure {
-    return this.#taken('DUPLICATE_VALUE', definition.columns, row)
+  #takenIn({ definition, pending }: IndexShape, row: Tuple): SqlFailure {
+    const values = this.valuesIn(definition.columns, pending?.view(row) ?? row, pending?.columns)
+    return new SqlFailure('DUPLICATE_VALUE', values)
   }
 
-  #taken(code: 'DUPLICATE_KEY' | 'DUPLICATE_VALUE', ids: readonly number[], row: Tuple): SqlFailure {
+  #taken(code: 'DUPLICATE_KEY', ids: readonly number[], row: Tuple): SqlFailure {
     return new SqlFailure(code, this.valuesIn(ids, row))
   }
 }

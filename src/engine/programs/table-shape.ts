@@ -10,8 +10,9 @@ import {
   type StoredExpression,
   type TableDefinition,
 } from '../../sql/schema/definition.ts'
+import { isUnvalidated, pendingView } from '../../sql/schema/pending-change.ts'
 import type { SqlType } from '../../sql/types/sql-type.ts'
-import type { Value } from '../../sql/types/value.ts'
+import type { Tuple, Value } from '../../sql/types/value.ts'
 import { compileGuarded } from './guarded.ts'
 
 /** An expression of the definition, with the values that it refers to. */
@@ -27,6 +28,8 @@ export interface CheckShape extends BoundExpression {
 export interface IndexShape {
   readonly definition: IndexDefinition
   readonly types: readonly SqlType[]
+  /** Set if it belongs to a pending change: the columns of that definition, and a row as it reads them. */
+  readonly pending?: { readonly columns: readonly ColumnDefinition[]; readonly view: (row: Tuple) => Tuple }
 }
 
 export interface TableShape {
@@ -54,9 +57,28 @@ const shapes = new WeakMap<TableDefinition, TableShape>()
 export function shapeOf(table: TableDefinition): TableShape {
   const known = shapes.get(table)
   if (known !== undefined) return known
-  const shape = makeShape(table)
+  const shape = table.pending === undefined ? makeShape(table) : withPending(makeShape(table), table.pending)
   shapes.set(table, shape)
   return shape
+}
+
+/** Q18: writes also obey the new checks of a pending change, and maintain its new indexes. */
+function withPending(shape: TableShape, pending: TableDefinition): TableShape {
+  const [indexes, checks] = [pending.indexes.filter(isUnvalidated), pending.checks.filter(isUnvalidated)]
+  const added = makeShape({ ...pending, indexes, checks })
+  const view = pendingView(pending)
+  const viewed = (check: CheckShape): CheckShape => ({
+    ...check,
+    evaluate: (row, frame) => check.evaluate(view(row), frame),
+  })
+  return {
+    ...shape,
+    checks: [...shape.checks, ...added.checks.map(viewed)],
+    indexes: [
+      ...shape.indexes,
+      ...added.indexes.map((index) => ({ ...index, pending: { columns: added.columns, view } })),
+    ],
+  }
 }
 
 function makeShape(table: TableDefinition): TableShape {

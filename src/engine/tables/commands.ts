@@ -1,16 +1,21 @@
 /** The commands that change the schema of SQL tables, and what is written of them to files. */
 
-import { integerReply } from '../../protocol/reply.ts'
+import { bulkReply, integerReply } from '../../protocol/reply.ts'
 import { decodeSchemaChange, SCHEMA_LIMITS } from '../../sql/schema/schema-change.ts'
 import { internalCommand } from '../commands/command.ts'
 import { SQL_LEVEL } from '../level.ts'
+import { changeSchema as applyChange } from './change-schema.ts'
 import { changedSince } from './changed-since.ts'
 import { coldCommands } from './cold/commands.ts'
+import { jobId } from './cold/definitions.ts'
 import { readRows } from './read-rows.ts'
 
+/** Meter charge for decoding a definition and encoding it again. */
+const DEFINITION_BYTE_COST = 100
+
 /**
- * 1, or else nothing has changed: 0 when the schema is not what the change was made from (Q5), and from 2 on the limit
- * that is in the way.
+ * Replies 1 when the change is complete, and the id of its job when it is pending (Q18). Otherwise nothing has changed:
+ * 0 means that the schema is not the one that the change was planned with (Q5), and 2 or more names a limit.
  */
 const changeSchema = internalCommand(32, 'internal|schema', {
   syntax: 'change:string',
@@ -18,25 +23,12 @@ const changeSchema = internalCommand(32, 'internal|schema', {
   level: SQL_LEVEL,
   summary: 'Changes the schema of tables.',
   execute: (context, args) => {
-    const change = decodeSchemaChange(args[0] as Buffer)
-    const { tables } = context
-    const { catalogue, cold } = tables
-    const isStored = change.tables.every(
-      ({ after }) => after === null || cold.storage(after.options.storage) !== null,
-    )
-    if (!isStored) return integerReply(0)
-    const left = tables.change(change, context.nowMs, () => context.databases.takeId())
-    if (left === 'again') return integerReply(0)
-    if (typeof left === 'string') return integerReply(2 + SCHEMA_LIMITS.indexOf(left))
-    for (const id of left) {
-      if (tables.changesOf(id) > 0) context.rows.drop(id)
-      const table = catalogue.tableById(id)
-      if (table !== null) cold.release(table, context.stampMs)
-    }
-    for (const { id, after } of change.tables) cold.alter(catalogue.tableById(id), after)
-    context.touch()
-    context.effects.schema()
-    return integerReply(1)
+    const bytes = args[0] as Buffer
+    context.meter.charge(bytes.length * DEFINITION_BYTE_COST)
+    const outcome = applyChange(context, decodeSchemaChange(bytes))
+    if (outcome === null) return integerReply(1)
+    if (typeof outcome !== 'string') return bulkReply(Buffer.from(jobId(outcome)))
+    return integerReply(outcome === 'again' ? 0 : 2 + SCHEMA_LIMITS.indexOf(outcome))
   },
 })
 

@@ -193,7 +193,7 @@ describe('changes of the schema', () => {
 
 test('R20: there are as many tables as the limit says, and the answer names it', () => {
   const client = withApp()
-  const many = Array.from({ length: limits.sqlTables }, (_, i) => created(table(`t${i}`)))
+  const many = Array.from({ length: limits.sqlTables }, (_, i) => created({ ...table(`t${i}`), indexes: [] }))
   assert.equal(apply(client, { tables: many }), ':1\r\n')
   assert.equal(apply(client, { tables: [created(table('more'))] }), ':3\r\n')
   const { catalogue } = client.engine.tables

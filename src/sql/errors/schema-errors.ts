@@ -88,7 +88,20 @@ export const schemaErrors = {
   ROWS_NOT_SEEN: {
     number: 328,
     state: '57014',
-    text: "the change of '{0}' goes on: its rows are many, and not all have been looked at",
-    hint: 'SHOW INDEXES FROM {0} tells when an index is ready, or what is in its way',
+    text: "the change of '{0}' is still validating rows; it will take effect as a whole or not at all",
+    hint: 'see {1} for the outcome',
+  },
+  TABLE_BUSY: {
+    number: 330,
+    state: '55P03',
+    text: "nothing was changed: another change of '{0}' is still validating rows",
+    hint: 'retry when it has ended; system.jobs lists it, and KILL JOB cancels it',
+  },
+  CHANGE_ROLLED_BACK: { number: 331, state: '40000', text: 'the schema change was rolled back: {0}' },
+  NEEDS_ATOMIC_CHANGES: {
+    number: 332,
+    state: '55000',
+    text: 'nothing was changed: {0} requires cluster version 10',
+    hint: 'finish upgrading the cluster, or split the statement',
   },
 } as const satisfies ErrorForms

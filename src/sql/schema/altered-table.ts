@@ -2,7 +2,7 @@
 
 import { SqlFailure } from '../errors/failure.ts'
 import { coerce, TEXT } from '../expression/coerce.ts'
-import { replace } from '../expression/hoist.ts'
+import { isVolatile, replace } from '../expression/hoist.ts'
 import type { ExpressionSyntax, Name } from '../text/query-syntax.ts'
 import type { TableChange } from '../text/syntax.ts'
 import { castValue } from '../types/cast.ts'
@@ -10,6 +10,7 @@ import { typeText } from '../types/print.ts'
 import type { SqlType } from '../types/sql-type.ts'
 import { textLength } from '../types/text-length.ts'
 import { isSameInKeys, isWidening } from '../types/widening.ts'
+import { inExecutionOrder } from './action-order.ts'
 import { checkTextLength, columnNamed, columnType, findColumn, keyColumn, newColumn } from './columns.ts'
 import { columnsOf, findNamed, type Making, withCheck, withConstraint } from './constraints.ts'
 import {
@@ -44,14 +45,15 @@ export function alteredTable(
   making: Making,
 ): Altered {
   let altered = next
-  const said: string[] = []
-  for (const change of changes) {
+  const said = new Map<TableChange, string>()
+  for (const change of inExecutionOrder(table, changes)) {
     const step = apply(altered, change, making)
     altered = step.table
-    said.push(step.said)
+    said.set(change, step.said)
   }
+  if (making.hasRows) altered = withNotNullChecks(table, altered, making)
   const isChanged = altered.name !== table.name || !isSameTable(table, altered)
-  return { table: isChanged ? altered : table, said: said.join(', '), isChanged }
+  return { table: isChanged ? altered : table, said: changes.map((it) => said.get(it)).join(', '), isChanged }
 }
 
 type Step = Pick<Altered, 'table' | 'said'>
@@ -69,7 +71,7 @@ function apply(table: TableDefinition, change: TableChange, making: Making): Ste
     case 'column type':
       return changeType(table, change, making)
     case 'nullable':
-      return changeNullable(table, change.column, change.isNullable, making)
+      return changeNullable(table, change.column, change.isNullable)
     case 'default':
       return changeDefault(table, change, making)
     case 'add constraint': {
@@ -100,9 +102,11 @@ function addColumn(
   if (making.hasRows && !made.isNullable && made.default === null) {
     throw new SqlFailure('NOT_NULL_WITHOUT_DEFAULT', [made.name], at)
   }
-  const initial =
-    making.hasRows && made.default !== null ? valueForAll(made.default, making.moment, at) : null
-  checkTextLength(initial, made)
+  // As in PostgreSQL, a default that does not fit is refused even if no row needs it yet.
+  const isEvaluated = made.default !== null && (making.hasRows || !isVolatile(made.default.expression))
+  const value = isEvaluated ? valueForAll(made.default, making.moment, at) : null
+  checkTextLength(value, made)
+  const initial = making.hasRows ? value : null
   let altered: TableDefinition = { ...table, columns: [...table.columns, { ...made, initial }] }
   for (const constraint of ownConstraints(column)) altered = withConstraint(altered, constraint, making)
   return { table: altered, said: `ADD COLUMN ${made.name} ${columnTypeText(made)}` }
@@ -120,7 +124,7 @@ function dropColumn(table: TableDefinition, { column, ifExists }: Of<'drop colum
     throw new SqlFailure('COLUMN_IN_USE', ['drop', name, 'it is the only one of its table'], column.at)
   }
   const altered: TableDefinition = {
-    ...withColumn(table, id, { droppedIn: table.version }),
+    ...withColumn(table, id, { droppedIn: table.version, default: null, initial: null }),
     indexes: table.indexes.map((index) => (index.columns.includes(id) ? dropped(index) : index)),
     checks: table.checks.filter(({ condition }) => !columnsOf(condition.expression).has(id)),
   }
@@ -157,7 +161,7 @@ function changeType(table: TableDefinition, change: Of<'column type'>, making: M
   const retyped =
     maxLength === column.maxLength ? typed : withLength(typed, column, maxLength, making, change.at)
   if (change.isNullable === null) return { table: retyped, said }
-  const { table: altered } = changeNullable(retyped, change.column, change.isNullable, making)
+  const { table: altered } = changeNullable(retyped, change.column, change.isNullable)
   return { table: altered, said: `${said}${change.isNullable ? ' NULL' : ' NOT NULL'}` }
 }
 
@@ -215,29 +219,30 @@ function retyped({ expression, values }: StoredExpression, type: SqlType, at: nu
   return { expression: coerce(expression, type, 'assignment', at), values }
 }
 
-function changeNullable(table: TableDefinition, name: Name, isNullable: boolean, making: Making): Step {
+function changeNullable(table: TableDefinition, name: Name, isNullable: boolean): Step {
   refuseSystemColumn(name, 'alter')
   const column = columnNamed(table.columns, name)
   const said = `ALTER COLUMN ${column.name} ${isNullable ? 'DROP' : 'SET'} NOT NULL`
   if (isNullable && table.primaryKey.includes(column.id)) {
     throw new SqlFailure('COLUMN_IN_USE', ['alter', column.name, 'it is part of the primary key'], name.at)
   }
-  if (column.isNullable === isNullable) return { table, said }
-  if (isNullable || !making.hasRows) return { table: withColumn(table, column.id, { isNullable }), said }
-  return { table: withNotNullCheck(table, column, name.at, making), said }
+  return { table: withColumn(table, column.id, { isNullable }), said }
 }
 
-/** Older rows are looked at by a check first; withNotNull() puts NOT NULL in its place. */
-function withNotNullCheck(
-  table: TableDefinition,
-  { name }: ColumnDefinition,
-  at: number,
-  making: Making,
-): TableDefinition {
-  const operand: ExpressionSyntax = { kind: 'column', table: '', name, isQuoted: false, at }
-  const condition: ExpressionSyntax = { kind: 'is', operand, what: 'null', isNegated: true, at }
-  const others = table.checks.filter((check) => check.name !== notNullName(name))
-  return withCheck({ ...table, checks: others }, { name: notNullName(name), condition, at }, making)
+/** A column that becomes NOT NULL is validated as a check. withNotNull() turns the check back into the flag. */
+function withNotNullChecks(before: TableDefinition, after: TableDefinition, making: Making): TableDefinition {
+  const wasNullable = new Map(before.columns.map(({ id, isNullable }) => [id, isNullable]))
+  let table = after
+  for (const { id, name, isNullable, initial } of livingColumns(after)) {
+    if (isNullable || !(wasNullable.get(id) ?? initial === null)) continue
+    const at = -1
+    const operand: ExpressionSyntax = { kind: 'column', table: '', name, isQuoted: false, at }
+    const condition: ExpressionSyntax = { kind: 'is', operand, what: 'null', isNegated: true, at }
+    const checks = table.checks.filter((check) => check.name !== notNullName(name))
+    const nullable = { ...withColumn(table, id, { isNullable: true }), checks }
+    table = withCheck(nullable, { name: notNullName(name), condition, at }, making)
+  }
+  return table
 }
 
 /** No name that a statement can give. */
@@ -245,15 +250,13 @@ function notNullName(column: string): string {
   return `${column} NOT NULL`
 }
 
-/** The columns whose checks have come to their end are NOT NULL from here on; null when there are none. */
-export function withNotNull(table: TableDefinition): TableDefinition | null {
-  const done = table.columns.filter(
-    ({ name }) => findNamed(table.checks, notNullName(name))?.state === 'ready',
-  )
-  if (done.length === 0) return null
+/** Makes the columns NOT NULL whose checks are validated. Returns `table` itself when there are none. */
+export function withNotNull(table: TableDefinition): TableDefinition {
+  const ready = new Set(table.checks.filter(({ state }) => state === 'ready').map(({ name }) => name))
+  const done = livingColumns(table).filter(({ name }) => ready.has(notNullName(name)))
+  if (done.length === 0) return table
   return {
     ...table,
-    version: table.version + 1,
     columns: table.columns.map((column) =>
       done.includes(column) ? { ...column, isNullable: false } : column,
     ),

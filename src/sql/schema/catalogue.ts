@@ -2,7 +2,14 @@
 
 import { SharedMap } from '../../lib/shared-map.ts'
 import { limits } from '../../protocol/limits.ts'
-import type { Catalogue, NamedIndex, NamespaceDefinition, TableDefinition } from './definition.ts'
+import {
+  type Catalogue,
+  type IndexDefinition,
+  type NamedIndex,
+  type NamespaceDefinition,
+  type TableDefinition,
+  withoutPending,
+} from './definition.ts'
 import { encodeTable } from './definition-codec.ts'
 import {
   type Refusal,
@@ -106,8 +113,9 @@ export class Schema implements Catalogue {
 
   indexNamed(namespace: string, name: string): NamedIndex | null {
     const wanted = keyOf(name)
+    const isWanted = (index: IndexDefinition): boolean => keyOf(index.name) === wanted
     for (const table of this.#find(namespace)?.tables.values() ?? []) {
-      const index = table.indexes.find((each) => keyOf(each.name) === wanted)
+      const index = table.indexes.find(isWanted) ?? table.pending?.indexes.find(isWanted)
       if (index !== undefined) return { table, index }
     }
     return null
@@ -166,7 +174,7 @@ export class Schema implements Catalogue {
       if (tables === null || tables.get(keyOf(table.name)) !== undefined) return 'again'
       tables.set(keyOf(table.name), table)
       const history = bytes < HISTORY_BYTES ? old.filter(({ version }) => version < table.version) : []
-      const all = [...history, table].slice(-VERSIONS_MAX)
+      const all = [...history.map(withoutPending), table].slice(-VERSIONS_MAX)
       versions.set(table.id, all)
       bytes += bytesOf(all)
     }
@@ -176,7 +184,9 @@ export class Schema implements Catalogue {
       spaces.delete(keyOf(name))
     }
     const schema = new Schema(this.epoch + 1, spaces, versions, bytes)
-    return schema.#excess(this) ?? { schema, left, made }
+    // A pending change must always be able to end. Both of its definitions were counted when it began.
+    const endsPending = change.tables.some(({ id }) => this.tableById(id)?.pending !== undefined)
+    return (endsPending ? null : schema.#excess(this)) ?? { schema, left, made }
   }
 
   /** What is more than before, and more than there may be. */

@@ -29,8 +29,12 @@ export function newColumn(
   const { name, at } = syntax
   checkQuotedName(name)
   if (findColumn(others, name.text) !== null) throw new SqlFailure('DUPLICATE_COLUMN', [name.text], name.at)
-  if (others.length >= limits.sqlColumns) {
+  if (others.filter(({ droppedIn }) => droppedIn === 0).length >= limits.sqlColumns) {
     throw new SqlFailure('SCHEMA_LIMIT', ['columns of a table', `${limits.sqlColumns}`, 'sqlColumns'], at)
+  }
+  if (others.length >= limits.sqlColumnSlots) {
+    const what = 'columns of a table, including dropped ones'
+    throw new SqlFailure('SCHEMA_LIMIT', [what, `${limits.sqlColumnSlots}`, 'sqlColumnSlots'], at)
   }
   if (syntax.references !== null) {
     throw new SqlFailure('NOT_SUPPORTED', ['REFERENCES', 'check it in your program; they will come'], at)

@@ -17,11 +17,14 @@ import {
   type StoredExpression,
   type TableDefinition,
   type TableOptions,
+  withoutPending,
 } from './definition.ts'
 
 const FORMAT = 1
 /** Of tables whose rows have owners: the same, and behind it their kind and what is said of the time of rows. */
 const OWNED_FORMAT = 2
+/** A table with a pending change: both of its definitions. Used from cluster version 10 on. */
+const PENDING_FORMAT = 3
 /** Flags of a column. */
 const NULLABLE = 1
 const BOUNDED = 2
@@ -64,6 +67,19 @@ export function encodeTable(table: TableDefinition): Buffer {
   const known = encoded.get(table)
   if (known !== undefined) return known
   const writer = new ByteWriter()
+  if (table.pending === undefined) writeTable(writer, table)
+  else {
+    writer.u8(PENDING_FORMAT)
+    writer.bytes(encodeTable(withoutPending(table)))
+    writer.bytes(encodeTable(table.pending))
+  }
+  // As long as it is, not as the writer has grown: it is kept.
+  const bytes = Buffer.from(writer.finish())
+  encoded.set(table, bytes)
+  return bytes
+}
+
+function writeTable(writer: ByteWriter, table: TableDefinition): void {
   writer.u8(isOwned(table) ? OWNED_FORMAT : FORMAT)
   writer.u32(table.id)
   writer.text(table.namespace)
@@ -88,10 +104,6 @@ export function encodeTable(table: TableDefinition): Buffer {
     writer.u32(options.ttlSeconds)
     writer.u64(table.expiredSeq)
   }
-  // As long as it is, not as the writer has grown: it is kept.
-  const bytes = Buffer.from(writer.finish())
-  encoded.set(table, bytes)
-  return bytes
 }
 
 export function decodeTable(bytes: Buffer): TableDefinition {
@@ -99,6 +111,17 @@ export function decodeTable(bytes: Buffer): TableDefinition {
   const own = Buffer.from(bytes)
   const reader = new ByteReader(own)
   const format = reader.u8()
+  const table =
+    format === PENDING_FORMAT
+      ? { ...decodeTable(reader.bytes()), pending: decodeTable(reader.bytes()) }
+      : readTable(reader, format)
+  reader.end()
+  // Each has one format: encoding it again would give the same bytes.
+  encoded.set(table, own)
+  return table
+}
+
+function readTable(reader: ByteReader, format: number): TableDefinition {
   assert(format === FORMAT || format === OWNED_FORMAT, () => `Definition has format ${format}`)
   const shared: TableDefinition = {
     id: reader.u32(),
@@ -116,11 +139,7 @@ export function decodeTable(bytes: Buffer): TableDefinition {
     createdMs: reader.u64(),
     updatedMs: reader.u64(),
   }
-  const table = format === FORMAT ? shared : readOwned(shared, reader)
-  reader.end()
-  // Each has one format: encoding it again would give the same bytes.
-  encoded.set(table, own)
-  return table
+  return format === FORMAT ? shared : readOwned(shared, reader)
 }
 
 function readOwned(table: TableDefinition, reader: ByteReader): TableDefinition {

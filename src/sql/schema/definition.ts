@@ -112,6 +112,8 @@ export interface TableDefinition {
   /** Log time. */
   readonly createdMs: number
   readonly updatedMs: number
+  /** Q18: the next version, while existing rows are validated against its new indexes and checks. */
+  readonly pending?: TableDefinition
 }
 
 /** Column ids that every table has beside its own. */
@@ -139,7 +141,7 @@ export interface Catalogue {
   tablesOf(namespace: string): readonly TableDefinition[]
   table(namespace: string, name: string): TableDefinition | null
   tableById(id: number): TableDefinition | null
-  /** Names of indexes are unique in a namespace. */
+  /** Index names are unique in a namespace. A pending change reserves those of its new indexes. */
   indexNamed(namespace: string, name: string): NamedIndex | null
   /** Its definitions by schema version, oldest first, the one in force last; the oldest of very many are forgotten. */
   versionsOf(id: number): readonly TableDefinition[]
@@ -147,6 +149,11 @@ export interface Catalogue {
 
 export function isOwned({ kind }: Pick<TableDefinition, 'kind'>): boolean {
   return kind === 'user' || kind === 'stream'
+}
+
+export function withoutPending(table: TableDefinition): TableDefinition {
+  const { pending, ...current } = table
+  return pending === undefined ? table : current
 }
 
 /** Columns that are there, in the order in which SELECT * has them. */

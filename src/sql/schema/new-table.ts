@@ -5,7 +5,13 @@ import type { Name } from '../text/query-syntax.ts'
 import type { CreateTableSyntax } from '../text/syntax.ts'
 import { keyColumn, newColumn } from './columns.ts'
 import { type Making, withConstraint } from './constraints.ts'
-import type { ColumnDefinition, NamespaceDefinition, TableDefinition, TableKind } from './definition.ts'
+import {
+  type ColumnDefinition,
+  type NamespaceDefinition,
+  type TableDefinition,
+  type TableKind,
+  withoutPending,
+} from './definition.ts'
 import { encodeTable } from './definition-codec.ts'
 import { checkName, checkQuotedName } from './names.ts'
 import { newTableOptions } from './options.ts'
@@ -64,21 +70,16 @@ export function newTable(
   return definition
 }
 
-/** What `table` is without rows: all its indexes are whole, and all checks hold. */
+/** The definition after TRUNCATE: no entries of dropped indexes are left to remove. */
 export function emptied(table: TableDefinition): TableDefinition {
-  const indexes = table.indexes.filter(({ state }) => state !== 'dropped')
-  return {
-    ...table,
-    indexes: indexes.map((index) => ({ ...index, state: 'ready', problem: '' })),
-    checks: table.checks.map((check) => ({ ...check, state: 'ready', problem: '' })),
-  }
+  return { ...table, indexes: table.indexes.filter(({ state }) => state !== 'dropped') }
 }
 
 /** The same statement would make both. */
 export function isSameTable(a: TableDefinition, b: TableDefinition): boolean {
   const shape = (table: TableDefinition): Buffer =>
     encodeTable({
-      ...table,
+      ...withoutPending(table),
       id: 0,
       name: a.name,
       version: 1,

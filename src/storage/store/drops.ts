@@ -18,12 +18,16 @@ export class DropSet {
    * Disjoint stretches: bounds ascending; stretch i is [bounds[i], bounds[i + 1]) with versions[i] (-1: not
    * dropped).
    */
-  readonly #bounds: ByteString[] = []
-  readonly #versions: number[] = []
+  #bounds: ByteString[] = []
+  #versions: number[] = []
 
   constructor(drops: readonly Drop[]) {
     this.drops = drops
-    if (drops.length === 0) return
+  }
+
+  /** Runs at the first lookup, because one command may add thousands of drops, each of which makes a new set. */
+  #buildStretches(): void {
+    const { drops } = this
     const bounds = new Set<ByteString>()
     for (const drop of drops) bounds.add(drop.from).add(drop.to)
     this.#bounds = [...bounds].sort()
@@ -50,7 +54,8 @@ export class DropSet {
 
   /** True when a record of `key` with `version` is dropped. */
   covers(key: ByteString, version: number): boolean {
-    if (this.#bounds.length === 0) return false
+    if (this.drops.length === 0) return false
+    if (this.#bounds.length === 0) this.#buildStretches()
     const stretch = this.#stretch(key)
     return stretch >= 0 && version <= (this.#versions[stretch] as number)
   }

@@ -2,11 +2,17 @@
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
 import fc from 'fast-check'
+import { SeededRandom } from '../../lib/random.ts'
+import { SmallCluster } from '../node-sim/small-cluster.ts'
+import { runSqlAtOnce } from '../node-sim/sql-client.ts'
+import { CREATE_TABLE, OBSERVATIONS, randomAlter, randomInsert } from './arbitrary-alters.ts'
 import { type Case, cases } from './arbitrary-statements.ts'
 import { disagreement, type Judgement, Oracle } from './oracle.ts'
 
 const RUNS = 40
 const SEED = 20
+const ALTERED_TABLES = 25
+const ALTERS_PER_TABLE = 10
 
 /** Where we answer otherwise on purpose. */
 const WANTED: readonly { readonly why: string; is(theirs: Judgement, ours: Judgement): boolean }[] = [
@@ -49,5 +55,43 @@ describe('PostgreSQL as judge', () => {
     }
     await fc.assert(fc.asyncProperty(cases, agree), { numRuns: RUNS, seed: SEED })
     assert.ok(wanted <= statements * WANTED_SHARE, `${wanted} of ${statements} differ on purpose`)
+  })
+
+  test('Q18: ALTER TABLE with several actions succeeds or fails alike, and leaves the same table', async () => {
+    // Rows are validated by the leader, so this needs a whole node.
+    const cluster = new SmallCluster({ names: ['n1'] })
+    const random = new SeededRandom(SEED)
+    let history: string[] = []
+    /** The rows that both return, or null if both refuse. Of several errors, each may report another one. */
+    const agree = async (text: string) => {
+      history.push(text)
+      const theirs = await oracle.theirs(text)
+      const [ours] = runSqlAtOnce(cluster, [[cluster.leader, text]])
+      const report = `${history.join(';\n')}\nPostgreSQL: ${JSON.stringify(theirs)}\nhere: ${ours}`
+      assert.equal(ours instanceof Error, theirs.kind === 'error', report)
+      if (theirs.kind === 'error') return null
+      if (Array.isArray(ours))
+        assert.deepEqual(ours.map(String).sort(), theirs.rows.map(String).sort(), report)
+      return theirs.rows
+    }
+    let succeeded = 0
+    for (let round = 0; round < ALTERED_TABLES; round++) {
+      history = []
+      for (const text of ['DROP SCHEMA IF EXISTS o CASCADE', 'CREATE SCHEMA o', CREATE_TABLE])
+        await agree(text)
+      let columns = ['a', 'b', 'c']
+      for (let id = 0; id < ALTERS_PER_TABLE; id++) {
+        if ((await agree(randomAlter(random, columns))) !== null) succeeded++
+        for (const text of OBSERVATIONS) {
+          const rows = (await agree(text)) ?? assert.fail(text)
+          history.pop()
+          if (text.includes('column_name'))
+            columns = rows.map(([name]) => `${name}`).filter((it) => it !== 'id')
+        }
+        await agree(randomInsert(random, id, columns))
+      }
+    }
+    const share = succeeded / (ALTERED_TABLES * ALTERS_PER_TABLE)
+    assert.ok(share > 0.2 && share < 0.8, `${succeeded} statements succeeded`)
   })
 })

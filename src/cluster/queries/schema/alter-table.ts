@@ -1,15 +1,15 @@
 /** ALTER TABLE, CREATE INDEX and DROP INDEX. */
 
+import { isAtLeast } from '../../../engine/accounts/account.ts'
 import { SqlFailure } from '../../../sql/errors/failure.ts'
 import { alteredTable, withoutIndex } from '../../../sql/schema/altered-table.ts'
 import { withIndex } from '../../../sql/schema/constraints.ts'
-import type { TableDefinition } from '../../../sql/schema/definition.ts'
-import type { QueryHost, StatementCall } from '../host.ts'
+import { isBeingChanged } from '../../../sql/schema/pending-change.ts'
+import { checkUserShare } from '../../../sql/schema/user-share.ts'
 import {
   changeSchema,
   checkStorage,
   confirm,
-  type Done,
   making,
   nextVersion,
   replaced,
@@ -17,7 +17,7 @@ import {
   tableOf,
   told,
 } from './runner.ts'
-import { settle } from './settle.ts'
+import { replaceTable, waitForTable } from './settle.ts'
 
 export const alterTable: SchemaRunner<'alter table'> = (host, call, statement, done) => {
   const { table: name, changes, ifExists, at } = statement
@@ -27,6 +27,7 @@ export const alterTable: SchemaRunner<'alter table'> = (host, call, statement, d
     return confirm(host, call, (newest) => newest.table(wanted, name.name), missing, done)
   }
   const table = tableOf(call, name)
+  if (isBeingChanged(table)) return waitForTable(host, call, table, done)
   const hasRows = host.engine.tables.rowsOf(table.id) > 0
   const {
     table: after,
@@ -39,7 +40,8 @@ export const alterTable: SchemaRunner<'alter table'> = (host, call, statement, d
     return confirm(host, call, (newest) => newest.tableById(table.id), unchanged, done)
   }
   checkStorage(host, after, at)
-  replace(host, call, table, after, hasRows, done, (version) =>
+  if (!isAtLeast(call.actor.role, 'service')) checkUserShare(table, after, at)
+  replaceTable(host, call, { table, after, hasRows }, done, (version) =>
     done(told(`${called} altered successfully: ${said} (version ${version})`)),
   )
 }
@@ -48,9 +50,13 @@ export const createIndex: SchemaRunner<'create index'> = (host, call, statement,
   const { name, table: wanted, columns, isUnique, ifNotExists, at } = statement
   const table = tableOf(call, wanted)
   const known = name === '' ? null : call.catalogue.indexNamed(table.namespace, name)
-  if (known !== null && ifNotExists) {
+  // The name is taken only if the statement that is building that index succeeds.
+  const busy = known?.index.state === 'filling' ? known.table : table
+  const isSkipped = ifNotExists && known?.index.state === 'ready'
+  if (!isSkipped && isBeingChanged(busy)) return waitForTable(host, call, busy, done)
+  if (isSkipped) {
     const exists = told(`Index ${name} already exists (IF NOT EXISTS)`)
-    return confirm(host, call, (newest) => newest.tableById(table.id), exists, done)
+    return confirm(host, call, (newest) => newest.tableById(known.table.id), exists, done)
   }
   const names = columns.map(({ expression }) => {
     if (expression.kind === 'column') return { text: expression.name, at: expression.at }
@@ -65,7 +71,7 @@ export const createIndex: SchemaRunner<'create index'> = (host, call, statement,
     'idx',
   )
   const made = after.indexes.at(-1)?.name ?? name
-  replace(host, call, table, after, hasRows, done, () =>
+  replaceTable(host, call, { table, after, hasRows }, done, () =>
     done(told(`Index ${made} on ${table.namespace}.${table.name} created successfully`)),
   )
 }
@@ -79,22 +85,9 @@ export const dropIndex: SchemaRunner<'drop index'> = (host, call, { index: name,
   }
   if (found === null) throw new SqlFailure('INDEX_NOT_FOUND', [namespace, name.name], name.at)
   const { table, index } = found
+  if (table.pending !== undefined) return waitForTable(host, call, table, done)
   const after = withoutIndex(nextVersion(table), index)
   changeSchema(host, call, { tables: [replaced(table, after)] }, done, () =>
     done(told(`Index ${namespace}.${index.name} dropped successfully`)),
   )
-}
-
-/** Puts `after` in the place of `table`; `then` runs when rows that are there have been looked at, too. */
-function replace(
-  host: QueryHost,
-  call: StatementCall,
-  table: TableDefinition,
-  after: TableDefinition,
-  hasRows: boolean,
-  done: Done,
-  then: (version: number) => void,
-): void {
-  const change = { ...replaced(table, after), isEmpty: !hasRows }
-  changeSchema(host, call, { tables: [change] }, done, () => settle(host, call, table, done, then))
 }

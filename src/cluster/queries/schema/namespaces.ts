@@ -55,9 +55,7 @@ export const dropNamespace: SchemaRunner<'drop namespace'> = (host, call, statem
   }
   const change = { name: known.name, before: known.revision, after: null }
   const dropped = told(`Namespace '${known.name}' dropped successfully`)
-  dropTables(host, call, tables, done, () =>
-    changeSchema(host, call, { namespaces: [change] }, done, () => done(dropped)),
-  )
+  dropTables(host, call, tables, [change], done, () => done(dropped))
 }
 
 /** One that can be changed. */

@@ -37,6 +37,7 @@ export type SchemaRunner<K extends Kind> = (
 ) => void
 
 const ZERO = 0x30
+const BULK = 0x24
 const LIMIT_NAMES: Readonly<Record<SchemaLimit, string>> = {
   sqlNamespaces: 'namespaces of a cluster',
   sqlTables: 'tables of a cluster',
@@ -54,24 +55,24 @@ export function bindRunners(
   ])
 }
 
-/** Puts a change of the schema through the log; `then` runs once it is made. */
+/** Proposes a schema change. `then` runs once it is applied, with the id of its job if it is pending, else ''. */
 export function changeSchema(
   host: QueryHost,
   call: StatementCall,
   change: Partial<SchemaChange>,
   done: Done,
-  then: () => void,
+  then: (job: string) => void,
 ): void {
   const args = [encodeSchemaChange({ namespaces: [], tables: [], ...change })]
   host.execute({ spec: internalCommands.changeSchema, database: 0, args }, call.options, (result) => {
     const error = errorOf(result)
     if (error !== null) return done({ kind: 'error', error })
+    if (result.reply[0] === BULK) return then(result.reply.toString('latin1').split('\r\n')[1] as string)
     const outcome = (result.reply[1] as number) - ZERO
     const limit = SCHEMA_LIMITS[outcome - 2]
     if (limit !== undefined) {
-      const failure = new SqlFailure('SCHEMA_LIMIT', [LIMIT_NAMES[limit], `${limits[limit]}`, limit])
-      done({ kind: 'error', error: { kind: 'sql', failure } })
-    } else if (outcome === 1) then()
+      done(failed(new SqlFailure('SCHEMA_LIMIT', [LIMIT_NAMES[limit], `${limits[limit]}`, limit])))
+    } else if (outcome === 1) then('')
     else done({ kind: 'again' })
   })
 }
@@ -102,10 +103,11 @@ export function confirm(
   outcome: StatementOutcome,
   done: Done,
 ): void {
+  const planned = look(catalogue)
   host.execute(stateCommand(0), options, (result) => {
     const error = errorOf(result)
     if (error !== null) return done({ kind: 'error', error })
-    done(look(host.engine.tables.catalogue) === look(catalogue) ? outcome : { kind: 'again' })
+    done(look(host.engine.tables.catalogue) === planned ? outcome : { kind: 'again' })
   })
 }
 
@@ -142,6 +144,14 @@ export function making(
 ): Making {
   const moment = new OriginMoment(host, actor.user)
   return { catalogue, inputs: inputsOf(parsed.literals, parameters), moment, hasRows }
+}
+
+export function failed(failure: SqlFailure): StatementOutcome {
+  return { kind: 'error', error: { kind: 'sql', failure } }
+}
+
+export function unknownOutcome(detail: string): StatementOutcome {
+  return { kind: 'error', error: { kind: 'cluster', code: 'UNKNOWN_OUTCOME', detail } }
 }
 
 /** What a statement without rows answers. */

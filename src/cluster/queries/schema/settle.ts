@@ -1,73 +1,71 @@
 /**
- * Waits until the rows that a table has are in its new indexes and have passed its new checks; the leader looks at
- * them, a thousand at a time. What fails is taken back, and its reason is the answer. Who does not wait so long finds
- * what became of it in the definition: an index that is ready or failed, NOT NULL as a check.
+ * The gateway's part of a schema change that validates existing rows (Q18): it proposes the pending change and then
+ * only watches its job. The outcome is the same whether or not the gateway lives to report it.
  */
 
+import { ATOMIC_SCHEMA_LEVEL } from '../../../engine/level.ts'
+import { isUnfinished, type Job, jobNumber } from '../../../engine/tables/cold/definitions.ts'
 import { SqlFailure } from '../../../sql/errors/failure.ts'
-import { withNotNull, withoutIndex } from '../../../sql/schema/altered-table.ts'
 import type { TableDefinition } from '../../../sql/schema/definition.ts'
+import { isBeingChanged, unvalidatedOf } from '../../../sql/schema/pending-change.ts'
 import type { QueryHost, StatementCall } from '../host.ts'
-import { changeSchema, type Done, replaced } from './runner.ts'
+import { poll } from './poll.ts'
+import { changeSchema, type Done, failed, replaced, unknownOutcome } from './runner.ts'
+import { addConstraintAtLevel9 } from './settle-level-9.ts'
 
-const POLL_MS = 5
-const POLL_MS_MAX = 200
+interface TableChange {
+  readonly table: TableDefinition
+  readonly after: TableDefinition
+  /** What the change was planned with. */
+  readonly hasRows: boolean
+}
 
-/** `before`: the table without what is new. `then` gets the version in force. */
-export function settle(
+/** Replaces the definition. `then` gets the new version once the whole change is in force. */
+export function replaceTable(
   host: QueryHost,
   call: StatementCall,
-  before: TableDefinition,
+  { table, after, hasRows }: TableChange,
   done: Done,
   then: (version: number) => void,
 ): void {
-  const { engine, clock } = host
-  const isNew = ({ name }: { readonly name: string }): boolean =>
-    ![...before.indexes, ...before.checks].some((known) => known.name === name)
-  const look = (waitMs: number): void => {
-    const table = engine.tables.catalogue.tableById(before.id)
-    // Emptied or dropped meanwhile: no row is in the way.
-    if (table === null) return then(before.version + 1)
-    const parts = [...table.indexes, ...table.checks].filter(isNew)
-    const failed = parts.find(({ state }) => state === 'failed')
-    if (failed !== undefined) return takeBack(host, call, table, failed.name, failed.problem, done)
-    const isOpen = parts.some(({ state }) => state === 'filling' || state === 'checking')
-    if (isOpen && clock.monotonicMs() >= call.options.deadlineMs) {
-      const failure = new SqlFailure('ROWS_NOT_SEEN', [`${table.namespace}.${table.name}`])
-      return done({ kind: 'error', error: { kind: 'sql', failure } })
-    }
-    if (isOpen) {
-      clock.setTimer(waitMs, () => look(Math.min(2 * waitMs, POLL_MS_MAX)))
-      return
-    }
-    const after = withNotNull(table)
-    if (after === null) return then(table.version)
-    const again: Done = (outcome) => (outcome.kind === 'again' ? look(POLL_MS) : done(outcome))
-    changeSchema(host, call, { tables: [replaced(table, after)] }, again, () => then(after.version))
+  if (unvalidatedOf(after).length === 0) {
+    const change = { ...replaced(table, after), isEmpty: !hasRows }
+    return changeSchema(host, call, { tables: [change] }, done, () => then(after.version))
   }
-  look(POLL_MS)
+  if (host.engine.engineLevel < ATOMIC_SCHEMA_LEVEL) {
+    return addConstraintAtLevel9(host, call, table, after, done, then)
+  }
+  changeSchema(host, call, { tables: [replaced(table, { ...table, pending: after })] }, done, (id) => {
+    const currentJob = (): Job | null => host.engine.tables.cold.job(jobNumber(id))
+    const isOver = (): boolean => currentJob()?.state !== 'running'
+    poll(host, call, isOver, () => {
+      const job = currentJob()
+      if (job === null) return done(unknownOutcome(`job ${id} has ended and is no longer in system.jobs`))
+      if (job.state === 'completed') return then(after.version)
+      const running = [`${table.namespace}.${table.name}`, `job ${id} in system.jobs`]
+      done(failed(isUnfinished(job) ? new SqlFailure('ROWS_NOT_SEEN', running) : failureOf(job)))
+    })
+  })
 }
 
-function takeBack(
-  host: QueryHost,
-  call: StatementCall,
-  table: TableDefinition,
-  name: string,
-  problem: string,
-  done: Done,
-): void {
-  const index = table.indexes.find((each) => each.name === name)
-  const next = { ...table, version: table.version + 1 }
-  const after =
-    index === undefined
-      ? { ...next, checks: table.checks.filter((check) => check.name !== name) }
-      : withoutIndex(next, index)
-  const failure = new SqlFailure(index === undefined ? 'ROW_BREAKS_CHECK' : 'ROW_BREAKS_INDEX', [problem])
-  const answer = (): void => done({ kind: 'error', error: { kind: 'sql', failure } })
-  const again: Done = (outcome) => {
-    const newest = host.engine.tables.catalogue.tableById(table.id)
-    if (outcome.kind !== 'again' || newest === null) answer()
-    else takeBack(host, call, newest, name, problem, done)
+/** The message of a job that a row has failed starts with the SQLSTATE (table-filler.ts). */
+function failureOf({ message }: Job): SqlFailure {
+  const [, state, problem = ''] = /^(23505|23514): (.*)/s.exec(message) ?? []
+  if (state === undefined) return new SqlFailure('CHANGE_ROLLED_BACK', [message])
+  return new SqlFailure(state === '23505' ? 'ROW_BREAKS_INDEX' : 'ROW_BREAKS_CHECK', [problem])
+}
+
+/** Waits for another statement's change of `table` to end, then has the statement planned again. */
+export function waitForTable(host: QueryHost, call: StatementCall, table: TableDefinition, done: Done): void {
+  const isFree = (): boolean => {
+    const current = host.engine.tables.catalogue.tableById(table.id)
+    return current === null || !isBeingChanged(current)
   }
-  changeSchema(host, call, { tables: [replaced(table, after)] }, again, answer)
+  poll(host, call, isFree, () =>
+    done(
+      isFree()
+        ? { kind: 'again' }
+        : failed(new SqlFailure('TABLE_BUSY', [`${table.namespace}.${table.name}`])),
+    ),
+  )
 }

@@ -6,6 +6,7 @@ import { SqlFailure } from '../../../sql/errors/failure.ts'
 import { livingColumns, type TableDefinition } from '../../../sql/schema/definition.ts'
 import { columnTypeText, defaultText } from '../../../sql/schema/describe.ts'
 import { findTable } from '../../../sql/schema/find-table.ts'
+import { isUnvalidated } from '../../../sql/schema/pending-change.ts'
 import type { QualifiedName } from '../../../sql/text/query-syntax.ts'
 import type { Value } from '../../../sql/types/value.ts'
 import type { QueryHost, StatementCall, StatementOutcome } from '../host.ts'
@@ -110,7 +111,10 @@ function describedColumns(table: TableDefinition): Value[][] {
   ])
 }
 
-function describedIndexes({ indexes, columns }: TableDefinition): Value[][] {
+/** The indexes of a pending change are listed as `filling`. */
+function describedIndexes(table: TableDefinition): Value[][] {
+  const { columns } = table.pending ?? table
+  const indexes = [...table.indexes, ...(table.pending?.indexes.filter(isUnvalidated) ?? [])]
   const nameOf = (id: number): string => columns.find((column) => column.id === id)?.name ?? ''
   return indexes
     .filter(({ state }) => state !== 'dropped')

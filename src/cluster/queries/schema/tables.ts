@@ -1,9 +1,11 @@
 /** CREATE, DROP and TRUNCATE TABLE. */
 
-import { ACCOUNTS_LEVEL } from '../../../engine/level.ts'
+import { ACCOUNTS_LEVEL, ATOMIC_SCHEMA_LEVEL } from '../../../engine/level.ts'
 import { SqlFailure } from '../../../sql/errors/failure.ts'
 import type { Catalogue, TableDefinition } from '../../../sql/schema/definition.ts'
 import { emptied, isSameTable, newTable } from '../../../sql/schema/new-table.ts'
+import { isBeingChanged } from '../../../sql/schema/pending-change.ts'
+import type { NamespaceReplacement } from '../../../sql/schema/schema-change.ts'
 import { systemNamespaces } from '../../../sql/schema/system-tables.ts'
 import type { QualifiedName } from '../../../sql/text/query-syntax.ts'
 import type { QueryHost, StatementCall } from '../host.ts'
@@ -13,6 +15,7 @@ import {
   checkStorage,
   confirm,
   type Done,
+  failed,
   making,
   nextVersion,
   replaced,
@@ -20,6 +23,7 @@ import {
   tableOf,
   told,
 } from './runner.ts'
+import { waitForTable } from './settle.ts'
 
 export const createTable: SchemaRunner<'create table'> = (host, call, statement, done) => {
   const { table, at } = statement
@@ -70,7 +74,7 @@ export const dropTable: SchemaRunner<'drop table'> = (host, call, statement, don
     (name) => `Table ${namespaceOf(call, name)}.${name.name} does not exist (skipped)`,
   )
   const drop = (): void =>
-    dropTables(host, call, [...found], done, () => {
+    dropTables(host, call, [...found], [], done, () => {
       const dropped = [...found].map(({ id, namespace, name }) => {
         const job = host.engine.tables.cold.cleanupOf(id)
         return `Table ${namespace}.${name} dropped successfully${job === '' ? '' : `. Cleanup job: ${job}`}`
@@ -87,27 +91,31 @@ export const dropTable: SchemaRunner<'drop table'> = (host, call, statement, don
   })
 }
 
-/** So many at a time: each takes a part of the store's memory. */
-const DROPS_MAX = 64
+/** A binary of cluster version 9 takes quadratic time to drop many tables in one command. */
+const LEVEL_9_DROPS_MAX = 1_000
 
+/** Drops all tables and namespaces in one command. */
 export function dropTables(
   host: QueryHost,
   call: StatementCall,
   tables: readonly TableDefinition[],
+  namespaces: readonly NamespaceReplacement[],
   done: Done,
   then: () => void,
 ): void {
-  const changes = tables.slice(0, DROPS_MAX).map((table) => replaced(table, null))
-  const rest = tables.slice(DROPS_MAX)
-  changeSchema(host, call, { tables: changes }, done, () => {
-    if (rest.length === 0) then()
-    else dropTables(host, call, rest, done, then)
-  })
+  if (tables.length > LEVEL_9_DROPS_MAX && host.engine.engineLevel < ATOMIC_SCHEMA_LEVEL) {
+    return done(
+      failed(new SqlFailure('NEEDS_ATOMIC_CHANGES', [`dropping more than ${LEVEL_9_DROPS_MAX} tables`])),
+    )
+  }
+  changeSchema(host, call, { namespaces, tables: tables.map((table) => replaced(table, null)) }, done, then)
 }
 
 /** A new id each: it takes no longer for many rows than for one. */
 export const truncate: SchemaRunner<'truncate'> = (host, call, statement, done) => {
   const tables = new Set(statement.tables.map((name) => tableOf(call, name)))
+  const busy = [...tables].find(isBeingChanged)
+  if (busy !== undefined) return waitForTable(host, call, busy, done)
   const changes = [...tables].map((table) => {
     return { ...replaced(table, emptied(nextVersion(table))), isEmptied: true }
   })

@@ -93,7 +93,7 @@ function* columns(_host: QueryHost, catalogue: Catalogue, role: Role): Generator
 
 /** The primary key, named as PostgreSQL does, and all that is unique. */
 function keysOf(table: TableDefinition): readonly Pick<IndexDefinition, 'name' | 'columns'>[] {
-  const unique = table.indexes.filter(({ isUnique, state }) => isUnique && state !== 'dropped')
+  const unique = table.indexes.filter(({ isUnique, state }) => isUnique && state === 'ready')
   const primary = { name: `${table.name}_pkey`, columns: table.primaryKey }
   return table.primaryKey.length === 0 ? unique : [primary, ...unique]
 }
@@ -114,7 +114,7 @@ function* constraints(_host: QueryHost, catalogue: Catalogue, role: Role): Gener
       const constraint_type = ids === table.primaryKey ? 'PRIMARY KEY' : 'UNIQUE'
       yield { ...constraintOf(table, name), constraint_type, ...always }
     }
-    for (const { name } of table.checks)
+    for (const { name } of table.checks.filter(({ state }) => state === 'ready'))
       yield { ...constraintOf(table, name), constraint_type: 'CHECK', ...always }
   }
 }

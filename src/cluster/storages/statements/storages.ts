@@ -7,7 +7,7 @@ import { limits } from '../../../protocol/limits.ts'
 import { SqlFailure } from '../../../sql/errors/failure.ts'
 import type { OptionSyntax, StatementSyntax } from '../../../sql/text/syntax.ts'
 import type { QueryHost, StatementCall, StatementOutcome } from '../../queries/host.ts'
-import { type SchemaRunner, submit, told } from '../../queries/schema/runner.ts'
+import { confirm, type SchemaRunner, submit, told } from '../../queries/schema/runner.ts'
 import { below, folderProblem, templateProblem } from '../paths.ts'
 import { filesOf } from './node-files.ts'
 
@@ -28,7 +28,7 @@ export function createStorage(
   const { cold } = host.engine.tables
   const created = told(`Storage '${name.text}' created successfully`)
   if (cold.storage(name.text) !== null) {
-    if (ifNotExists) return done(created)
+    if (ifNotExists) return confirm(host, call, () => cold.storage(name.text), created, done)
     throw new SqlFailure('STORAGE_EXISTS', [name.text], name.at)
   }
   if (!NAME.test(name.text)) {
@@ -76,7 +76,8 @@ export function alterStorage(
 export const dropStorage: SchemaRunner<'drop storage'> = (host, call, { name, ifExists }, done) => {
   const storage = host.engine.tables.cold.storage(name.text)
   if (storage === null) {
-    if (ifExists) return done(told(`Storage '${name.text}' does not exist`))
+    const missing = told(`Storage '${name.text}' does not exist`)
+    if (ifExists) return confirm(host, call, () => host.engine.tables.cold.storage(name.text), missing, done)
     throw new SqlFailure('STORAGE_NOT_FOUND', [name.text], name.at)
   }
   if (storage.name === LOCAL_STORAGE) {

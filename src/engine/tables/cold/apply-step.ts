@@ -1,6 +1,7 @@
 /** Carries out a step of a job on the replicated state (Q17): files count from here on, and are removed after it. */
 import { TablePlaces } from '../../../sql/rows/places.ts'
 import type { CommandContext } from '../../context.ts'
+import { endSchemaJob } from '../change-schema.ts'
 import type { ColdFiles } from './cold-files.ts'
 import { type Archive, isUnfinished, type Job, ONLY_DUE } from './definitions.ts'
 import { enterOwners } from './enter-owners.ts'
@@ -14,6 +15,10 @@ type StepOf<K extends JobStep['kind']> = Extract<JobStep, { readonly kind: K }>
 export function applyStep(context: CommandContext, step: JobStep): boolean {
   const job = context.tables.cold.job(step.job)
   if (job === null || !isUnfinished(job)) return false
+  if (job.kind === 'schema') {
+    if (step.kind === 'end') endSchemaJob(context, job, step.state, step.message)
+    return step.kind === 'end'
+  }
   switch (step.kind) {
     case 'take':
       return take(context, job, step)

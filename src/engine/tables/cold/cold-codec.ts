@@ -5,7 +5,7 @@ import { type Archive, isUnfinished, type Job, type JobState, type StorageDefini
 
 /** Their places are part of the format. */
 const STATES: readonly JobState[] = ['queued', 'running', 'completed', 'failed', 'cancelled', 'skipped']
-const KINDS = ['flush', 'cleanup'] as const
+const KINDS = ['flush', 'cleanup', 'schema'] as const
 
 export function writeStorage(writer: ByteWriter, storage: StorageDefinition): void {
   const { name, title, description, folder, sharedTemplate, userTemplate } = storage

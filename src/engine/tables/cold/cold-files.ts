@@ -44,6 +44,8 @@ export class ColdFiles {
   /** Flushes under way, by their tables; and those that wait for them, one for each table at most. */
   readonly #flushes = new UndoMap<number, number>()
   readonly #waiting = new UndoMap<number, number>()
+  /** The running schema job of each table that has a pending change. */
+  readonly #schemaJobs = new UndoMap<number, number>()
   #lastJob = 0
   #committedLastJob = 0
   /** Grows with every change: who looks after the files sees by it that there is something to do. */
@@ -102,6 +104,12 @@ export class ColdFiles {
     return this.#jobs.get(first)
   }
 
+  /** The job of the table's pending change; null when it has none. */
+  schemaJobOf(tableId: number): Job | null {
+    const number = this.#schemaJobs.get(tableId)
+    return number === null ? null : this.#jobs.get(number)
+  }
+
   addJob(job: NewJob, stampMs: number): Job {
     const times = { createdMs: stampMs, startedMs: 0, updatedMs: stampMs, finishedMs: 0 }
     const nothing = { file: -1, files: 0, rows: 0, changes: 0, message: '', node: '', holders: [] }
@@ -119,6 +127,8 @@ export class ColdFiles {
     const changes = isOver ? 0 : job.changes
     this.#jobs.set(job.number, { ...job, changes, startedMs, updatedMs: stampMs, finishedMs })
     if (job.kind === 'flush') this.#line(job, isOver)
+    if (job.kind === 'schema' && isOver) this.#schemaJobs.delete(job.tableId)
+    else if (job.kind === 'schema') this.#schemaJobs.set(job.tableId, job.number)
     this.#epoch++
   }
 
@@ -176,13 +186,16 @@ export class ColdFiles {
   }
 
   /**
-   * The table is gone, or has another id now: ends its flushes, and leaves its files to be removed. A job tells of it:
+   * The table is gone, or has another id now: cancels its jobs, and leaves its files to be removed. A job tells of it:
    * cleanupOf().
    */
   release({ id: tableId, namespace, name }: TableDefinition, stampMs: number): void {
     for (let flush = this.lastFlushOf(tableId); flush !== null; flush = this.lastFlushOf(tableId)) {
       this.putJob({ ...flush, state: 'cancelled', message: 'the table is gone' }, stampMs)
     }
+    const change = this.schemaJobOf(tableId)
+    if (change !== null)
+      this.putJob({ ...change, state: 'cancelled', message: 'the table was dropped' }, stampMs)
     const archive = this.archiveOf(tableId)
     const folder = archive?.folder ?? ''
     const job = { kind: 'cleanup', tableId, namespace, table: name, folder } as const
@@ -220,9 +233,11 @@ export class ColdFiles {
     this.commit()
   }
 
-  /** They belong to another cluster, as the jobs do: whatever is flushed is written anew. */
+  /** They belong to another cluster, as the jobs do: whatever is flushed is written anew. Pending changes continue. */
   forgetFiles(): void {
+    const running = this.jobs.filter((job) => job.kind === 'schema' && isUnfinished(job))
     for (const map of [this.#jobs, this.#archives, this.#folders, this.#flushes, this.#waiting]) map.clear()
+    for (const job of running) this.#jobs.set(job.number, job)
     this.#epoch++
     this.commit()
   }
@@ -266,6 +281,7 @@ export class ColdFiles {
       const job = readJob(reader)
       this.#jobs.set(job.number, job)
       if (job.kind === 'flush' && isUnfinished(job)) this.#line(job, false)
+      if (job.kind === 'schema' && isUnfinished(job)) this.#schemaJobs.set(job.tableId, job.number)
     }
     for (let left = reader.u32(); left > 0; left--) {
       const archive = readArchive(reader)
@@ -275,7 +291,15 @@ export class ColdFiles {
   }
 
   get #maps(): readonly Pick<UndoMap<string, unknown>, 'commit' | 'rollBack' | 'clear'>[] {
-    return [this.#storages, this.#jobs, this.#archives, this.#folders, this.#flushes, this.#waiting]
+    return [
+      this.#storages,
+      this.#jobs,
+      this.#archives,
+      this.#folders,
+      this.#flushes,
+      this.#waiting,
+      this.#schemaJobs,
+    ]
   }
 
   /** Puts a flush into the line of its table, or takes it out. */
@@ -296,11 +320,11 @@ export class ColdFiles {
     return this.#lastJob
   }
 
-  /** Many at a time. Flushes that are not over stay: there are two for each table at most. */
+  /** Many at a time. Unfinished flushes and schema jobs stay: each table has three at most. */
   #forgetOldJobs(): void {
-    const others = this.#jobs.size - this.#flushes.size - this.#waiting.size
+    const others = this.#jobs.size - this.#flushes.size - this.#waiting.size - this.#schemaJobs.size
     if (others <= limits.sqlJobs) return
-    const old = this.jobs.filter((job) => job.kind !== 'flush' || !isUnfinished(job))
+    const old = this.jobs.filter((job) => job.kind === 'cleanup' || !isUnfinished(job))
     for (const { number } of old.slice(0, others - limits.sqlJobs + FORGOTTEN_JOBS)) this.#jobs.delete(number)
   }
 

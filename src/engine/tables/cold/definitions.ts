@@ -22,7 +22,8 @@ export type JobState = 'queued' | 'running' | 'completed' | 'failed' | 'cancelle
 export interface Job {
   /** Grows from job to job; jobId() makes the name of it. */
   readonly number: number
-  readonly kind: 'flush' | 'cleanup'
+  /** schema: validates existing rows for the pending change of a table (Q18). */
+  readonly kind: 'flush' | 'cleanup' | 'schema'
   readonly state: JobState
   readonly tableId: number
   /** As they were when it began. */
@@ -83,8 +84,8 @@ export const OUTDATED = Number.MAX_SAFE_INTEGER
 /** In place of a count: the flush writes only what owners have who have as much as the table's policy says. */
 export const ONLY_DUE = Number.MAX_SAFE_INTEGER - 1
 
-const PREFIXES = { flush: 'FL', cleanup: 'CL' } as const
-const ID = /^(FL|CL)-([0-9a-f]{12})$/
+const PREFIXES = { flush: 'FL', cleanup: 'CL', schema: 'SC' } as const
+const ID = /^(FL|CL|SC)-([0-9a-f]{12})$/
 
 export function jobId({ kind, number }: Pick<Job, 'kind' | 'number'>): string {
   return `${PREFIXES[kind]}-${number.toString(16).padStart(12, '0')}`

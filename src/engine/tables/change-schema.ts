@@ -1,0 +1,101 @@
+/**
+ * Schema changes at apply (Q5, Q18). A change that needs validation starts a job. Ending that job commits or rolls back
+ * the change in the same command, so the job's state is always the statement's outcome.
+ */
+
+import { must } from '../../lib/assert.ts'
+import type { Catalogue, TableDefinition } from '../../sql/schema/definition.ts'
+import { committed, rolledBack } from '../../sql/schema/pending-change.ts'
+import type { Refusal, SchemaChange, TableReplacement } from '../../sql/schema/schema-change.ts'
+import type { CommandContext } from '../context.ts'
+import { ATOMIC_SCHEMA_LEVEL } from '../level.ts'
+import type { Job } from './cold/definitions.ts'
+import type { EndState } from './cold/job-steps.ts'
+
+/** Meter charges. They let one command drop all tables that a cluster can have. */
+const REPLACED_TABLE_COST = 100_000
+const TABLE_LISTING_COST = 2_000
+const NAME_COST = 100
+
+const CONFLICT = 'its new name was taken or its new storage was dropped while rows were validated'
+
+/** Returns why nothing has changed, the job of a change that is now pending, or null when the change is complete. */
+export function changeSchema(context: CommandContext, change: SchemaChange): Refusal | Job | null {
+  const { catalogue, cold } = context.tables
+  if (context.engineLevel >= ATOMIC_SCHEMA_LEVEL && conflicts(context, change)) return 'again'
+  const refusal = replaceDefinitions(context, change)
+  if (refusal !== null) return refusal
+  const begun = change.tables.find(({ after }) => after?.pending !== undefined)
+  if (begun === undefined) return null
+  const { id: tableId, namespace, name: table } = must(catalogue.tableById(begun.id), 'table')
+  return cold.addJob(
+    { kind: 'schema', state: 'running', tableId, namespace, table, folder: '' },
+    context.stampMs,
+  )
+}
+
+/** Commits the job's pending change if `state` is 'completed'; otherwise rolls it back. */
+export function endSchemaJob(context: CommandContext, job: Job, state: EndState, message: string): void {
+  const { catalogue, cold } = context.tables
+  const table = must(catalogue.tableById(job.tableId), 'table of a schema job')
+  const replaceWith = (after: TableDefinition): Refusal | null => {
+    const replacement = { id: table.id, before: table.version, after, isEmptied: false, isEmpty: false }
+    return replaceDefinitions(context, { namespaces: [], tables: [replacement] })
+  }
+  if (state !== 'completed') replaceWith(rolledBack(table))
+  else if (replaceWith(committed(must(table.pending, 'pending change'))) !== null) {
+    return endSchemaJob(context, job, 'failed', CONFLICT)
+  }
+  cold.putJob({ ...job, state, message }, context.stampMs)
+}
+
+function replaceDefinitions(context: CommandContext, change: SchemaChange): Refusal | null {
+  const { tables } = context
+  const { catalogue, cold } = tables
+  context.meter.charge(change.tables.length * REPLACED_TABLE_COST)
+  if (change.tables.some(({ after }) => after !== null && cold.storage(after.options.storage) === null)) {
+    return 'again'
+  }
+  const left = tables.change(change, context.nowMs, () => context.databases.takeId())
+  if (typeof left === 'string') return left
+  for (const id of left) {
+    if (tables.changesOf(id) > 0) context.rows.drop(id)
+    const table = catalogue.tableById(id)
+    if (table !== null) cold.release(table, context.stampMs)
+  }
+  for (const { id, after } of change.tables) cold.alter(catalogue.tableById(id), after)
+  context.touch()
+  context.effects.schema()
+  return null
+}
+
+/** Conflicts that a table's version does not reveal. A table with a pending change can only be dropped. */
+function conflicts(context: CommandContext, { tables }: SchemaChange): boolean {
+  const { catalogue } = context.tables
+  return tables.some(
+    (replacement) =>
+      (replacement.after !== null && catalogue.tableById(replacement.id)?.pending !== undefined) ||
+      reusesIndexName(context, catalogue, replacement),
+  )
+}
+
+/** Index names are unique in a namespace, so statements on different tables can compete for one. */
+function reusesIndexName(
+  { meter }: CommandContext,
+  catalogue: Catalogue,
+  { id, after }: TableReplacement,
+): boolean {
+  if (after === null) return false
+  const before = catalogue.tableById(id)
+  const added = new Set(indexNames(after))
+  for (const name of before === null ? [] : indexNames(before)) added.delete(name)
+  if (added.size === 0) return false
+  const others = catalogue.tablesOf(after.namespace)
+  meter.charge(others.reduce((sum, { indexes }) => sum + TABLE_LISTING_COST + indexes.length * NAME_COST, 0))
+  return others.some((other) => indexNames(other).some((name) => added.has(name)))
+}
+
+function indexNames({ indexes, pending }: TableDefinition): readonly string[] {
+  const all = pending === undefined ? indexes : [...indexes, ...pending.indexes]
+  return all.filter(({ state }) => state !== 'dropped').map(({ name }) => name.toLowerCase())
+}

@@ -1,0 +1,64 @@
+/**
+ * Pending schema changes (Q18). A change that existing rows must be validated against is stored in `pending` of the
+ * table's definition. Until it commits, statements see the old definition and rows are written in the old layout.
+ * Writes must satisfy the constraints of both definitions, so a row that was validated stays valid.
+ */
+
+import { castValue } from '../types/cast.ts'
+import type { SqlType } from '../types/sql-type.ts'
+import type { Tuple, Value } from '../types/value.ts'
+import { withNotNull } from './altered-table.ts'
+import type { CheckDefinition, IndexDefinition, TableDefinition } from './definition.ts'
+
+export type Constraint = IndexDefinition | CheckDefinition
+
+/** Whether existing rows have yet to be validated against it. */
+export function isUnvalidated({ state }: Constraint): boolean {
+  return state === 'filling' || state === 'checking'
+}
+
+export function unvalidatedOf({ indexes, checks }: TableDefinition): readonly Constraint[] {
+  return [...indexes, ...checks].filter(isUnvalidated)
+}
+
+/** Whether another change of the table has to wait. Cluster version 9 validates in the definition itself. */
+export function isBeingChanged(table: TableDefinition): boolean {
+  return table.pending !== undefined || unvalidatedOf(table).length > 0
+}
+
+/** The definition that takes effect when all rows have passed. */
+export function committed(pending: TableDefinition): TableDefinition {
+  const ready = <T extends Constraint>(each: T): T =>
+    isUnvalidated(each) ? { ...each, state: 'ready' } : each
+  return withNotNull({ ...pending, indexes: pending.indexes.map(ready), checks: pending.checks.map(ready) })
+}
+
+/** The old definition, plus the partly built indexes, whose entries must be removed. */
+export function rolledBack({ pending, ...table }: TableDefinition): TableDefinition {
+  const abandoned = (pending?.indexes ?? [])
+    .filter(isUnvalidated)
+    .map((index): IndexDefinition => ({ ...index, name: '', columns: [], state: 'dropped' }))
+  return { ...table, version: table.version + 1, indexes: [...table.indexes, ...abandoned] }
+}
+
+/** Shows a row of the old definition as `pending` will read it: with the added columns and the new types. */
+export function pendingView({ columns, version }: TableDefinition): (row: Tuple) => Tuple {
+  const readers = new Map<number, (row: Tuple) => Value>()
+  for (const { id, type, earlier, addedIn, initial } of columns) {
+    const types: SqlType[] = [
+      ...earlier.filter(({ before }) => before === version).map((it) => it.type),
+      type,
+    ]
+    const cast = (value: Value, to: SqlType, at: number): Value =>
+      at === 0 || value === null ? value : castValue(value, types[at - 1] as SqlType, to)
+    if (addedIn === version) readers.set(id, () => initial)
+    else if (types.length > 1) readers.set(id, (row) => types.reduce(cast, row.at(id)))
+  }
+  if (readers.size === 0) return (row) => row
+  return (row) => ({
+    at: (column) => {
+      const read = readers.get(column)
+      return read === undefined ? row.at(column) : read(row)
+    },
+  })
+}

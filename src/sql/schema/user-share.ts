@@ -1,0 +1,31 @@
+/**
+ * How far role `user` may extend a table in which others have rows. New columns use up the table's slots, and their
+ * defaults are copied into every row that anyone writes.
+ */
+
+import { ByteWriter } from '../../lib/byte-writer.ts'
+import { limits } from '../../protocol/limits.ts'
+import { SqlFailure } from '../errors/failure.ts'
+import { writeValue } from '../types/codec.ts'
+import { livingColumns, type TableDefinition } from './definition.ts'
+
+/** Throws SqlFailure when the columns that `after` adds exceed the share. */
+export function checkUserShare(before: TableDefinition, after: TableDefinition, at: number): void {
+  const refuse = (what: string, most: number, limit: string): never => {
+    throw new SqlFailure('SCHEMA_LIMIT', [`${what} of a table that role user extends`, `${most}`, limit], at)
+  }
+  const [columns, slots] = [limits.sqlColumns / 2, limits.sqlColumnSlots / 2]
+  if (livingColumns(after).length > columns) refuse('columns', columns, 'sqlColumns / 2')
+  if (after.columns.length > slots) refuse('current and dropped columns', slots, 'sqlColumnSlots / 2')
+  if (defaultBytes(after) > Math.max(defaultBytes(before), limits.sqlUserDefaultBytes)) {
+    refuse('bytes in the defaults', limits.sqlUserDefaultBytes, 'sqlUserDefaultBytes')
+  }
+}
+
+function defaultBytes(table: TableDefinition): number {
+  const writer = new ByteWriter()
+  for (const column of livingColumns(table)) {
+    for (const value of column.default?.values ?? []) writeValue(writer, value)
+  }
+  return writer.finish().length
+}
