@@ -160,6 +160,8 @@ export interface Measurements {
   readonly peers: readonly PeerMeasurement[]
   /** This node's wall clock minus what the cluster's show, in ms (R12); 0 while that is not known. */
   readonly clockSkewMs: number
+  /** The length of a recent outage that was too long to count towards TTLs (R12); else 0. */
+  readonly uncountedOutageMs: number
   readonly watches: WatchMeasurement
   /** Those that the node makes by itself. */
   readonly backups: BackupFigures

@@ -29,6 +29,7 @@ export function measurements(
       }),
     watches: { open: watches.size, historyBytes: history.bytes, oldestRevision: history.oldestRevision },
     clockSkewMs: replica?.time.skewMs() ?? 0,
+    uncountedOutageMs: replica?.time.uncountedOutageMs() ?? 0,
     backups,
   }
 }

@@ -70,6 +70,8 @@ export interface NodeSettings {
   /** 0 = twice what two segments, a flush and a compaction need. */
   readonly lowSpaceBytes: number
   readonly timing: Timing
+  /** R12: the start in UTC of the date up to which an outage of any length counts; 0 or absent = none. */
+  readonly confirmOutageUntil?: number
   /** Backups that it shall make while it leads, as that is now; null or left out: none. */
   readonly backups?: () => BackupPlan | null
   /** How much is under way to a member at once; default: protocol/limits.ts. */

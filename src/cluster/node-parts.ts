@@ -249,6 +249,7 @@ export class NodeParts {
       trailingLogBytes: settings.trailingLogBytes,
       archivedIndex: () => this.schedule?.freeIndex ?? Number.POSITIVE_INFINITY,
       timing: settings.timing,
+      confirmOutageUntil: settings.confirmOutageUntil ?? 0,
       ...(settings.coreLimits === undefined ? {} : { coreLimits: settings.coreLimits }),
       engineLevelMax: settings.engineLevel ?? ENGINE_LEVEL,
       clusterId,

@@ -30,6 +30,8 @@ export interface ReplicaOptions {
   /** R9: no archive of the log lacks entries up to here; Infinity: there is none. */
   readonly archivedIndex: () => number
   readonly timing: Timing
+  /** R12: see NodeSettings. */
+  readonly confirmOutageUntil: number
   readonly coreLimits?: Partial<CoreLimits>
   /** R7: the highest engine level that this program executes. */
   readonly engineLevelMax: number

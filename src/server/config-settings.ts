@@ -232,6 +232,12 @@ export const settings = {
     '',
     'File with the key that encrypts backups; without it nobody can read them again.',
   ),
+  confirmOutageUntil: visible(
+    'confirm-outage-until',
+    values.date,
+    0,
+    "After more than 366 days with all nodes stopped: today's date, so that the outage counts towards TTLs.",
+  ),
   logLevel: visible('log-level', values.logLevel, 'info', 'The least severe log lines to write.'),
   logFormat: visible(
     'log-format',

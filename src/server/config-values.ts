@@ -67,6 +67,17 @@ export const file: ValueKind<string> = {
   format: String,
 }
 
+/** The time at which a calendar date starts in UTC, or 0 for none. */
+export const date: ValueKind<number> = {
+  placeholder: 'DATE',
+  wanted: 'a date as YYYY-MM-DD',
+  parse(text) {
+    const ms = text === '' ? 0 : Date.parse(text)
+    return ms >= 0 && date.format(ms) === text ? ms : undefined
+  },
+  format: (ms) => (ms === 0 ? '' : new Date(ms).toISOString().slice(0, 10)),
+}
+
 /** Of backups, or '' for none. */
 export const place: ValueKind<string> = {
   placeholder: 'PLACE',

@@ -99,6 +99,7 @@ test('each trouble is found by its check and no other, with a remedy', () => {
       { metrics: histogram('kvorum_event_loop_delay_seconds', { '0.1': 90, '+Inf': 100 }) },
     ],
     ['warn clocks', { metrics: { kvorum_clock_skew_seconds: -2 } }],
+    ['warn clocks', { metrics: { kvorum_uncounted_outage_seconds: 400 * 86_400 } }],
     ['warn clocks', { node: { clockOffsetMs: 5_000 } }],
     ['warn open files', { metrics: { process_open_fds: 95 } }],
     ['warn certificates', { metrics: { kvorum_tls_certificate_expiry_timestamp_seconds: NOW + 86_400 } }],

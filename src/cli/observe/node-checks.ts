@@ -105,6 +105,14 @@ const clocks = ofEachNode(
     const remedy = 'Repair the time synchronization (timedatectl, chronyc tracking); nothing needs a restart'
     if (Math.abs(skew) > SKEW_SECONDS)
       return warn(`it is ${off(skew)} the cluster`, remedy, 'KvorumClockSkew')
+    const outageDays = Math.floor(((metrics.value('kvorum_uncounted_outage_seconds') ?? 0) * 1000) / DAY_MS)
+    if (outageDays > 0) {
+      return warn(
+        `an outage of ${outageDays} days was not counted (or the clocks jumped by as much): time resumed at the last write`,
+        'Check the date. If it is right, delete the sessions and keys that should have expired; ' +
+          '--confirm-outage-until works only at the first start after an outage',
+      )
+    }
     if (clockOffsetMs instanceof Error) return unchecked(clockOffsetMs.message)
     if (Math.abs(clockOffsetMs) <= SKEW_SECONDS * 1000) return null
     return warn(

@@ -16,7 +16,15 @@ import { CarriedTime } from './carried-time.ts'
 import type { ClockFrame, ClockTold } from './clock-frames.ts'
 import { LogClock } from './log-clock.ts'
 import { MemberClocks } from './member-clocks.ts'
-import { judgeOffset, nearestMedian, startWithoutCarrier, WRONG_MS } from './wall-clocks.ts'
+import {
+  judgeOffset,
+  nearestMedian,
+  OUTAGE_DAYS,
+  STAMP_MS,
+  startWithoutCarrier,
+  uncountedOutageMs,
+  WRONG_MS,
+} from './wall-clocks.ts'
 
 /** A leader tells the time this often, and asks for it. */
 const TELL_MS = 500
@@ -27,14 +35,14 @@ const FRESH_MS = 5_000
 const PATIENCE_MS = 500
 /** Stale reads stand still rather than go back by this much, when a new leader is behind the old one. */
 const STANDSTILL_MS = 10_000
-/** An idle leader stamps an entry at least this often: what a cluster that is shut down whole remembers of the time. */
-const STAMP_MS = 3_600_000
 
 export interface LogTimeOptions {
   readonly self: PeerId
   readonly clock: Clock
   readonly logger: Logger
   readonly engine: Pick<Engine, 'stampMs' | 'wallTime'>
+  /** The wall time at which the date of --confirm-outage-until starts in UTC; 0 or absent without that flag. */
+  readonly confirmOutageUntil?: number
   /** The engine level at which what this leader proposes next is applied. */
   readonly level: () => number
   readonly configuration: Configuration
@@ -91,6 +99,12 @@ export class LogTime {
     const knownMs = this.#knownMs()
     if (knownMs === null) return null
     return this.#options.clock.wallMs() - (knownMs - this.#options.engine.wallTime.offsetMs)
+  }
+
+  /** The length of a recent outage that did not count towards TTLs because it was too long; else 0. */
+  uncountedOutageMs(): number {
+    const { wallTime, stampMs } = this.#options.engine
+    return uncountedOutageMs(wallTime, stampMs)
   }
 
   /** This node leads from now on; `began` is called, in this call or later, when it knows the time. */
@@ -161,10 +175,30 @@ export class LogTime {
     if (nowMs - this.#askedMs < PATIENCE_MS && configuration.members.some(isAwaited)) return
     if (!configuration.hasMajority((peer) => this.#isKnown(peer) || this.#program(peer) === 'older')) return
     const carriedMs = Math.max(this.#carried.nowMs() ?? 0, this.#members.carriedMs(nowMs))
-    const shownMs = this.#wallsMs().map((wallMs) => wallMs + engine.wallTime.offsetMs)
-    const startMs = carriedMs > 0 ? carriedMs : startWithoutCarrier(shownMs, engine.stampMs)
+    const startMs = carriedMs > 0 ? carriedMs : this.#startAfterOutage()
     this.#began = null
     this.#begin(Math.max(engine.stampMs, startMs), began)
+  }
+
+  /** No member carries log time, so only the wall clocks can tell how long the cluster was down. */
+  #startAfterOutage(): number {
+    const { engine, logger, confirmOutageUntil = 0 } = this.#options
+    const { offsetMs } = engine.wallTime
+    const shownMs = this.#wallsMs().map((wallMs) => wallMs + offsetMs)
+    const { atMs, ignoredMs } = startWithoutCarrier(shownMs, engine.stampMs, confirmOutageUntil + offsetMs)
+    if (Math.abs(ignoredMs) <= WRONG_MS) return atMs
+    const reason =
+      ignoredMs < 0
+        ? 'a clock shows a time before the last write'
+        : `it is longer than ${OUTAGE_DAYS} days and --confirm-outage-until does not cover it`
+    logger.warn(
+      `The outage is not counted, because ${reason}: time resumes at the last write, and TTLs are extended`,
+      {
+        lastWrite: new Date(atMs - offsetMs).toISOString(),
+        earliestClock: new Date(atMs + ignoredMs - offsetMs).toISOString(),
+      },
+    )
+    return atMs
   }
 
   #begin(startMs: number, began: () => void): void {

@@ -2,32 +2,39 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import fc from 'fast-check'
+import { WallTime } from '../../engine/keyspace/wall-time.ts'
 import { CarriedTime } from './carried-time.ts'
 import { type ClockFrame, decodeClockFrame, encodeClockFrame } from './clock-frames.ts'
-import { judgeOffset, nearestMedian, startWithoutCarrier } from './wall-clocks.ts'
+import { judgeOffset, nearestMedian, startWithoutCarrier, uncountedOutageMs } from './wall-clocks.ts'
 
 const DAY = 86_400_000
 const STAMP = 1_767_225_600_000
 
 describe('R12: where log time begins when nobody carries it', () => {
+  const startMs = (...args: Parameters<typeof startWithoutCarrier>) => startWithoutCarrier(...args).atMs
+
   test('R12: at the earliest clock that may be right', () => {
-    assert.equal(startWithoutCarrier([STAMP + 5_000], STAMP), STAMP + 5_000)
-    assert.equal(
-      startWithoutCarrier([STAMP + 5_000, STAMP + 1_000 * DAY, STAMP + 4_000], STAMP),
-      STAMP + 4_000,
-    )
-    assert.equal(startWithoutCarrier([STAMP + 3 * DAY], STAMP), STAMP + 3 * DAY)
+    assert.equal(startMs([STAMP + 5_000], STAMP), STAMP + 5_000)
+    assert.equal(startMs([STAMP + 5_000, STAMP + 100 * DAY, STAMP + 4_000], STAMP), STAMP + 4_000)
+    assert.equal(startMs([STAMP + 366 * DAY + 3_600_000], STAMP), STAMP + 366 * DAY + 3_600_000)
   })
 
-  test('R12: at the last stamp when the earliest clock is before it, or more than three days behind it', () => {
-    assert.equal(startWithoutCarrier([STAMP - 1, STAMP + 5_000], STAMP), STAMP)
-    assert.equal(startWithoutCarrier([STAMP + 3 * DAY + 1], STAMP), STAMP)
+  test('R12: at the last stamp when the earliest clock is before it, or more than 366 days after it', () => {
+    assert.deepEqual(startWithoutCarrier([STAMP - 1, STAMP + 5_000], STAMP), { atMs: STAMP, ignoredMs: -1 })
+    assert.deepEqual(startWithoutCarrier([STAMP + 367 * DAY], STAMP), { atMs: STAMP, ignoredMs: 367 * DAY })
+  })
+
+  test('R12: later than that only until the confirmed date has ended in every time zone', () => {
+    const dateMs = STAMP + 500 * DAY
+    for (const ms of [dateMs - 100 * DAY, dateMs + 1.5 * DAY]) assert.equal(startMs([ms], STAMP, dateMs), ms)
+    assert.equal(startMs([dateMs + 2 * DAY], STAMP, dateMs), STAMP)
+    assert.equal(startMs([STAMP + DAY], STAMP, STAMP - 100 * DAY), STAMP + DAY)
   })
 
   test('R12: at the lower median in a new cluster', () => {
-    assert.equal(startWithoutCarrier([7], 0), 7)
-    assert.equal(startWithoutCarrier([9, 7], 0), 7)
-    assert.equal(startWithoutCarrier([1_000 * DAY, 8, 7], 0), 8)
+    assert.equal(startMs([7], 0), 7)
+    assert.equal(startMs([9, 7], 0), 7)
+    assert.equal(startMs([1_000 * DAY, 8, 7], 0), 8)
   })
 })
 
@@ -43,6 +50,22 @@ describe('R12: what lies between log time and wall time', () => {
     assert.equal(judgeOffset([DAY + 400], 0), DAY)
     assert.equal(judgeOffset([2 * DAY, -DAY - 600], 0), -DAY - 1_000)
     assert.equal(judgeOffset([0, DAY, DAY + 700], 0), DAY)
+    assert.equal(judgeOffset([-DAY, -2 * DAY], 0), -DAY)
+  })
+
+  test('R12: follows the later of two clocks when the other is behind log time', () => {
+    assert.equal(judgeOffset([DAY, -8 * DAY], 0), -8 * DAY)
+  })
+
+  test('R12: shows an outage that was not counted for 30 days, unless the clocks are set back', () => {
+    const wallTime = new WallTime()
+    wallTime.set(-8 * DAY, STAMP - 40 * DAY)
+    assert.equal(uncountedOutageMs(wallTime, STAMP - 39 * DAY), 0)
+    wallTime.set(-408 * DAY, STAMP)
+    assert.equal(uncountedOutageMs(wallTime, STAMP + 29 * DAY), 400 * DAY)
+    assert.equal(uncountedOutageMs(wallTime, STAMP + 30 * DAY), 0)
+    wallTime.set(-8 * DAY, STAMP + DAY)
+    assert.equal(uncountedOutageMs(wallTime, STAMP + DAY), 0)
   })
 
   test('R12: is settled at once: judged again, the same clocks change nothing', () => {

@@ -3,25 +3,58 @@
  * what log time means to people, and no clock ever moves log time itself by more than the slew of the log clock, but
  * for the start of a leader to whom nobody can tell it.
  */
+import type { WallTime } from '../../engine/keyspace/wall-time.ts'
 import { assert } from '../../lib/assert.ts'
 
 /** A clock this far off is called wrong. */
 export const WRONG_MS = 1_000
-/** An outage of a whole cluster is believed up to here: what is longer may be a wrong clock. */
-const OUTAGE_MS = 3 * 24 * 3_600_000
 const SECOND_MS = 1_000
+const DAY_MS = 86_400_000
+/** An idle leader stamps an entry at least this often: the last stamp is all that a stopped cluster knows of the time. */
+export const STAMP_MS = 3_600_000
+/** An outage of all nodes counts up to this length without confirmation. A longer one may be a wrong clock. */
+export const OUTAGE_DAYS = 366
+/** The last stamp may be older than the start of the outage. */
+const OUTAGE_MS = OUTAGE_DAYS * DAY_MS + STAMP_MS
+/** A date that is given without a time zone is over everywhere this long after it begins in UTC. */
+const DATE_MS = 1.5 * DAY_MS
+/** How long time that was not counted is reported. */
+const REPORTED_MS = 30 * DAY_MS
+
+export interface Start {
+  readonly atMs: number
+  /** How far the earliest clock is after `atMs` (an outage that was not counted) or, if negative, before it. */
+  readonly ignoredMs: number
+}
 
 /**
- * Where log time begins when no member carries it. `shownMs`: what the known clocks show, as log time, one at least;
- * `stampMs`: of the last entry, 0 in a new cluster.
+ * Where log time starts when no member carries it. All times are log times.
+ * - `shownMs`: the known clocks, at least one. The earliest counts, so one correct clock prevents any early expiry.
+ * - `stampMs`: the stamp of the last entry, 0 in a new cluster.
+ * - `confirmedMs`: the start of a date that the operator says has come. Because it names a date, a confirmation that
+ *   stays in the configuration cannot vouch for a later wrong clock.
  */
-export function startWithoutCarrier(shownMs: readonly number[], stampMs: number): number {
+export function startWithoutCarrier(
+  shownMs: readonly number[],
+  stampMs: number,
+  confirmedMs = Number.NEGATIVE_INFINITY,
+): Start {
   assert(shownMs.length > 0, 'A node knows its own clock at least')
-  const sorted = [...shownMs].sort((a, b) => a - b)
-  if (stampMs === 0) return Math.max(0, sorted[Math.floor((sorted.length - 1) / 2)] as number)
-  const [earliest] = sorted as [number]
-  const isBelieved = earliest >= stampMs && earliest <= stampMs + OUTAGE_MS
-  return isBelieved ? earliest : stampMs
+  if (stampMs === 0) return { atMs: Math.max(0, middleOf(shownMs).low), ignoredMs: 0 }
+  const earliest = Math.min(...shownMs)
+  const isCounted = earliest >= stampMs && earliest <= Math.max(stampMs + OUTAGE_MS, confirmedMs + DATE_MS)
+  const atMs = isCounted ? earliest : stampMs
+  return { atMs, ignoredMs: earliest - atMs }
+}
+
+/**
+ * The length of a recent outage that was too long to be counted, or 0. It is derived from the replicated offsets, so
+ * every node reports it, also after a restart. Clocks that were set forward by as much look the same.
+ */
+export function uncountedOutageMs(wallTime: WallTime, stampMs: number): number {
+  const sinceMs = Math.max(1, stampMs - REPORTED_MS)
+  const skippedMs = wallTime.toWall(sinceMs) - wallTime.pastToWall(sinceMs)
+  return skippedMs > OUTAGE_DAYS * DAY_MS ? skippedMs : 0
 }
 
 /**
@@ -31,15 +64,25 @@ export function startWithoutCarrier(shownMs: readonly number[], stampMs: number)
 export function judgeOffset(aheadMs: readonly number[], offsetMs: number): number {
   const wrong = aheadMs.filter((ahead) => Math.abs(ahead - offsetMs) > WRONG_MS)
   if (wrong.length * 2 <= aheadMs.length) return offsetMs
+  // Log time never runs ahead of a correct clock. So if it lies between the two in the middle, the later clock is the
+  // correct one. Following the other would make the next restart count the difference as an outage.
+  const { low, high } = middleOf(aheadMs)
+  const medianMs = high - offsetMs > WRONG_MS ? low : nearestMedian(aheadMs, offsetMs)
   // Adding 0 makes 0 of -0.
-  return Math.round(nearestMedian(aheadMs, offsetMs) / SECOND_MS) * SECOND_MS + 0
+  return Math.round(medianMs / SECOND_MS) * SECOND_MS + 0
 }
 
 /** The median; of the two in the middle of an even number the one that is nearer to `to`. */
 export function nearestMedian(values: readonly number[], to: number): number {
+  const { low, high } = middleOf(values)
+  return Math.abs(low - to) < Math.abs(high - to) ? low : high
+}
+
+/** The two values in the middle; they are the same when the number of values is odd. */
+function middleOf(values: readonly number[]): { readonly low: number; readonly high: number } {
   assert(values.length > 0, 'No values have no median')
   const sorted = [...values].sort((a, b) => a - b)
   const high = sorted[Math.floor(sorted.length / 2)] as number
   const low = sorted[Math.floor((sorted.length - 1) / 2)] as number
-  return Math.abs(low - to) < Math.abs(high - to) ? low : high
+  return { low, high }
 }

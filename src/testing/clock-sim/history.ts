@@ -1,7 +1,7 @@
 /**
  * One history of clocks (R12): a small cluster without other faults lives through failovers, sleeps, cuts, restarts and
- * outages of days, while its wall clocks are set to anything. In between it is asked what is left of lifetimes of
- * milliseconds to weeks. While nothing runs time costs nothing, so a history of a month takes a fraction of a second.
+ * outages of up to two years, while its wall clocks are set to anything. In between it is asked what is left of lifetimes of
+ * milliseconds to years. While nothing runs time costs nothing, so a history of a month takes a fraction of a second.
  */
 import { AssertionError, must } from '../../lib/assert.ts'
 import { isBug } from '../../lib/coded-error.ts'
@@ -16,7 +16,7 @@ const SECOND = 1_000
 const HOUR = 3_600 * SECOND
 const DAY = 24 * HOUR
 /** R12: how long an outage of all nodes is believed, and how old the last stamp may be. */
-const BELIEVED_MS = 3 * DAY
+const BELIEVED_MS = 366 * DAY
 const STAMP_MS = HOUR
 /** Both ways, for the time of day and behind a restart of all nodes. */
 const RESTART_MS = 1_000
@@ -142,7 +142,7 @@ class ClockHistory {
 
   #set(): void {
     const key = `k${this.#keys++}`
-    const ttlMs = this.#duration(50, 60 * DAY)
+    const ttlMs = this.#duration(50, 1_000 * DAY)
     const [reply, set] = this.#ask(['set', key, 'v', 'PX', `${ttlMs}`])
     if (reply === '+OK') this.#known.push(this.lifetimes.begin(key, ttlMs, set))
   }
@@ -281,7 +281,8 @@ class ClockHistory {
   }
 
   #outage(): number {
-    return this.#random.float() < 0.3 ? 0 : this.#duration(SECOND, 6 * DAY)
+    const share = this.#random.float()
+    return share < 0.3 ? 0 : this.#duration(share < 0.7 ? SECOND : DAY, 2 * BELIEVED_MS)
   }
 
   /** Log time as the leader has it, and what it is ahead of the clocks of people. */
@@ -299,8 +300,9 @@ class ClockHistory {
     const leastMs = Math.min(...aheadMs)
     const isBelieved = leastMs + outageMs <= BELIEVED_MS
     const isLate = leastMs < -RESTART_MS || !isBelieved
+    const mayBeBelieved = leastMs + outageMs <= BELIEVED_MS + STAMP_MS
     this.lifetimes.allow({
-      earlyMs: RESTART_MS + (isBelieved ? Math.max(0, leastMs) : 0),
+      earlyMs: RESTART_MS + (mayBeBelieved ? Math.max(0, leastMs) : 0),
       lateMs: RESTART_MS + (isLate ? outageMs + STAMP_MS : 0),
     })
   }

@@ -263,7 +263,15 @@ export class FakeExecutor implements Executor {
     const backups = this.backupFigures
     const stages = { queued: new Histogram(), applied: new Histogram() }
     const watches = { open: 0, historyBytes: 0, oldestRevision: 0 }
-    return { stages, logSync: new Histogram(), peers: [], clockSkewMs: this.clockSkewMs, watches, backups }
+    return {
+      stages,
+      logSync: new Histogram(),
+      peers: [],
+      clockSkewMs: this.clockSkewMs,
+      uncountedOutageMs: 0,
+      watches,
+      backups,
+    }
   }
 
   takeExecutedMs(): number {

@@ -107,6 +107,8 @@ export class Machine {
   spoiled = false
   /** Its folder is that of a restore that did not come to its end: it must refuse to run. */
   unfinished = false
+  /** The --confirm-outage-until of its next process. */
+  confirmOutageUntil = 0
   /** Faults of its disk that may still be the reason of an end. */
   diskFaults = false
   leaving = false
@@ -316,6 +318,7 @@ export class Machine {
       watchHistoryBytes: params.watchHistoryBytes,
       lowSpaceBytes: LOW_SPACE_BYTES,
       timing: this.#options.timing ?? DEFAULT_TIMING,
+      confirmOutageUntil: this.confirmOutageUntil,
       coreLimits: { appendBytes: params.appendBytes },
       engineLevel: this.program,
       collectionShape: SMALL_COLLECTIONS,

@@ -123,6 +123,11 @@ export const raftFamilies: readonly Family[] = [
     "This node's wall clock minus what the clocks of the cluster show.",
     ({ measured }) => measured.clockSkewMs / 1000,
   ),
+  gauge(
+    'kvorum_uncounted_outage_seconds',
+    'Length of an outage that ended in the last 30 days and was too long to count towards TTLs; else 0.',
+    ({ measured }) => measured.uncountedOutageMs / 1000,
+  ),
   ...peerFamilies(),
 ]
 
