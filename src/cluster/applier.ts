@@ -290,13 +290,15 @@ export class Applier {
     const { engine, store } = this.#options
     const missed = engine.missedKeys.length + engine.missedRanges.length
     assert(missed > 0, 'A command would miss the same for ever: it does not say what')
-    store.fetch(this.#keysAhead(), engine.missedRanges, (error, pin) => {
+    const fetched = (error: Error | null, pin: Pin): void => {
       if (error !== null) return this.#failed(error, generation)
+      if (generation !== this.#generation) return pin.release()
       resume(() => {
         this.#releasePin()
         this.#pin = pin
       })
-    })
+    }
+    store.fetch(this.#keysAhead(), engine.missedRanges, fetched, engine.missedPlan)
   }
 
   /** What the command that missed wants, and what the rest of its entry declares: one fetch for all of them. */

@@ -12,20 +12,21 @@ import { EffectsStage, type RecordChange } from './effects/effects.ts'
 import type { NoticeClass } from './effects/notice-classes.ts'
 import type { BeginOptions, FindCommand, RunInner } from './execution.ts'
 import type { CollectionIds } from './keyspace/collections/collection-ids.ts'
-import { idOf } from './keyspace/collections/head.ts'
+import { HEAD_START_SIZE, idOf } from './keyspace/collections/head.ts'
 import { leaveRows } from './keyspace/collections/removal.ts'
 import { Databases } from './keyspace/databases.ts'
 import { moveExpiryRow } from './keyspace/expiry-index.ts'
-import { recordKey } from './keyspace/keys.ts'
 import { Presence } from './keyspace/presence.ts'
+import { RecordLookup } from './keyspace/record-lookup.ts'
 import { RecordPad } from './keyspace/record-pad.ts'
-import { encodeRecord, KeyRecord, type RecordHeader, RecordType } from './keyspace/records.ts'
+import { encodeRecord, type KeyHeader, KeyRecord, type RecordHeader, RecordType } from './keyspace/records.ts'
 import { WallTime } from './keyspace/wall-time.ts'
 import { IdempotencyTable } from './kv/idempotency.ts'
 import { COST_METER_LEVEL, FIRST_LEVEL } from './level.ts'
 import { ReturnedRows } from './programs/returned-rows.ts'
 import { ScriptWork } from './scripts/script-work.ts'
 import { Rows } from './state/rows.ts'
+import { KEY_OVERHEAD } from './state/stored-rows.ts'
 import { Tally } from './state/tally.ts'
 import { Work } from './state/work.ts'
 import { Tables } from './tables/tables.ts'
@@ -70,6 +71,8 @@ export class CommandContext {
   rules: AclRules | null = null
   /** R6: commands that grow data are refused. Replicated state. */
   growthRefused = false
+  /** The command has run one that can add data, so it needs room in its entry (R20). */
+  mayGrow = false
   /** R7: replicated state, too. */
   engineLevel = FIRST_LEVEL
   /** Who asked for this read can go through a large collection in slices (keyspace/collections/long-read.ts). */
@@ -80,17 +83,11 @@ export class CommandContext {
   /** The revision that this command's changes carry. */
   #revision = 0
   #changed = false
-  /** Bytes of the records that this command looked at, each time: what scripts are bounded by. */
-  readBytes = 0
   /** Bytes that commands wrote, or went through beyond their words and replies: time, for scripts. */
   scannedBytes = 0
   readonly scripts = new ScriptWork()
 
-  /** The last key located and what was found: a write after a read of the same key looks it up once. */
-  #lastKey: Buffer | null = null
-  #lastDatabase = 0
-  #lastPhysicalKey: ByteString = ''
-  #lastRecord: KeyRecord | null = null
+  readonly #lookup: RecordLookup
   readonly #pad = new RecordPad()
   readonly #header: RecordHeader = {
     type: RecordType.string,
@@ -111,6 +108,7 @@ export class CommandContext {
   ) {
     this.findCommand = findCommand
     this.rows = new Rows(store, this.work, this.meter)
+    this.#lookup = new RecordLookup(this.rows, this.databases)
     this.collections = collections
     this.#runInner = runInner
     this.spec = spec
@@ -120,9 +118,12 @@ export class CommandContext {
 
   /** The record of `key`, or null when there is none or it is due (R12). */
   read(key: Buffer): KeyRecord | null {
-    const record = this.#visible(this.#locate(key))
-    if (!this.#writable) this.tally.looked(record !== null)
-    return record
+    return this.#looked(this.#lookup.record(this.database, key))
+  }
+
+  /** The same without the value, which then takes no memory however large it is. */
+  header(key: Buffer): KeyHeader | null {
+    return this.#looked(this.#lookup.header(this.database, key))
   }
 
   /**
@@ -137,7 +138,7 @@ export class CommandContext {
     expiresAt: number,
     contentType: Buffer | null = null,
   ): void {
-    const before = this.#locate(key)
+    const before = this.#lookup.header(this.database, key)
     const alive = this.#visible(before)
     const header = this.#header
     header.type = type
@@ -147,7 +148,7 @@ export class CommandContext {
     header.createdAt = alive === null ? this.stampMs : alive.createdAt
     header.updatedAt = this.stampMs
     header.expiresAt = expiresAt
-    this.#replace('put', before, alive, expiresAt, encodeRecord(this.#pad, header, value, contentType))
+    this.#replace('put', key, before, alive, expiresAt, encodeRecord(this.#pad, header, value, contentType))
   }
 
   /** Deletes the record of `key`; false when there is none or it is due. */
@@ -177,6 +178,11 @@ export class CommandContext {
     return this.engineLevel >= COST_METER_LEVEL
   }
 
+  /** Bytes of the records that this command looked at, each time. */
+  get readBytes(): number {
+    return this.#lookup.readBytes
+  }
+
   /** Records in the current database, as DBSIZE counts them (R11). */
   get keyCount(): number {
     return this.databases.keysOf(this.database)
@@ -189,17 +195,19 @@ export class CommandContext {
     this.effects.databases('flush', database, database)
     this.presence.flush(database)
     this.#changed = true
-    this.#lastKey = null
+    this.#lookup.forget()
   }
 
   /** Exchanges two databases in O(1); no effect when they are the same one or both are empty. */
   swap(a: number, b: number): void {
     if (a === b || (this.databases.keysOf(a) === 0 && this.databases.keysOf(b) === 0)) return
+    // Effects keep the records written so far, even if the command replaces them.
+    this.meter.hold(this.rows.stagedBytes)
     this.databases.swap(a, b)
     this.effects.databases('swap', a, b)
     this.presence.swap(a, b)
     this.#changed = true
-    this.#lastKey = null
+    this.#lookup.forget()
   }
 
   /** Lets `run` work on another database. */
@@ -226,10 +234,10 @@ export class CommandContext {
 
   // --- For transactions and expiry ---
 
-  /** The record as it is stored, due or not, and where. */
-  stored(key: Buffer): { record: KeyRecord | null; physicalKey: ByteString } {
-    const record = this.#locate(key)
-    return { record, physicalKey: this.#lastPhysicalKey }
+  /** The header of the record as it is stored, due or not, and where. */
+  stored(key: Buffer): { record: KeyHeader | null; physicalKey: ByteString } {
+    const record = this.#lookup.header(this.database, key)
+    return { record, physicalKey: this.#lookup.physicalKey }
   }
 
   /** Runs one command of a transaction inside this one, and is this one again afterwards. */
@@ -253,25 +261,15 @@ export class CommandContext {
       return false
     }
     this.database = database
-    const record = this.#locate(due.key)
+    const record = this.#lookup.header(database, due.key)
     if (record === null || record.modRevision !== due.modRevision) return false
     if (record.expiresAt === 0 || record.expiresAt > this.stampMs) return false
-    this.#replace('expire', record, record, 0, null)
+    this.#replace('expire', due.key, record, record, 0, null)
     this.tally.expired()
     return true
   }
 
   // --- For the engine ---
-
-  /** An entry begins: what its commands write is counted anew. */
-  beginEntry(): void {
-    this.rows.beginEntry()
-  }
-
-  /** R20: the entry has written as much as one entry may; commands that grow data are refused until the next. */
-  get entryIsFull(): boolean {
-    return this.rows.entryIsFull
-  }
 
   /** Starts a command. A write's nowMs is the stamp; `revision` is the one its changes would carry. */
   begin(options: BeginOptions): void {
@@ -281,17 +279,17 @@ export class CommandContext {
     this.stampMs = options.stampMs
     this.#revision = options.revision
     this.#writable = options.writable
-    this.#lastKey = null
-    this.#lastRecord = null
+    this.#lookup.forget()
     this.#pad.begin()
     this.rows.begin(options.writable)
     this.meter.begin(this.isMetered)
     this.work.begin(options.work, this.isMetered)
-    this.readBytes = 0
+    this.#lookup.readBytes = 0
     this.scannedBytes = 0
     this.isOwn = options.isOwn
     this.isHeard = options.isOwn
     this.isTaking = false
+    this.mayGrow = false
     this.rules = options.rules
     this.scripts.begin(options.isOwn)
     this.#changed = false
@@ -316,7 +314,7 @@ export class CommandContext {
     this.rows.rollBack()
     this.presence.rollBack()
     this.collections.rollBack()
-    this.#lastKey = null
+    this.#lookup.forget()
     this.databases.rollBack()
     this.idempotency.rollBack()
     this.tables.rollBack()
@@ -330,27 +328,20 @@ export class CommandContext {
 
   // --- Inside ---
 
-  /** The record as it is stored, due or not. */
-  #locate(key: Buffer): KeyRecord | null {
-    if (key === this.#lastKey && this.database === this.#lastDatabase) return this.#lastRecord
-    const physicalKey = recordKey(this.databases.prefixOf(this.database), key)
-    const bytes = this.rows.get(physicalKey)
-    this.readBytes += bytes?.length ?? 0
-    this.#lastKey = key
-    this.#lastDatabase = this.database
-    this.#lastPhysicalKey = physicalKey
-    this.#lastRecord = bytes === null ? null : new KeyRecord(bytes)
-    return this.#lastRecord
-  }
-
   #remove(key: Buffer, leavesRows: boolean): boolean {
-    const before = this.#locate(key)
+    const before = this.#lookup.header(this.database, key)
     if (this.#visible(before) === null) return false
-    this.#replace('delete', before, before, 0, null, leavesRows)
+    this.#replace('delete', key, before, before, 0, null, leavesRows)
     return true
   }
 
-  #visible(record: KeyRecord | null): KeyRecord | null {
+  #looked<T extends KeyHeader>(stored: T | null): T | null {
+    const record = this.#visible(stored)
+    if (!this.#writable) this.tally.looked(record !== null)
+    return record
+  }
+
+  #visible<T extends KeyHeader>(record: T | null): T | null {
     return record === null || this.hides(record.expiresAt) ? null : record
   }
 
@@ -360,46 +351,40 @@ export class CommandContext {
    */
   #replace(
     kind: RecordChange['kind'],
-    before: KeyRecord | null,
-    alive: KeyRecord | null,
+    key: Buffer,
+    before: KeyHeader | null,
+    alive: KeyHeader | null,
     expiresAt: number,
     bytes: Buffer | null,
     leavesRows = true,
   ): void {
     const expiredAt = before === null ? 0 : before.expiresAt
     this.scannedBytes += bytes?.length ?? 0
-    if (leavesRows && before !== null && before.type !== RecordType.string) this.#leaveRows(before, bytes)
-    const repeated = this.rows.put(this.#lastPhysicalKey, bytes)
-    if (bytes === null && before !== null) this.presence.removed(this.#lastPhysicalKey, before.modRevision)
-    if (alive === null && bytes !== null) this.presence.created(this.#lastPhysicalKey, this.database)
-    if (this.effects.isOn) this.#stageChange(kind, before, alive, bytes, repeated)
+    if (leavesRows && before !== null && before.type !== RecordType.string)
+      this.#leaveRows(key, before, bytes)
+    const repeated = this.rows.put(this.#lookup.physicalKey, bytes)
+    if (bytes === null && before !== null) this.presence.removed(this.#lookup.physicalKey, before.modRevision)
+    if (alive === null && bytes !== null) this.presence.created(this.#lookup.physicalKey, this.database)
+    if (kind === 'expire' || (before !== null && alive === null)) this.notify('x', 'expired', key)
+    if (kind === 'put' && alive === null) this.notify('n', 'new', key)
+    this.effects.change(kind, this.database, key, bytes, alive === null, before !== null, repeated)
+    // Presence keeps each removal, also of one key again and again.
+    if (repeated && bytes === null) this.meter.hold(KEY_OVERHEAD + key.length)
     this.#changed = true
     const keysChange = (bytes === null ? 0 : 1) - (before === null ? 0 : 1)
     this.databases.count(this.database, keysChange, (expiresAt === 0 ? 0 : 1) - (expiredAt === 0 ? 0 : 1))
     if (expiresAt !== 0 || expiredAt !== 0) {
       const id = this.databases.idOf(this.database)
-      moveExpiryRow(this.rows, this.#lastPhysicalKey, id, expiredAt, expiresAt, this.#revision)
+      moveExpiryRow(this.rows, this.#lookup.physicalKey, id, expiredAt, expiresAt, this.#revision)
     }
-    this.#lastKey = null
+    this.#lookup.forget()
   }
 
   /** C10: whoever removes or replaces a collection leaves nothing behind of it; what goes on has the same id. */
-  #leaveRows(before: KeyRecord, bytes: Buffer | null): void {
+  #leaveRows(key: Buffer, before: KeyHeader, bytes: Buffer | null): void {
+    const id = idOf(before.valueStart(HEAD_START_SIZE))
     const after = bytes === null ? null : new KeyRecord(bytes)
-    if (after !== null && after.type !== RecordType.string && idOf(after.value) === idOf(before.value)) return
-    leaveRows(this, this.databases.idOf(this.database), before)
-  }
-
-  #stageChange(
-    kind: RecordChange['kind'],
-    before: KeyRecord | null,
-    alive: KeyRecord | null,
-    bytes: Buffer | null,
-    repeated: boolean,
-  ): void {
-    const key = this.#lastKey as Buffer
-    if (kind === 'expire' || (before !== null && alive === null)) this.notify('x', 'expired', key)
-    if (kind === 'put' && alive === null) this.notify('n', 'new', key)
-    this.effects.change(kind, this.database, key, bytes, alive === null, before !== null, repeated)
+    if (id === 0 || (after !== null && after.type !== RecordType.string && idOf(after.value) === id)) return
+    leaveRows(this, this.databases.idOf(this.database), this.#lookup.record(this.database, key) as KeyRecord)
   }
 }

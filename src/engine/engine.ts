@@ -28,7 +28,7 @@ import type { WallTime } from './keyspace/wall-time.ts'
 import { ACCOUNTS_LEVEL, COLLECTIONS_LEVEL, CREATIONS_LEVEL, ENGINE_LEVEL, SQL_LEVEL } from './level.ts'
 import { revisionAnew } from './new-beginning.ts'
 import type { ReturnedRows } from './programs/returned-rows.ts'
-import { execute, runInner } from './run-command.ts'
+import { checkRoomInEntry, execute, runInner } from './run-command.ts'
 import { loadState, saveState } from './saved-state.ts'
 import type { ScriptCallListener } from './scripts/script-work.ts'
 import { KeptRows } from './sessions/kept-rows.ts'
@@ -39,7 +39,7 @@ import { workOf } from './state/legacy-limits.ts'
 import type { Tally } from './state/tally.ts'
 import type { Tables } from './tables/tables.ts'
 import { tooNew } from './too-new.ts'
-import type { DueKey, Engine, EngineStore, ReadOutcome, RowRange } from './types.ts'
+import type { DueKey, Engine, EngineStore, FetchPlan, ReadOutcome, RowRange } from './types.ts'
 
 /** Of engines in tests, and of entries that raise the level no further than to one without collections. */
 const NO_SALT = Buffer.alloc(8)
@@ -56,6 +56,7 @@ export class KvEngine implements Engine {
   #revision = 0
   readonly #levelMax: number
   #missedKeys: readonly ByteString[] = []
+  missedPlan: FetchPlan = { prefixes: 0, needed: 0, wantsPrefixes: false }
   #onEffects: ((effects: Effects) => void) | null = null
   readonly #stopwatchMs: () => number
   #executedMs = 0
@@ -174,7 +175,7 @@ export class KvEngine implements Engine {
   beginEntry(stampMs: number): void {
     if (stampMs > this.#stampMs) this.#stampMs = Math.floor(stampMs)
     if (!this.tables.hasTime) this.tables.begin(this.#stampMs)
-    this.#context.beginEntry()
+    this.#context.rows.beginEntry()
   }
 
   setWallTime(stampMs: number, wallMs: number): void {
@@ -279,6 +280,7 @@ export class KvEngine implements Engine {
     const found = this.#sessions.get(session)
     if (found === null) return null
     this.#missedKeys = found.keysOf(sequence)
+    this.missedPlan = { prefixes: 0, needed: this.#missedKeys.length, wantsPrefixes: false }
     return found.storedReply(sequence)
   }
 
@@ -339,6 +341,7 @@ export class KvEngine implements Engine {
     begin.work = workOf(row, writable)
     const sinceMs = isOwn ? this.#stopwatchMs() : 0
     context.begin(begin)
+    if (row.isNeverRefused) context.meter.begin(false)
     let reply: Buffer
     try {
       reply =
@@ -348,13 +351,16 @@ export class KvEngine implements Engine {
             ? execute(context, row, command.args)
             : underWarrant(context, command.warrant, execute, row, command.args)
       if (writable && context.isTaking) context.rows.wrote(this.#session?.claimRoom(reply) ?? 0)
+      if (writable) checkRoomInEntry(context)
     } catch (thrown) {
       const error = context.rows.miss ?? thrown
       context.rollBack()
       context.scripts.forgetCalls()
       if (error instanceof CommandAborted) return error.reply
       if (error instanceof CostLimitExceeded) return costLimitReply(error.resource)
-      this.#missedKeys = [...new Set([...this.declaredKeys(command), ...context.rows.missedKeys])]
+      const { keys, plan } = context.rows.toFetch(this.declaredKeys(command))
+      this.#missedKeys = keys
+      this.missedPlan = plan
       throw error
     }
     if (context.commit()) this.#revision++

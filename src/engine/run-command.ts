@@ -6,10 +6,11 @@ import { wrongArity } from './commands/arguments.ts'
 import { hasArity } from './commands/check-command.ts'
 import type { CommandRow } from './commands/command.ts'
 import { PROGRAM_CODES } from './commands/command-keys.ts'
-import { commandRow, INTERNAL_CODE_MAX } from './commands/command-table.ts'
-import { grows, writesRecords } from './commands/growth.ts'
+import { commandRow, INTERNAL_CODE_MAX, internalCommands } from './commands/command-table.ts'
+import { addsData, grows, writesRecords } from './commands/growth.ts'
 import type { CommandContext } from './context.ts'
 import { ORDERS_LEVEL } from './level.ts'
+import { CommandAborted } from './state/abort.ts'
 
 const DISK_FULL = errorCodeReply('DISK_FULL')
 const ENTRY_FULL = errorCodeReply('OVERLOADED', 'too much would be written at once')
@@ -21,6 +22,7 @@ export function runInner(context: CommandContext, command: DecodedCommand): Buff
   // Programs of SQL take effect once under a key, as what clients send does.
   const isClients = row.code > INTERNAL_CODE_MAX || PROGRAM_CODES.includes(row.code)
   if (!isClients) return NOT_IN_TRANSACTION
+  if (context.spec === internalCommands.once && row.isNeverRefused) context.meter.begin(false)
   context.spec = row
   context.database = command.database
   context.work.legacy?.nextCommand()
@@ -32,7 +34,8 @@ export function runInner(context: CommandContext, command: DecodedCommand): Buff
 export function execute(context: CommandContext, row: CommandRow, args: readonly Buffer[]): Buffer {
   if (!hasArity(row, args.length)) return wrongArity(row)
   if (context.growthRefused && grows(row, args)) return DISK_FULL
-  if (context.entryIsFull && writesRecords(row)) return ENTRY_FULL
+  if (context.isMetered) context.mayGrow ||= addsData(row)
+  else if (context.rows.legacyEntryIsFull && writesRecords(row)) return ENTRY_FULL
   if (row.group !== 'internal') context.work.command(args)
   const staged = context.staged
   if (row.isTaking && context.engineLevel >= ORDERS_LEVEL) context.isTaking = true
@@ -43,4 +46,12 @@ export function execute(context: CommandContext, row: CommandRow, args: readonly
     () => `Failed ${row.name} left changes behind`,
   )
   return reply
+}
+
+/**
+ * R20: undoes a whole command, transaction or script when earlier commands have filled its entry. This is checked after
+ * it has run, so the answer is TRYAGAIN only for a command that fits into another entry.
+ */
+export function checkRoomInEntry({ mayGrow, rows }: CommandContext): void {
+  if (mayGrow && rows.entryIsFull && rows.changes > 0) throw new CommandAborted(ENTRY_FULL)
 }

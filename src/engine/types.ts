@@ -14,6 +14,7 @@ import type { WallTime } from './keyspace/wall-time.ts'
 import type { ReturnedRows } from './programs/returned-rows.ts'
 import type { ScriptCallListener } from './scripts/script-work.ts'
 import type { Tally } from './state/tally.ts'
+import type { ValuePrefix } from './state/value-prefix.ts'
 import type { Tables } from './tables/tables.ts'
 
 export interface Row {
@@ -30,12 +31,26 @@ export interface RowRange {
   readonly valueBytes: number
 }
 
+/** How much of the keys of a fetch is wanted. The first two fields are positions in the list of keys. */
+export interface FetchPlan {
+  /** The keys before this position are wanted as prefixes only. */
+  readonly prefixes: number
+  /** The keys before this position must be fetched; the others are fetched as far as memory allows. */
+  readonly needed: number
+  /** The prefixes of those others are useful, even where there is no memory for their values. */
+  readonly wantsPrefixes: boolean
+  /** Identifies the read that fetches, across its attempts. Left out for a write, which never waits for memory. */
+  readonly reader?: object
+}
+
 /**
  * The store as the engine sees it (storage/store implements it). `get` may throw the store's MISS: the engine lets it
  * pass.
  */
 export interface EngineStore {
   get(key: ByteString): Buffer | null
+  /** Like get(), but may give only the prefix of the value. A store that has everything in memory needs none. */
+  getPrefix?(key: ByteString): Buffer | ValuePrefix | null
   /** Rows with from <= key < to, in order, at most `limit`; of values at least the first `valueBytes`. */
   range(from: ByteString, to: ByteString, limit: number, valueBytes: number): readonly Row[]
   /** Copies the value; null takes the row away. */
@@ -92,6 +107,7 @@ export interface Engine {
   executeWrite(command: DecodedCommand, session: number, sequence: number, isOwn?: boolean): Buffer
   /** The physical keys the last MISS wanted (all declared keys of that command that were touched). */
   readonly missedKeys: readonly ByteString[]
+  readonly missedPlan: FetchPlan
   /** The ranges that it read. */
   readonly missedRanges: readonly RowRange[]
   /**

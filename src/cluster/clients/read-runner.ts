@@ -160,7 +160,7 @@ export class ReadRunner {
       if (error !== MISS) throw error
     }
     this.#fetching.add(read)
-    store.fetch(engine.missedKeys, engine.missedRanges, (error, pin) => {
+    const fetched: Callback<Pin> = (error, pin) => {
       this.#fetching.delete(read)
       if (read.done === null) pin?.release()
       else if (error !== null) this.#damaged(read)
@@ -172,7 +172,10 @@ export class ReadRunner {
         pin.release()
       }
       if (read.done === null) answered?.()
-    })
+    }
+    // A read that the applier waits for does not wait for other reads.
+    const plan = answered === null ? { ...engine.missedPlan, reader: read } : engine.missedPlan
+    store.fetch(engine.missedKeys, engine.missedRanges, fetched, plan)
     return true
   }
 

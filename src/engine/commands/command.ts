@@ -25,6 +25,11 @@ export interface CommandRow extends CommandSpec {
   readonly execute: Execute
   /** It removes what it answers. */
   readonly isTaking: boolean
+  /**
+   * The cost meter does not limit it, unless a transaction or script runs it. It must not read values, and its
+   * arguments or a limit must bound its rows.
+   */
+  readonly isNeverRefused: boolean
   /** Of a command that clients wait in: for what, and how long. */
   readonly waitsFor?: WishOf
 }
@@ -63,6 +68,7 @@ export interface Description {
   readonly execute: (context: CommandContext, args: readonly Buffer[]) => Buffer
   /** CommandRow has the meaning. */
   readonly waitsFor?: WishOf
+  readonly isNeverRefused?: boolean
 }
 
 const COLLECTIONS: readonly string[] = ['hash', 'list', 'set', 'sorted-set', 'stream']
@@ -92,6 +98,7 @@ export function command(code: number, name: string, description: Description): C
     uses: description.uses ?? '',
     level: description.level ?? FIRST_LEVEL,
     isTaking: kind === 'write' && (description.uses?.includes('access delete') ?? false),
+    isNeverRefused: description.isNeverRefused ?? false,
     work: description.work ?? (COLLECTIONS.includes(group) ? 'large' : 'small'),
     ...(aloneLevel === undefined ? {} : { aloneLevel }),
     ...(waitsFor === undefined ? {} : { waitsFor }),
@@ -103,7 +110,10 @@ export function command(code: number, name: string, description: Description): C
 export function internalCommand(
   code: number,
   name: string,
-  description: Pick<Description, 'syntax' | 'does' | 'level' | 'work' | 'summary' | 'execute'>,
+  description: Pick<
+    Description,
+    'syntax' | 'does' | 'level' | 'work' | 'isNeverRefused' | 'summary' | 'execute'
+  >,
 ): CommandRow {
   const flags = description.does === 'grow' ? ['denyoom'] : []
   return command(code, name, { ...description, group: 'internal', since: '1.0.0', flags, categories: [] })

@@ -5,6 +5,7 @@
  * nothing is staged. Who waits for keys is served by what stands there behind the whole command (C17).
  */
 import type { ByteString } from '../../lib/bytes.ts'
+import { StringMap } from '../../lib/string-map.ts'
 import { type NoticeClass, noticeClasses } from './notice-classes.ts'
 
 /**
@@ -119,7 +120,8 @@ export class EffectsStage {
   /** Which command of a transaction runs, and whether a script does. */
   place = 0
   isScripted = false
-  #changes: StagedChange[] = NO_CHANGES
+  /** Null stands for a change that a later one has replaced. */
+  #changes: (StagedChange | null)[] = NO_CHANGES
   /** Most commands change one key: the first change and its list are used again by every command. */
   readonly #first: StagedRecordChange = firstChange()
   readonly #onlyFirst: StagedChange[] = [this.#first]
@@ -143,7 +145,8 @@ export class EffectsStage {
   #schemaChanged = false
   #killed = ''
   #isEmpty = true
-  #hasRepeats = false
+  /** Once a key is changed twice: the position of each key's last change since the last flush or swap. */
+  #positions: StringMap<number> | null = null
   #order = 0
 
   get isEmpty(): boolean {
@@ -162,7 +165,10 @@ export class EffectsStage {
   ): void {
     if (!this.isOn) return
     this.#isEmpty = false
-    if (repeated) this.#hasRepeats = true
+    if (repeated && this.#positions === null) {
+      this.#positions = new StringMap()
+      for (const [at, change] of this.#changes.entries()) this.#index(change as StagedChange, at)
+    }
     const sub = this.#changes.length
     if (sub > 0) return this.#stage({ kind, database, key, record, created, existed, sub })
     const first = this.#first
@@ -230,7 +236,7 @@ export class EffectsStage {
     const told = this.#told
     told.revision = revision
     told.stampMs = stampMs
-    told.changes = this.#hasRepeats ? onePerKey(this.#changes) : this.#changes
+    told.changes = this.#positions === null ? (this.#changes as StagedChange[]) : netChanges(this.#changes)
     told.notices = this.#notices.length === 0 ? NOTHING : this.#notices
     told.messages = this.#messages.length === 0 ? NOTHING : this.#messages
     told.rows = this.#rows.length === 0 ? NOTHING : this.#rows
@@ -258,7 +264,7 @@ export class EffectsStage {
     this.#schemaChanged = false
     this.#killed = ''
     this.#isEmpty = true
-    this.#hasRepeats = false
+    this.#positions = null
     this.#order = 0
   }
 
@@ -266,6 +272,22 @@ export class EffectsStage {
     if (this.#changes.length === 0) this.#changes = [change]
     else if (this.#changes === this.#onlyFirst) this.#changes = [this.#first, change]
     else this.#changes.push(change)
+    this.#index(change, this.#changes.length - 1)
+  }
+
+  /** Drops the earlier change of the same key at once: the cost meter no longer counts the record that it holds. */
+  #index(change: StagedChange, at: number): void {
+    const positions = this.#positions
+    if (positions === null) return
+    if ('other' in change) return positions.clear()
+    const id = `${change.database}:${change.key.toString('latin1')}`
+    const before = positions.get(id)
+    positions.set(id, at)
+    if (before === undefined) return
+    const earlier = this.#changes[before] as StagedRecordChange
+    change.existed = earlier.existed
+    change.created = earlier.created && change.record !== null
+    this.#changes[before] = null
   }
 }
 
@@ -273,33 +295,10 @@ function firstChange(): StagedRecordChange {
   return { kind: 'put', database: 0, key: NO_BYTES, record: null, created: false, existed: false, sub: 0 }
 }
 
-/**
- * Leaves the last change of each key between two changes of databases. What came and went is no change, unless it took
- * the place of a record that was due: that one was told, and is gone now.
- */
-function onePerKey(changes: readonly StagedChange[]): KeyChange[] {
-  const kept: (StagedChange | null)[] = []
-  const places = new Map<string, number>()
-  for (const change of changes) {
-    if ('other' in change) {
-      places.clear()
-    } else {
-      const id = `${change.database}:${change.key.toString('latin1')}`
-      const place = places.get(id)
-      if (place !== undefined) {
-        const first = kept[place] as StagedRecordChange
-        change.existed = first.existed
-        change.created = first.created && change.record !== null
-        kept[place] = null
-      }
-      places.set(id, kept.length)
-    }
-    kept.push(change)
-  }
-  const left = kept.filter((change) => change !== null && !cameAndWent(change)) as StagedChange[]
-  left.forEach((change, sub) => {
-    change.sub = sub
-  })
+/** The last change of each key. What came and went is no change, unless it replaced a record that was due. */
+function netChanges(changes: readonly (StagedChange | null)[]): KeyChange[] {
+  const left = changes.filter((change): change is StagedChange => change !== null && !cameAndWent(change))
+  for (const [sub, change] of left.entries()) change.sub = sub
   return left
 }
 

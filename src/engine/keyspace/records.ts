@@ -52,22 +52,26 @@ export function typeOf(record: Buffer): RecordType {
   return record[1] as RecordType
 }
 
-/** A record read from the store; its fields are decoded when asked for. */
-export class KeyRecord implements Readonly<RecordHeader> {
-  readonly #bytes: Buffer
+/** A stored record without its value; its fields are decoded when asked for. */
+export class KeyHeader implements Readonly<RecordHeader> {
+  /** The record, or at least its first PREFIX_BYTES. */
+  protected readonly bytes: Buffer
+  /** Bytes of the whole row's value. */
+  readonly size: number
 
   /** Asserts that `bytes` is a record of a version this program knows. */
-  constructor(bytes: Buffer) {
+  constructor(bytes: Buffer, size = bytes.length) {
     assert(bytes.length >= RECORD_HEADER_SIZE, () => `Record has ${bytes.length} bytes, expected at least 40`)
     assert(
       bytes[0] === PLAIN || bytes[0] === WITH_CONTENT_TYPE,
       () => `Record has unknown format ${bytes[0]}`,
     )
-    this.#bytes = bytes
+    this.bytes = bytes
+    this.size = size
   }
 
   get type(): RecordType {
-    return typeOf(this.#bytes)
+    return typeOf(this.bytes)
   }
 
   /** The type as TYPE answers it. */
@@ -76,47 +80,54 @@ export class KeyRecord implements Readonly<RecordHeader> {
   }
 
   get createRevision(): number {
-    return readU48(this.#bytes, 2)
+    return readU48(this.bytes, 2)
   }
 
   get modRevision(): number {
-    return readU48(this.#bytes, 8)
+    return readU48(this.bytes, 8)
   }
 
   get version(): number {
-    return readU48(this.#bytes, 14)
+    return readU48(this.bytes, 14)
   }
 
   get createdAt(): number {
-    return readU48(this.#bytes, 20)
+    return readU48(this.bytes, 20)
   }
 
   get updatedAt(): number {
-    return readU48(this.#bytes, 26)
+    return readU48(this.bytes, 26)
   }
 
   get expiresAt(): number {
-    return readU64(this.#bytes, 32)
+    return readU64(this.bytes, 32)
   }
 
-  /** Bytes of the whole row's value. */
-  get size(): number {
-    return this.#bytes.length
+  get valueLength(): number {
+    return this.size - this.valueAt
   }
 
+  /** A view of the first `length` bytes of the value. They must lie within PREFIX_BYTES of the record. */
+  valueStart(length: number): Buffer {
+    return this.bytes.subarray(this.valueAt, this.valueAt + length)
+  }
+
+  /** The bytes of the content type that came with the value, or null; a view of the record. */
+  get contentType(): Buffer | null {
+    return this.bytes[0] === PLAIN ? null : this.bytes.subarray(RECORD_HEADER_SIZE + 1, this.valueAt)
+  }
+
+  protected get valueAt(): number {
+    if (this.bytes[0] === PLAIN) return RECORD_HEADER_SIZE
+    return RECORD_HEADER_SIZE + 1 + (this.bytes[RECORD_HEADER_SIZE] as number)
+  }
+}
+
+/** A stored record with its value. */
+export class KeyRecord extends KeyHeader {
   /** A view of the record: valid and unchanged for as long as it is referenced. */
   get value(): Buffer {
-    return this.#bytes.subarray(this.#valueAt)
-  }
-
-  /** The bytes of the content type that came with the value, or null; a view as `value` is. */
-  get contentType(): Buffer | null {
-    return this.#bytes[0] === PLAIN ? null : this.#bytes.subarray(RECORD_HEADER_SIZE + 1, this.#valueAt)
-  }
-
-  get #valueAt(): number {
-    if (this.#bytes[0] === PLAIN) return RECORD_HEADER_SIZE
-    return RECORD_HEADER_SIZE + 1 + (this.#bytes[RECORD_HEADER_SIZE] as number)
+    return this.bytes.subarray(this.valueAt)
   }
 }
 

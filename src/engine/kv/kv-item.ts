@@ -1,19 +1,24 @@
 /** What replies, listings and watches tell of a record. */
 import type { KvItem } from '../../protocol/kv-reply.ts'
 import { HEAD_START_SIZE, membersOf } from '../keyspace/collections/head.ts'
-import { KeyRecord, RecordType, typeOf } from '../keyspace/records.ts'
+import { type KeyHeader, KeyRecord, RecordType, typeOf } from '../keyspace/records.ts'
 import type { WallTime } from '../keyspace/wall-time.ts'
 
-/** The item of a record; its value is a view of the record. Null for none. C12: of a collection no content is told. */
-export function itemOf(record: KeyRecord, withValue: boolean, wallTime: WallTime): KvItem
-export function itemOf(record: KeyRecord | null, withValue: boolean, wallTime: WallTime): KvItem | null
-export function itemOf(record: KeyRecord | null, withValue: boolean, wallTime: WallTime): KvItem | null {
+/**
+ * The item of a record, or null for none. Its value is a view of the record; a header has none. C12: the content of a
+ * collection is left out.
+ */
+export function itemOf(record: KeyHeader, withValue: boolean, wallTime: WallTime): KvItem
+export function itemOf(record: KeyHeader | null, withValue: boolean, wallTime: WallTime): KvItem | null
+export function itemOf(record: KeyHeader | null, withValue: boolean, wallTime: WallTime): KvItem | null {
   if (record === null) return null
   const { createRevision, modRevision, version, createdAt, updatedAt, expiresAt } = record
   const isString = record.type === RecordType.string
   return {
-    value: withValue && isString ? record.value : null,
-    collection: isString ? null : { type: record.typeName, members: membersOf(record.value) },
+    value: withValue && isString && record instanceof KeyRecord ? record.value : null,
+    collection: isString
+      ? null
+      : { type: record.typeName, members: membersOf(record.valueStart(HEAD_START_SIZE)) },
     contentType: record.contentType?.toString() ?? null,
     createRevision,
     modRevision,

@@ -18,7 +18,7 @@ import { errorCodeReply } from '../../protocol/reply.ts'
 import { internalCommand } from '../commands/command.ts'
 import type { CommandContext } from '../context.ts'
 import { MILLISECOND_MS, positiveExpiry } from '../keyspace/expiry-time.ts'
-import { type KeyRecord, RecordType } from '../keyspace/records.ts'
+import { type KeyHeader, type KeyRecord, RecordType } from '../keyspace/records.ts'
 import { LEASES_LEVEL } from '../level.ts'
 import { itemOf } from './kv-item.ts'
 import { putUnderLeases } from './kv-leases.ts'
@@ -106,14 +106,13 @@ function replyToRepeat(context: CommandContext, idempotency: KvIdempotency): Buf
 }
 
 function holds(context: CommandContext, compare: KvCompare): boolean {
-  const record = context.read(compare.key)
   switch (compare.target) {
     case 'exists':
-      return (record !== null) === compare.exists
+      return (context.header(compare.key) !== null) === compare.exists
     case 'value':
-      return isValue(record, compare.value) === (compare.operator === '=')
+      return isValue(context.read(compare.key), compare.value) === (compare.operator === '=')
     default:
-      return holdsNumber(record === null ? 0 : record[compare.target], compare.operator, compare.values)
+      return holdsNumber(context.header(compare.key)?.[compare.target] ?? 0, compare.operator, compare.values)
   }
 }
 
@@ -146,7 +145,7 @@ function valueBytes(context: CommandContext, operations: readonly KvOperation[])
   let total = 0
   for (const operation of operations) {
     const id = toByteString(operation.key)
-    const size = sizes.get(id) ?? context.read(operation.key)?.value.length ?? 0
+    const size = sizes.get(id) ?? context.header(operation.key)?.valueLength ?? 0
     if (countsValue(operation)) total += size
     if (operation.kind === 'put') sizes.set(id, operation.value.length)
     if (operation.kind === 'delete') sizes.set(id, 0)
@@ -160,7 +159,7 @@ function countsValue(operation: KvOperation): boolean {
 }
 
 function run(context: CommandContext, operation: KvOperation): KvResult {
-  const record = context.read(operation.key)
+  const record = countsValue(operation) ? context.read(operation.key) : context.header(operation.key)
   const found = record !== null
   switch (operation.kind) {
     case 'get':
@@ -172,7 +171,11 @@ function run(context: CommandContext, operation: KvOperation): KvResult {
         previous: previousOf(context, record, operation),
       }
     case 'update':
-      return { found, item: record === null ? null : update(context, operation, record), previous: null }
+      return {
+        found,
+        item: record === null ? null : update(context, operation, record as KeyRecord),
+        previous: null,
+      }
     case 'delete':
       if (context.remove(operation.key)) context.notify('g', 'del', operation.key)
       return { found, item: null, previous: previousOf(context, record, operation) }
@@ -181,7 +184,7 @@ function run(context: CommandContext, operation: KvOperation): KvResult {
 
 function previousOf(
   context: CommandContext,
-  record: KeyRecord | null,
+  record: KeyHeader | null,
   { previous }: { readonly previous: boolean },
 ): KvItem | null {
   return previous ? itemOf(record, true, context.wallTime) : null
@@ -190,7 +193,7 @@ function previousOf(
 function put(
   context: CommandContext,
   operation: KvOperation & { readonly kind: 'put' },
-  record: KeyRecord | null,
+  record: KeyHeader | null,
 ): KvItem | null {
   const { key, value, contentType, expiry } = operation
   const expiresAt = expiresAtOf(context, expiry, record)
@@ -217,6 +220,7 @@ function update(
     context.notify('g', 'del', key)
     return null
   }
+  context.mayGrow = context.isMetered
   context.put(key, record.type, record.value, expiresAt, contentTypeAfter(contentType, record))
   if (expiry.kind === 'none') context.notify('g', 'persist', key)
   if (expiry.kind === 'ttl' || expiry.kind === 'at') context.notify('g', 'expire', key)
@@ -231,7 +235,7 @@ function contentTypeAfter(
   return contentType.set === null ? null : Buffer.from(contentType.set)
 }
 
-function expiresAtOf(context: CommandContext, expiry: KvExpiry | KvLease, record: KeyRecord | null): number {
+function expiresAtOf(context: CommandContext, expiry: KvExpiry | KvLease, record: KeyHeader | null): number {
   switch (expiry.kind) {
     case 'keep':
       return record === null ? 0 : record.expiresAt

@@ -58,6 +58,7 @@ const revokeLease = internalCommand(56, 'internal|revokelease', {
     return integerReply(context.revision)
   }),
   work: 'large',
+  isNeverRefused: true,
   does: 'write',
   summary: 'Ends a lease now, with its keys.',
 })
@@ -73,6 +74,7 @@ const readLease = internalCommand(57, 'internal|readlease', {
     ])
   }),
   work: 'large',
+  isNeverRefused: true,
   does: 'read',
   summary: 'Tells of a lease.',
 })
@@ -80,6 +82,7 @@ const readLease = internalCommand(57, 'internal|readlease', {
 /** R12: ends those that are due by the stamp; one that was renewed meanwhile stays. Answers how much it has ended. */
 const endLeases = internalCommand(58, 'internal|endleases', {
   work: 'large',
+  isNeverRefused: true,
   syntax: 'id:string...',
   does: 'write',
   level,

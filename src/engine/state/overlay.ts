@@ -5,6 +5,7 @@
  */
 import type { ByteString } from '../../lib/bytes.ts'
 import { lowerBound } from '../../lib/lower-bound.ts'
+import { StringMap } from '../../lib/string-map.ts'
 import type { EngineStore } from '../types.ts'
 
 const INDEXED_FROM = 8
@@ -19,7 +20,7 @@ export class Overlay {
   readonly #values: (Buffer | null)[] = []
   #size = 0
   /** Position of each key, once there are INDEXED_FROM. */
-  readonly #index = new Map<ByteString, number>()
+  readonly #index = new StringMap<number>()
   /** The first keys, as many as were there when they were asked for in order. */
   #ordered: ByteString[] = []
 

@@ -9,29 +9,18 @@ import { lowerBound } from '../../lib/lower-bound.ts'
 import { CostLimitExceeded, CostMeter } from '../../protocol/cost-meter.ts'
 import { limits } from '../../protocol/limits.ts'
 import { databaseRange } from '../keyspace/keys.ts'
-import type { EngineStore, Row, RowRange } from '../types.ts'
+import type { EngineStore, FetchPlan, Row, RowRange } from '../types.ts'
 import { Overlay } from './overlay.ts'
-import { Touched } from './touched.ts'
+import { KEY_OVERHEAD, StoredRows, VALUE_OVERHEAD } from './stored-rows.ts'
+import type { ValuePrefix } from './value-prefix.ts'
 import type { Work } from './work.ts'
 
 const NO_KEYS: readonly ByteString[] = []
 
-/**
- * Charges to the cost meter. A stored row is charged as if it came from a file, because a charge must not depend on
- * caches. A change includes its later copy into the memtable.
- */
-const COST = {
-  lookup: 150,
-  storedRow: 2_000,
-  range: 10_000,
-  rangeRow: 700,
-  change: 500,
-  changedRow: 3_000,
-  keyByte: 3,
-  valueByte: 1,
-} as const
-/** The memory of the objects that refer to a row, in bytes. */
-const ROW_OVERHEAD = 200
+/** In units of the cost meter. A change includes its later copy into the memtable. */
+const COST = { lookup: 150, change: 500, changedRow: 3_000, keyByte: 3, valueByte: 1 } as const
+/** The limit on an entry's writes below COST_METER_LEVEL. It counts values only, also those that were replaced. */
+const LEGACY_ENTRY_BYTES = 256 * 1024 * 1024
 
 /** One object serves all commands of an engine, one after the other. */
 export class Rows {
@@ -39,45 +28,53 @@ export class Rows {
   readonly #work: Work
   readonly #meter: CostMeter
   readonly #overlay = new Overlay()
-  readonly #touched = new Touched()
+  readonly #stored: StoredRows
   /** Physical databases of which every row goes. */
   readonly #dropped: number[] = []
-  /** Bytes written in this entry, this command's included. */
-  #writtenBytes = 0
-  #committedBytes = 0
+  /** What earlier commands of this entry added to the memtable, and what this command would add, in bytes. */
+  #entryBytes = 0
+  #stagedBytes = 0
+  /** The same as LEGACY_ENTRY_BYTES counts it. */
+  #legacyEntryBytes = 0
+  #legacyStagedBytes = 0
   #isWritable = false
-  #miss: unknown = null
 
   constructor(store: EngineStore, work: Work, meter = new CostMeter()) {
     this.#store = store
     this.#work = work
     this.#meter = meter
+    this.#stored = new StoredRows(store, meter)
   }
 
-  /** An entry begins: what its commands write is counted anew. */
+  /** An entry begins: its writes are counted from zero. */
   beginEntry(): void {
-    this.#writtenBytes = 0
-    this.#committedBytes = 0
+    this.#entryBytes = 0
+    this.#legacyEntryBytes = 0
   }
 
-  /** R20: the entry has written as much as one entry may. */
+  /** R20: earlier commands of the entry have written as much as one entry may. */
   get entryIsFull(): boolean {
-    return this.#writtenBytes >= limits.entryWriteBytes
+    return this.#entryBytes >= limits.entryWriteBytes
+  }
+
+  /** The same below COST_METER_LEVEL, where this command's writes count too. */
+  get legacyEntryIsFull(): boolean {
+    return this.#legacyEntryBytes + this.#legacyStagedBytes >= LEGACY_ENTRY_BYTES
+  }
+
+  get stagedBytes(): number {
+    return this.#stagedBytes
   }
 
   /** A command begins; a read must not change rows. */
   begin(isWritable: boolean): void {
-    this.#touched.begin()
+    this.#stored.begin()
     this.#isWritable = isWritable
-    this.#miss = null
   }
 
-  /**
-   * What the store threw at the first row that was not in memory, or null. An attempt may go on after it to find more
-   * rows to fetch, but nothing that happens then may decide the outcome.
-   */
+  /** StoredRows has the meaning. */
   get miss(): unknown {
-    return this.#miss
+    return this.#stored.miss
   }
 
   /** Rows and databases changed so far. */
@@ -86,25 +83,14 @@ export class Rows {
   }
 
   get(key: ByteString): Buffer | null {
-    const meter = this.#meter
-    meter.charge(COST.lookup + COST.keyByte * key.length)
-    const staged = this.#overlay.size === 0 ? undefined : this.#overlay.get(key)
-    if (staged !== undefined) return staged
-    const isFirst = this.#touched.add(key)
-    let value: Buffer | null
-    try {
-      value = this.#store.get(key)
-    } catch (error) {
-      this.#miss ??= error
-      throw error
-    }
-    if (isFirst) {
-      // The row stays pinned until the command ends.
-      const bytes = value?.length ?? 0
-      meter.charge(COST.storedRow + COST.valueByte * bytes)
-      meter.hold(ROW_OVERHEAD + key.length + bytes)
-    }
-    return value
+    const staged = this.#staged(key)
+    return staged === undefined ? this.#stored.get(key) : staged
+  }
+
+  /** For a command that needs at most the first PREFIX_BYTES of the value: only those count as its memory. */
+  getPrefix(key: ByteString): Buffer | ValuePrefix | null {
+    const staged = this.#staged(key)
+    return staged === undefined ? this.#stored.getPrefix(key) : staged
   }
 
   /** What is stored, if the store has it at once; else null. Only for prefetching: it is not charged. */
@@ -159,7 +145,7 @@ export class Rows {
     }
     let place = from
     for (let size = limit; found.length < limit; size *= 2) {
-      const stored = this.#stored({ from: place, to, limit: size, valueBytes })
+      const stored = this.#stored.range({ from: place, to, limit: size, valueBytes })
       for (const { key, value } of stored) {
         place = `${key}\0`
         lookAtStaged(key)
@@ -177,18 +163,19 @@ export class Rows {
   /** Null takes the row away. True when this command changed that row before. */
   put(key: ByteString, value: Buffer | null): boolean {
     assert(this.#isWritable, 'Cannot put a row: the command is a read')
-    this.#writtenBytes += value?.length ?? 0
+    this.#legacyStagedBytes += value?.length ?? 0
     return this.#stage(key, value)
   }
 
-  /** The same for rows of an index, whose few bytes are not counted. */
+  /** The same for rows of an index, which the legacy limit does not count. */
   putIndex(key: ByteString, value: Buffer | null): void {
     this.#stage(key, value)
   }
 
   /** R20: so much reaches the store with this command, besides its rows. */
   wrote(bytes: number): void {
-    this.#writtenBytes += bytes
+    this.#stagedBytes += bytes
+    this.#legacyStagedBytes += bytes
   }
 
   drop(physicalDatabase: number): void {
@@ -198,7 +185,10 @@ export class Rows {
 
   commit(): void {
     this.#overlay.moveTo(this.#store)
-    this.#committedBytes = this.#writtenBytes
+    this.#entryBytes += this.#stagedBytes
+    this.#legacyEntryBytes += this.#legacyStagedBytes
+    this.#stagedBytes = 0
+    this.#legacyStagedBytes = 0
     // Setting a length costs, even one that is right.
     if (this.#dropped.length === 0) return
     for (const id of this.#dropped) {
@@ -211,46 +201,35 @@ export class Rows {
   rollBack(): void {
     this.#overlay.clear()
     this.#dropped.length = 0
-    this.#writtenBytes = this.#committedBytes
+    this.#stagedBytes = 0
+    this.#legacyStagedBytes = 0
   }
 
-  /** What this command asked the store for. */
-  get missedKeys(): ByteString[] {
-    return this.#touched.keys()
+  /** What to fetch after a miss; `declared` are the keys that the command's arguments name. */
+  toFetch(declared: readonly ByteString[] = NO_KEYS): { keys: ByteString[]; plan: FetchPlan } {
+    return this.#stored.toFetch(declared)
   }
 
   get missedRanges(): readonly RowRange[] {
-    return this.#touched.ranges
+    return this.#stored.ranges
+  }
+
+  #staged(key: ByteString): Buffer | null | undefined {
+    this.#meter.charge(COST.lookup + COST.keyByte * key.length)
+    return this.#overlay.size === 0 ? undefined : this.#overlay.get(key)
   }
 
   /** True when this command changed that row before. */
   #stage(key: ByteString, value: Buffer | null): boolean {
-    const meter = this.#meter
     const bytes = value?.length ?? 0
     const replaced = this.#overlay.set(key, value)
-    meter.charge(COST.change + COST.keyByte * key.length + COST.valueByte * bytes)
-    if (replaced === undefined) meter.charge(COST.changedRow)
-    else meter.release(ROW_OVERHEAD + key.length + (replaced?.length ?? 0))
-    meter.hold(ROW_OVERHEAD + key.length + bytes)
-    return replaced !== undefined
-  }
-
-  #stored(range: RowRange): readonly Row[] {
-    const { from, to, limit, valueBytes } = range
-    this.#meter.charge(COST.range)
-    this.#touched.addRange(range)
-    let rows: readonly Row[]
-    try {
-      rows = this.#store.range(from, to, limit, valueBytes)
-    } catch (error) {
-      this.#miss ??= error
-      throw error
-    }
-    let bytes = from.length + to.length
-    // Whether the store has cut a value depends on its caches.
-    for (const { key, value } of rows) bytes += key.length + Math.min(value.length, valueBytes)
-    this.#meter.charge(COST.rangeRow * rows.length + COST.valueByte * bytes)
-    this.#meter.hold(ROW_OVERHEAD * (1 + rows.length) + bytes)
-    return rows
+    const isNew = replaced === undefined
+    const added = bytes + (isNew ? KEY_OVERHEAD + key.length : -(replaced?.length ?? 0))
+    this.#stagedBytes += added
+    this.#meter.charge(
+      (isNew ? COST.changedRow : 0) + COST.change + COST.keyByte * key.length + COST.valueByte * bytes,
+    )
+    this.#meter.hold(added + (isNew ? VALUE_OVERHEAD : 0))
+    return !isNew
   }
 }

@@ -1,47 +1,42 @@
 /**
- * The physical keys and ranges that one command asked of the store, in order: what is fetched when one of them is not
+ * The distinct physical keys that one command asked of the store, in order: what is fetched when one of them is not
  * in memory (R2). One list serves all commands of an engine, so that a command makes none.
  */
 import type { ByteString } from '../../lib/bytes.ts'
-import type { RowRange } from '../types.ts'
+import { StringMap } from '../../lib/string-map.ts'
 
-/** Below this length, searching the list is faster than hashing. */
-const INDEXED_FROM = 8
+/** Up to this length, searching the list is faster than hashing. */
+const SEARCHED = 8
 
 export class Touched {
   readonly #keys: ByteString[] = []
-  #size = 0
-  /** The keys after the first INDEXED_FROM. */
-  readonly #more = new Set<ByteString>()
-  #ranges: RowRange[] = []
+  /** The keys after the first SEARCHED. */
+  readonly #index = new StringMap<true>()
+  size = 0
 
   /** A command begins: it has asked for nothing. */
   begin(): void {
-    if (this.#more.size > 0) this.#more.clear()
-    this.#size = 0
-    if (this.#ranges.length > 0) this.#ranges = []
+    if (this.size > SEARCHED) {
+      this.#keys.length = 0
+      this.#index.clear()
+    }
+    this.size = 0
+  }
+
+  has(key: ByteString): boolean {
+    for (let at = Math.min(this.size, SEARCHED) - 1; at >= 0; at--) if (this.#keys[at] === key) return true
+    return this.size > SEARCHED && this.#index.get(key) === true
   }
 
   /** False when the command has asked for this key before. */
-  add(physicalKey: ByteString): boolean {
-    for (let at = 0; at < this.#size; at++) if (this.#keys[at] === physicalKey) return false
-    if (this.#size < INDEXED_FROM) {
-      this.#keys[this.#size++] = physicalKey
-      return true
-    }
-    const before = this.#more.size
-    return this.#more.add(physicalKey).size > before
-  }
-
-  addRange(range: RowRange): void {
-    this.#ranges.push(range)
+  add(key: ByteString): boolean {
+    if (this.has(key)) return false
+    if (this.size >= SEARCHED) this.#index.set(key, true)
+    this.#keys[this.size++] = key
+    return true
   }
 
   keys(): ByteString[] {
-    return [...this.#keys.slice(0, this.#size), ...this.#more]
-  }
-
-  get ranges(): readonly RowRange[] {
-    return this.#ranges
+    return this.#keys.slice(0, this.size)
   }
 }

@@ -5,7 +5,7 @@
 import type { CommandContext } from '../context.ts'
 
 export function watchTokenOf(context: CommandContext, key: Buffer): number {
-  return context.read(key)?.modRevision ?? 0 - context.revision
+  return context.header(key)?.modRevision ?? 0 - context.revision
 }
 
 /** True when the key of `database` has changed since watchTokenOf() gave `token`; coming and going are a change too. */
@@ -16,7 +16,7 @@ export function hasChangedSince(
   token: number,
 ): boolean {
   return context.within(database, () => {
-    const modRevision = context.read(key)?.modRevision ?? 0
+    const modRevision = context.header(key)?.modRevision ?? 0
     if (token > 0 || modRevision !== 0) return modRevision !== token
     const { record: due, physicalKey } = context.stored(key)
     if (due !== null) return due.modRevision > -token

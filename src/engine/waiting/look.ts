@@ -11,8 +11,8 @@ import { arrayReply, bulkReply } from '../../protocol/reply.ts'
 import { arrayElements, bulkOf } from '../../protocol/reply-elements.ts'
 import { internalCommand } from '../commands/command.ts'
 import type { CommandContext } from '../context.ts'
-import { membersOf } from '../keyspace/collections/head.ts'
-import { type KeyRecord, RecordType } from '../keyspace/records.ts'
+import { HEAD_START_SIZE, membersOf } from '../keyspace/collections/head.ts'
+import { type KeyHeader, RecordType } from '../keyspace/records.ts'
 import { ORDERS_LEVEL } from '../level.ts'
 
 const SIZE = 17
@@ -30,14 +30,14 @@ export const look = internalCommand(50, 'internal|look', {
   level: ORDERS_LEVEL,
   summary: 'What keys hold.',
   execute: (context: CommandContext, keys) =>
-    arrayReply(keys.map((key) => bulkReply(encodeState(context.read(key))))),
+    arrayReply(keys.map((key) => bulkReply(encodeState(context.header(key))))),
 })
 
-function encodeState(record: KeyRecord | null): Buffer {
+function encodeState(record: KeyHeader | null): Buffer {
   const out = Buffer.alloc(SIZE)
   if (record === null) return out
   out[0] = record.type
-  writeU64(out, 1, record.type === RecordType.string ? 0 : membersOf(record.value))
+  writeU64(out, 1, record.type === RecordType.string ? 0 : membersOf(record.valueStart(HEAD_START_SIZE)))
   writeU64(out, 9, record.expiresAt)
   return out
 }

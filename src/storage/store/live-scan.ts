@@ -102,6 +102,12 @@ export class LiveScan {
     return { kind: 'again' }
   }
 
+  /** A complete scan may stay pinned for long, and its blocks may be large. */
+  releaseBlocks(): void {
+    this.#held = []
+    this.#latest.clear()
+  }
+
   /** Gives the scan a block it was missing. */
   hold(table: Table, block: number, content: Block): void {
     this.#held.push({ table, block, content })
@@ -225,7 +231,7 @@ export class LiveScan {
     const blocks: Missing[] = []
     for (const { table, block } of this.#missing) {
       const end = this.#to === null ? table.blockCount - 1 : table.findBlock(this.#to)
-      const last = Math.max(block, Math.min(end, block + this.#ahead - 1))
+      const last = Math.max(block, Math.min(end, table.lastAhead(block, this.#ahead - 1, 1)))
       if (this.#isLong) {
         blocks.push({ table, block, from: block, to: last + 1 })
         continue

@@ -57,8 +57,8 @@ export class LiveScans {
     )
   }
 
-  /** Loads all of the ranges; until the pin is released they answer range(). */
-  pin(ranges: readonly RowRange[], done: Callback<Pin>): void {
+  /** Loads all of the ranges; until the pin is released they answer range(). It takes `keys` over. */
+  pin(ranges: readonly RowRange[], keys: Pin, done: Callback<Pin>): void {
     const scans = ranges.map(({ from, to, limit, valueBytes }) => {
       return new LiveScan(this.#state, from, to, limit, valueBytes)
     })
@@ -68,11 +68,12 @@ export class LiveScans {
       const scan = scans.find(({ isWhole }) => !isWhole)
       if (scan === undefined) {
         for (const one of scans) this.#pinned.add(one)
-        return done(null, new RangePin(scans, this.#open, this.#pinned))
+        return done(null, new RangePin(scans, keys, this.#open, this.#pinned))
       }
       this.#run(scan, (error) => {
         if (error === null) return next()
         for (const one of scans) this.#open.delete(one)
+        keys.release()
         done(error, null as unknown as Pin)
       })
     }
@@ -102,25 +103,30 @@ export class LiveScans {
   #run(scan: LiveScan, done: Callback): void {
     if (this.#closed) return done(new ClosedError())
     const step = scan.step(SLICE)
-    if (step.kind === 'done') done(null)
-    else if (step.kind === 'again') this.#clock.defer(() => this.#run(scan, done))
+    if (step.kind === 'done') {
+      scan.releaseBlocks()
+      done(null)
+    } else if (step.kind === 'again') this.#clock.defer(() => this.#run(scan, done))
     else loadMissing(scan, step.blocks, (error) => (error === null ? this.#run(scan, done) : done(error)))
   }
 }
 
 class RangePin implements Pin {
   readonly #scans: readonly LiveScan[]
+  readonly #keys: Pin
   readonly #sets: readonly Set<LiveScan>[]
   #held = true
 
-  constructor(scans: readonly LiveScan[], ...sets: readonly Set<LiveScan>[]) {
+  constructor(scans: readonly LiveScan[], keys: Pin, ...sets: readonly Set<LiveScan>[]) {
     this.#scans = scans
+    this.#keys = keys
     this.#sets = sets
   }
 
   release(): void {
     assert(this.#held, 'Pin is released twice')
     this.#held = false
+    this.#keys.release()
     for (const set of this.#sets) for (const scan of this.#scans) set.delete(scan)
   }
 }

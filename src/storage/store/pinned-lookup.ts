@@ -7,7 +7,7 @@ import type { Slice } from '../../lib/slice.ts'
 import type { Block } from './block.ts'
 import { hashKey } from './hash.ts'
 import type { StatePin } from './pinned-state.ts'
-import type { Table } from './table.ts'
+import { AHEAD_BYTES, type Table } from './table.ts'
 import type { VisitValue } from './types.ts'
 import { lookup, type Missing } from './version.ts'
 
@@ -58,12 +58,15 @@ export class PinnedLookup {
   #missing(): Missing[] {
     const missing: Missing[] = []
     this.#heldUntil = Math.min(this.#at + AHEAD, this.#keys.length)
+    let bytes = 0
     for (let i = this.#at; i < this.#heldUntil; i++) {
       const found = this.#find(this.#keys[i] as ByteString)
       if ('value' in found) continue
       const { table, block } = found
       if (missing.some((one) => one.table === table && one.block === block)) continue
-      missing.push(i === this.#at ? { table, block } : { table, block, isAhead: true })
+      bytes += table.blockSize(block)
+      if (i > this.#at && bytes > AHEAD_BYTES) this.#heldUntil = i
+      else missing.push(i === this.#at ? { table, block } : { table, block, isAhead: true })
     }
     return missing
   }

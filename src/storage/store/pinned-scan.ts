@@ -14,6 +14,7 @@ import type { BlockReader } from './state.ts'
 import type { Table } from './table.ts'
 import { MISS, type ScanRange, type VisitPlaced } from './types.ts'
 import { type Missing, runParts } from './version.ts'
+import { PASSING_BYTES } from './warm-blocks.ts'
 
 /** Blocks asked for beside the one that is missing, in the direction of the walk. */
 const READ_AHEAD = 3
@@ -76,8 +77,17 @@ export class PinnedScan {
   }
 
   hold(table: Table, block: number, content: Block): void {
+    if (content.bytes.length > PASSING_BYTES) this.#held = this.#held.filter((one) => !this.#isPassed(one))
     this.#held.push({ table, block, content })
     if (this.#held.length > this.#heldMax) this.#held.shift()
+  }
+
+  /** The next seek does not read this block. */
+  #isPassed({ table, block }: HeldBlock): boolean {
+    if (this.#cursor === null) return false
+    if (this.#isReverse ? this.#cursor < table.info.smallest : this.#cursor > table.info.largest) return true
+    const current = table.findBlock(this.#cursor)
+    return this.#isReverse ? block > current : block < current
   }
 
   /** True at the end. Throws MISS with everything before it visited. */
@@ -227,9 +237,8 @@ export class PinnedScan {
     const step = this.#isReverse ? -1 : 1
     for (const { table, block } of this.#missing) {
       blocks.push({ table, block })
-      for (let i = 1; i <= READ_AHEAD; i++) {
-        const ahead = block + i * step
-        if (ahead < 0 || ahead >= table.blockCount) break
+      const last = table.lastAhead(block, READ_AHEAD, step)
+      for (let ahead = block + step; ahead !== last + step; ahead += step) {
         if (table.cachedBlock(ahead) === null) blocks.push({ table, block: ahead, isAhead: true })
       }
     }
@@ -237,8 +246,8 @@ export class PinnedScan {
   }
 
   #inBulk({ table, block }: Missing): Missing {
-    if (this.#isReverse) return { table, block, from: Math.max(0, block + 1 - AHEAD_OF_LONG), to: block + 1 }
-    return { table, block, from: block, to: Math.min(table.blockCount, block + AHEAD_OF_LONG) }
+    const last = table.lastAhead(block, AHEAD_OF_LONG - 1, this.#isReverse ? -1 : 1)
+    return { table, block, from: Math.min(block, last), to: Math.max(block, last) + 1 }
   }
 }
 

@@ -3,6 +3,7 @@
  * tables of the newest durable manifest. What is older never shows through what is newer; dropped ranges hide
  * what is older than they.
  */
+import type { ValuePrefix } from '../../engine/state/value-prefix.ts'
 import type { ByteString } from '../../lib/bytes.ts'
 import type { Block } from './block.ts'
 import { DropSet } from './drops.ts'
@@ -48,8 +49,11 @@ export class State {
     this.drops = new DropSet(version.manifest.drops)
   }
 
-  /** The value, or null when absent; throws MISS. Where a block comes from changes no answer (G1). */
-  get(key: ByteString, pins: Pins): Buffer | null {
+  /**
+   * The value, or null when absent; throws MISS. Where a block comes from changes no answer (G1). Unless `isWhole`, a
+   * pinned prefix may stand for the value.
+   */
+  get(key: ByteString, pins: Pins, isWhole: boolean): Buffer | ValuePrefix | null {
     const hash = hashKey(key)
     const place = this.active.find(key, hash)
     if (place !== undefined) return this.#valueAt(this.active, place, key)
@@ -59,7 +63,7 @@ export class State {
       if (sealedPlace !== undefined) return this.#valueAt(memtable, sealedPlace, key)
     }
     const pinned = pins.get(key)
-    if (pinned?.resolved) return pinned.value
+    if (pinned?.has(isWhole)) return pinned.value ?? null
     for (const run of this.version.runs) {
       let found = lookup(run, key, hash, null)
       const isPassing = found.kind === 'missing'

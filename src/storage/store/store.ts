@@ -4,13 +4,15 @@
  * Pins and LiveScan read what is not in memory, Transfer takes in snapshots. The Raft log is the write-ahead
  * log: after a crash the store is at its last durable manifest and the replica replays.
  */
+import type { ValuePrefix } from '../../engine/state/value-prefix.ts'
+import type { FetchPlan } from '../../engine/types.ts'
 import { assert } from '../../lib/assert.ts'
 import type { ByteString } from '../../lib/bytes.ts'
 import { limits } from '../../protocol/limits.ts'
 import type { Callback } from '../disk.ts'
-import type { BlockCache } from './block-cache.ts'
 import { DropSet } from './drops.ts'
 import { CorruptError } from './errors.ts'
+import { Fetches } from './fetches.ts'
 import { hashKey } from './hash.ts'
 import { LiveScan } from './live-scan.ts'
 import { LiveScans } from './live-scans.ts'
@@ -23,6 +25,7 @@ import { StatePins } from './pinned-state.ts'
 import { Pins } from './pins.ts'
 import { seekPlace } from './seek.ts'
 import { State } from './state.ts'
+import { storeStatus } from './status.ts'
 import type { TableSet } from './table-set.ts'
 import { Transfer } from './transfer.ts'
 import {
@@ -39,7 +42,6 @@ import {
   type StoreStatus,
 } from './types.ts'
 import type { Version } from './version.ts'
-import type { WarmBlocks } from './warm-blocks.ts'
 
 /**
  * A compaction's output is two tables: as large as a flush. Tables in proportion to memtables keep what a merge takes
@@ -84,10 +86,10 @@ interface FullOptions extends OpenFilesOptions {
 class LogStructuredStore implements Store {
   readonly #options: FullOptions
   readonly #tables: TableSet
-  readonly #cache: BlockCache
-  readonly #warmBlocks: WarmBlocks
+  readonly #files: Pick<OpenedFiles, 'cache' | 'warmBlocks'>
   readonly #state: State
   readonly #pins: Pins
+  readonly #fetches: Fetches
   readonly #statePins: StatePins
   readonly #maintenance: Maintenance
   readonly #transfer: Transfer
@@ -104,10 +106,10 @@ class LogStructuredStore implements Store {
   constructor(options: FullOptions, files: OpenedFiles) {
     this.#options = options
     this.#tables = files.tables
-    this.#cache = files.cache
-    this.#warmBlocks = files.warmBlocks
+    this.#files = { cache: files.cache, warmBlocks: files.warmBlocks }
     this.#state = new State(files.version)
-    this.#pins = new Pins(this.#state, options.clock)
+    this.#pins = new Pins(this.#state)
+    this.#fetches = new Fetches(this.#state, this.#pins, options.clock)
     this.#scans = new LiveScans(this.#state, options.clock)
     this.#statePins = new StatePins(this.#state, options.clock, options.pinnedBytes, (from, to) =>
       this.fetchRange(from, to, GAP_ROWS, () => {}),
@@ -143,7 +145,11 @@ class LogStructuredStore implements Store {
   }
 
   get(key: ByteString): Buffer | null {
-    return this.#state.get(key, this.#pins)
+    return this.#state.get(key, this.#pins, true) as Buffer | null
+  }
+
+  getPrefix(key: ByteString): Buffer | ValuePrefix | null {
+    return this.#state.get(key, this.#pins, false)
   }
 
   range(
@@ -195,20 +201,20 @@ class LogStructuredStore implements Store {
     return this.#options.disk.whenAhead(done)
   }
 
-  fetch(keys: readonly ByteString[], ranges: readonly RowRange[], done: Callback<Pin>): void {
-    if (ranges.length === 0) return this.#pins.fetch(keys, done)
-    this.#pins.fetch(keys, (error, pin) => {
-      if (error !== null) return done(error, pin)
-      this.#scans.pin(ranges, (failure, rangePin) => {
-        if (failure !== null) pin.release()
-        done(failure, {
-          release: () => {
-            pin.release()
-            rangePin.release()
-          },
-        })
-      })
-    })
+  fetch(
+    keys: readonly ByteString[],
+    ranges: readonly RowRange[],
+    done: Callback<Pin>,
+    plan?: FetchPlan,
+  ): void {
+    this.#fetches.fetch(
+      keys,
+      plan ?? { prefixes: 0, needed: keys.length, wantsPrefixes: false },
+      (error, pin) => {
+        if (error !== null || ranges.length === 0) done(error, pin)
+        else this.#scans.pin(ranges, pin, done)
+      },
+    )
   }
 
   fetchRange(
@@ -340,36 +346,13 @@ class LogStructuredStore implements Store {
   }
 
   status(): StoreStatus {
-    const { active, sealed, version } = this.#state
-    const { tables } = version
-    return {
-      memtableBytes: sealed.reduce((sum, { memtable }) => sum + memtable.bytes, active.bytes),
-      sealedMemtables: sealed.length,
-      tables: tables.length,
-      tableBytes: tables.reduce((sum, table) => sum + table.info.size, 0),
-      tableEntries: tables.reduce((sum, table) => sum + table.info.entries, 0),
-      sortedRuns: version.runs.length,
-      cacheBytes: this.#cache.bytes,
-      cacheHits: this.#cache.hits,
-      cacheMisses: this.#cache.misses,
-      warmReads: this.#warmBlocks.reads,
-      coldReads: this.#warmBlocks.coldReads,
-      indexBytes: tables.reduce((sum, table) => sum + table.residentBytes, 0),
-      flushes: this.#maintenance.flushes,
-      compactions: this.#maintenance.compactions,
-      bytesFlushed: this.#maintenance.bytesFlushed,
-      bytesCompacted: this.#maintenance.bytesCompacted,
-      jobFailures: this.#maintenance.jobFailures,
-      pins: this.#statePins.size,
-      pinnedBytes: this.#statePins.bytes,
-      receivedFiles: this.#transfer.count,
-    }
+    return storeStatus(this.#state, this.#files, this.#maintenance, this.#statePins, this.#transfer)
   }
 
   close(done: () => void): void {
     this.#closed = true
     this.#statePins.clear()
-    this.#pins.close()
+    this.#fetches.close()
     this.#scans.close()
     this.#patrol.close()
     this.#maintenance.pause(() => {

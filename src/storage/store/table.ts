@@ -22,6 +22,9 @@ import {
 } from './table-format.ts'
 import { PASSING_BYTES, type WarmBlocks } from './warm-blocks.ts'
 
+/** What a scan or a series of lookups reads beyond the block that it needs, in bytes. */
+export const AHEAD_BYTES = 1024 * 1024
+
 export interface TableContext {
   readonly disk: Disk
   readonly folder: string
@@ -118,6 +121,25 @@ export class Table {
 
   get blockCount(): number {
     return this.#index.count
+  }
+
+  blockSize(block: number): number {
+    return this.#index.blockSize(block)
+  }
+
+  /**
+   * The farthest block that is read together with `block`: at most `count` blocks away in the direction of `step`, and
+   * so near that the others hold at most AHEAD_BYTES. One large record fills a block alone.
+   */
+  lastAhead(block: number, count: number, step: 1 | -1): number {
+    let last = block
+    let bytes = 0
+    while (Math.abs(last - block) < count && last + step >= 0 && last + step < this.blockCount) {
+      bytes += this.blockSize(last + step)
+      if (bytes > AHEAD_BYTES) break
+      last += step
+    }
+    return last
   }
 
   get path(): string {

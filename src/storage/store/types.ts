@@ -3,7 +3,8 @@
  * log-structured, whose write-ahead log is the Raft log. Keys are ByteStrings (one code unit per byte,
  * compared as bytes).
  */
-import type { Row, RowRange } from '../../engine/types.ts'
+import type { ValuePrefix } from '../../engine/state/value-prefix.ts'
+import type { FetchPlan, Row, RowRange } from '../../engine/types.ts'
 import type { ByteString } from '../../lib/bytes.ts'
 import type { Clock } from '../../lib/clock.ts'
 import type { Slice } from '../../lib/slice.ts'
@@ -145,6 +146,9 @@ export interface Store extends StateView {
   readonly manifestTerm: number
   readonly manifestMeta: Buffer
 
+  /** Like get(), but the prefix of the value may be all that is in memory. */
+  getPrefix(key: ByteString): Buffer | ValuePrefix | null
+
   /** null deletes. Belongs to the entry being applied; visible to get() at once. */
   put(key: ByteString, value: Buffer | null): void
   /**
@@ -170,9 +174,10 @@ export interface Store extends StateView {
 
   /**
    * Loads what get() on these keys and range() on these ranges need; then neither throws until the pin is released.
-   * What is written after the call still stands before what was loaded (R2).
+   * What is written after the call still stands before what was loaded (R2). With a `plan`, that holds only for the
+   * keys that it calls needed.
    */
-  fetch(keys: readonly ByteString[], ranges: readonly RowRange[], done: Callback<Pin>): void
+  fetch(keys: readonly ByteString[], ranges: readonly RowRange[], done: Callback<Pin>, plan?: FetchPlan): void
   /** Range read that loads what it needs. The answer is one cut: the state at the moment `done` is called. */
   fetchRange(
     from: ByteString,

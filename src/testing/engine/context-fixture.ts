@@ -45,7 +45,7 @@ export class ContextFixture {
       } catch (error) {
         context.rollBack()
         if (error !== MISS) throw error
-        this.store.fetch(context.rows.missedKeys, context.rows.missedRanges)
+        this.store.fetch(context.rows.toFetch().keys, context.rows.missedRanges)
       }
     }
   }

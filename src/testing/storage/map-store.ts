@@ -2,6 +2,7 @@
  * A store in memory for tests of the engine and of whatever sits on it: same answers as storage/store, with
  * misses on demand. A key that missed stays readable after fetch() until release(), as a pinned block would.
  */
+import { prefixOf, type ValuePrefix } from '../../engine/state/value-prefix.ts'
 import type { EngineStore, RowRange } from '../../engine/types.ts'
 import type { ByteString } from '../../lib/bytes.ts'
 import { lowerBound } from '../../lib/lower-bound.ts'
@@ -46,6 +47,12 @@ export class MapStore implements EngineStore, StateView {
   get(key: ByteString): Buffer | null {
     if (this.missShare > 0 && !this.#pinned.has(key)) this.#perhapsMiss()
     return this.#rows.get(key) ?? null
+  }
+
+  /** Always cuts, so that a command that looks beyond the prefix shows. */
+  getPrefix(key: ByteString): Buffer | ValuePrefix | null {
+    const value = this.get(key)
+    return value === null ? null : prefixOf(value)
   }
 
   range(

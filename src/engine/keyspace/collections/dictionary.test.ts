@@ -139,8 +139,8 @@ describe('a dictionary', () => {
       store.missShare = 1
       assert.throws(() => fixture.command(look), MISS)
       host.rows.rollBack()
-      assert.ok(host.rows.missedKeys.length > 10)
-      store.fetch(host.rows.missedKeys)
+      assert.ok(host.rows.toFetch().keys.length > 10)
+      store.fetch(host.rows.toFetch().keys)
       fixture.command((names) => names.need(all.slice(0, 1)))
       store.missShare = 0
       store.release()

@@ -75,7 +75,7 @@ export function restore(context: CommandContext, args: readonly Buffer[]): Buffe
   const options = parseOptions(args)
   if (Buffer.isBuffer(options)) return options
   const [key, time, payload] = args as [Buffer, Buffer, Buffer]
-  const isTaken = context.read(key) !== null
+  const isTaken = context.header(key) !== null
   if (!options.replace && isTaken) return BUSY
   const ms = parseInteger(time)
   if (ms === null) return NOT_AN_INTEGER

@@ -19,6 +19,7 @@ const deleting = {
   group: 'generic',
   does: 'write',
   uses: 'RM delete',
+  isNeverRefused: true,
   execute: del,
 } as const
 
@@ -41,7 +42,7 @@ export const delCommands: readonly CommandRow[] = [
 /** A key named twice counts twice. Nothing ages by not being read, so TOUCH is the same. */
 function exists(context: CommandContext, args: readonly Buffer[]): Buffer {
   let count = 0
-  for (const key of args) if (context.read(key) !== null) count++
+  for (const key of args) if (context.header(key) !== null) count++
   return integerReply(count)
 }
 
@@ -63,5 +64,5 @@ export const type = command(108, 'type', {
   syntax: 'key:key',
   since: '1.0.0',
   summary: 'Tells the type of a key.',
-  execute: (context, args) => simpleReply(context.read(args[0] as Buffer)?.typeName ?? 'none'),
+  execute: (context, args) => simpleReply(context.header(args[0] as Buffer)?.typeName ?? 'none'),
 })

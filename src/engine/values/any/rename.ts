@@ -31,7 +31,7 @@ export function renamenx(context: CommandContext, args: readonly Buffer[]): Buff
   const [key, target] = args as [Buffer, Buffer]
   const record = context.read(key)
   if (record === null) return NO_SUCH_KEY
-  if (context.read(target) !== null) return integerReply(0)
+  if (context.header(target) !== null) return integerReply(0)
   moveTo(context, key, record, target)
   return integerReply(1)
 }
@@ -78,7 +78,7 @@ export function move(context: CommandContext, args: readonly Buffer[]): Buffer {
 
 function moveTo(context: CommandContext, key: Buffer, record: KeyRecord, target: Buffer): void {
   // As Redis: what is replaced goes first, so the target is new.
-  if (context.read(target) !== null) context.notify('n', 'new', target)
+  if (context.header(target) !== null) context.notify('n', 'new', target)
   context.put(target, record.type, record.value, record.expiresAt, record.contentType)
   giveRowsTo(context, record, target)
   context.removeEmptied(key)
@@ -99,7 +99,7 @@ function putInto(
   record: KeyRecord,
   { database, key, replace }: Target,
 ): boolean {
-  const isTaken = context.within(database, () => context.read(key) !== null)
+  const isTaken = context.within(database, () => context.header(key) !== null)
   if (isTaken && !replace) return false
   if (record.type !== RecordType.string) context.work.legacy?.expectChanges(membersOf(record.value))
   // Rows say nothing of long elements, which every node would hold in its memory at once.

@@ -56,14 +56,14 @@ export const persist = command(107, 'persist', {
 })
 
 function timeLeft(context: CommandContext, key: Buffer, round: (ms: number) => number): Buffer {
-  const record = context.read(key)
+  const record = context.header(key)
   if (record === null) return ABSENT
   if (record.expiresAt === 0) return NO_EXPIRY
   return integerReply(round(Math.max(0, record.expiresAt - context.nowMs)))
 }
 
 function expiryTime(context: CommandContext, key: Buffer, round: (ms: number) => number): Buffer {
-  const record = context.read(key)
+  const record = context.header(key)
   if (record === null) return ABSENT
   return record.expiresAt === 0 ? NO_EXPIRY : integerReply(round(context.wallTime.toWall(record.expiresAt)))
 }

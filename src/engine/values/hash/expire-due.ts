@@ -37,6 +37,7 @@ function removeDue(context: CommandContext, args: readonly Buffer[]): Buffer {
 
 export const expireFields = internalCommand(23, 'internal|expirefields', {
   work: 'large',
+  isNeverRefused: true,
   syntax: 'due:string...',
   does: 'write',
   level: COLLECTIONS_LEVEL,

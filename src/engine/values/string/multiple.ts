@@ -57,7 +57,7 @@ export const msetnx = command(214, 'msetnx', {
   execute: (context, args) => {
     if (args.length % 2 !== 0) return wrongArity(context.spec)
     for (let i = 0; i < args.length; i += 2) {
-      if (context.read(args[i] as Buffer) !== null) return integerReply(0)
+      if (context.header(args[i] as Buffer) !== null) return integerReply(0)
     }
     putPairs(context, args)
     return integerReply(1)

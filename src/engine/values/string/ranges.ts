@@ -1,9 +1,10 @@
 /** APPEND, STRLEN, GETRANGE, SUBSTR and SETRANGE: parts of a string. */
 import { bulkReply, errorReply, integerReply } from '../../../protocol/reply.ts'
-import { NOT_AN_INTEGER } from '../../commands/arguments.ts'
+import { NOT_AN_INTEGER, WRONG_TYPE } from '../../commands/arguments.ts'
 import { type CommandRow, command } from '../../commands/command.ts'
 import { parseInteger } from '../../commands/integers.ts'
 import type { CommandContext } from '../../context.ts'
+import { RecordType } from '../../keyspace/records.ts'
 import {
   bytesOf,
   grown,
@@ -49,8 +50,10 @@ export const strlen = command(216, 'strlen', {
   summary: 'Tells the length of a string.',
   uses: 'RO',
   execute: (context, args) => {
-    const record = readString(context, args[0] as Buffer)
-    return Buffer.isBuffer(record) ? record : integerReply(bytesOf(record).length)
+    const record = context.header(args[0] as Buffer)
+    return record !== null && record.type !== RecordType.string
+      ? WRONG_TYPE
+      : integerReply(record?.valueLength ?? 0)
   },
 })
 

@@ -19,7 +19,7 @@ export const setnx = command(208, 'setnx', {
   uses: 'OW insert',
   execute: (context, args) => {
     const [key, value] = args as [Buffer, Buffer]
-    if (context.read(key) !== null) return integerReply(0)
+    if (context.header(key) !== null) return integerReply(0)
     context.put(key, RecordType.string, value, 0)
     context.notify('$', 'set', key)
     return integerReply(1)

@@ -3,7 +3,7 @@ import { NULL_REPLY, OK_REPLY } from '../../../protocol/reply.ts'
 import { optionWord, SYNTAX_ERROR, WRONG_TYPE } from '../../commands/arguments.ts'
 import { command } from '../../commands/command.ts'
 import type { CommandContext } from '../../context.ts'
-import { type KeyRecord, RecordType } from '../../keyspace/records.ts'
+import { type KeyHeader, RecordType } from '../../keyspace/records.ts'
 import { valueReply } from '../../sessions/needed-replies.ts'
 import { type ExpiryOption, expiryOf, isExpiryWord, takeExpiry } from './expiry-option.ts'
 
@@ -40,9 +40,10 @@ function setWithOptions(context: CommandContext, args: readonly Buffer[]): Buffe
   const expiresAt = expiry === null || amount === null ? 0 : expiryOf(context, expiry, amount)
   if (typeof expiresAt !== 'number') return expiresAt
   const key = args[0] as Buffer
-  const record = context.read(key)
-  if (options.get && record !== null && record.type !== RecordType.string) return WRONG_TYPE
-  const before = options.get && record !== null ? valueReply(context, record.value) : NULL_REPLY
+  const old = options.get ? context.read(key) : null
+  if (old !== null && old.type !== RecordType.string) return WRONG_TYPE
+  const before = old === null ? NULL_REPLY : valueReply(context, old.value)
+  const record = context.header(key)
   if (options.condition === (record === null ? 'XX' : 'NX')) return before
   context.put(key, RecordType.string, args[1] as Buffer, options.keepTtl ? expiresAtOf(record) : expiresAt)
   context.notify('$', 'set', key)
@@ -50,7 +51,7 @@ function setWithOptions(context: CommandContext, args: readonly Buffer[]): Buffe
   return options.get ? before : OK_REPLY
 }
 
-function expiresAtOf(record: KeyRecord | null): number {
+function expiresAtOf(record: KeyHeader | null): number {
   return record === null ? 0 : record.expiresAt
 }
 

@@ -1,0 +1,61 @@
+/** Finds the stored record of a user key. It remembers the last one: a write after a read of a key looks it up once. */
+import type { ByteString } from '../../lib/bytes.ts'
+import type { Rows } from '../state/rows.ts'
+import { ValuePrefix } from '../state/value-prefix.ts'
+import type { Databases } from './databases.ts'
+import { recordKey } from './keys.ts'
+import { KeyHeader, KeyRecord } from './records.ts'
+
+export class RecordLookup {
+  readonly #rows: Rows
+  readonly #databases: Databases
+  #key: Buffer | null = null
+  #database = 0
+  #found: KeyHeader | null = null
+  /** Of the last lookup. */
+  physicalKey: ByteString = ''
+  /** The sizes of the records that the command looked up, each time. It limits scripts below COST_METER_LEVEL. */
+  readBytes = 0
+
+  constructor(rows: Rows, databases: Databases) {
+    this.#rows = rows
+    this.#databases = databases
+  }
+
+  /** The last result is out of date. */
+  forget(): void {
+    this.#key = null
+    this.#found = null
+  }
+
+  /** The record as it is stored, due or not. */
+  record(database: number, key: Buffer): KeyRecord | null {
+    const isLast = key === this.#key && database === this.#database
+    if (isLast && (this.#found === null || this.#found instanceof KeyRecord)) return this.#found
+    const physicalKey = isLast ? this.physicalKey : recordKey(this.#databases.prefixOf(database), key)
+    const bytes = this.#rows.get(physicalKey)
+    const record = bytes === null ? null : new KeyRecord(bytes)
+    if (isLast) this.#found = record
+    else this.#remember(database, key, physicalKey, record)
+    return record
+  }
+
+  /** The same without the value, which need not be in memory. */
+  header(database: number, key: Buffer): KeyHeader | null {
+    if (key === this.#key && database === this.#database) return this.#found
+    const physicalKey = recordKey(this.#databases.prefixOf(database), key)
+    const row = this.#rows.getPrefix(physicalKey)
+    const header =
+      row === null ? null : new KeyHeader(row instanceof ValuePrefix ? row.bytes : row, row.length)
+    this.#remember(database, key, physicalKey, header)
+    return header
+  }
+
+  #remember(database: number, key: Buffer, physicalKey: ByteString, found: KeyHeader | null): void {
+    this.readBytes += found?.size ?? 0
+    this.#key = key
+    this.#database = database
+    this.physicalKey = physicalKey
+    this.#found = found
+  }
+}

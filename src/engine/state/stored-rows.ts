@@ -1,0 +1,113 @@
+/**
+ * One command's reads of the store. They are charged to the cost meter, and remembered so that the rows can be fetched
+ * and pinned after a miss (R2). A row is charged as if it came from a file and stayed pinned until the command ends,
+ * because a charge must not depend on caches.
+ */
+import type { ByteString } from '../../lib/bytes.ts'
+import type { CostMeter } from '../../protocol/cost-meter.ts'
+import type { EngineStore, FetchPlan, Row, RowRange } from '../types.ts'
+import { Touched } from './touched.ts'
+import { PREFIX_BYTES, type ValuePrefix } from './value-prefix.ts'
+
+/** In units of the cost meter. A prefix costs as much as its value, because the whole block is read and checked. */
+const COST = { absentRow: 1_000, row: 3_000, range: 10_000, rangeRow: 700, byte: 1 } as const
+/** The memory of the objects that refer to a key, and of those that refer to its value, in bytes. */
+export const KEY_OVERHEAD = 100
+export const VALUE_OVERHEAD = 100
+
+export class StoredRows {
+  readonly #store: EngineStore
+  readonly #meter: CostMeter
+  readonly #whole = new Touched()
+  readonly #prefixes = new Touched()
+  /** The ranges that the command asked for. */
+  ranges: RowRange[] = []
+  /**
+   * What the store threw at the first row that was not in memory, or null. An attempt may go on after it to find more
+   * rows to fetch, but nothing that happens then may decide the outcome.
+   */
+  miss: unknown = null
+  /** How many whole values the command had asked for at that point, and whether the row was wanted as a prefix. */
+  #wholeAtMiss = 0
+  #isPrefixMiss = false
+
+  constructor(store: EngineStore, meter: CostMeter) {
+    this.#store = store
+    this.#meter = meter
+  }
+
+  begin(): void {
+    this.#whole.begin()
+    this.#prefixes.begin()
+    if (this.ranges.length > 0) this.ranges = []
+    this.miss = null
+  }
+
+  get(key: ByteString): Buffer | null {
+    const isFirst = this.#whole.add(key)
+    let value: Buffer | null
+    try {
+      value = this.#store.get(key)
+    } catch (error) {
+      throw this.#missed(error, false)
+    }
+    if (isFirst) this.#charge(key, value, Number.POSITIVE_INFINITY)
+    return value
+  }
+
+  getPrefix(key: ByteString): Buffer | ValuePrefix | null {
+    const store = this.#store
+    const isFirst = !this.#whole.has(key) && this.#prefixes.add(key)
+    let value: Buffer | ValuePrefix | null
+    try {
+      value = store.getPrefix === undefined ? store.get(key) : store.getPrefix(key)
+    } catch (error) {
+      throw this.#missed(error, true)
+    }
+    if (isFirst) this.#charge(key, value, PREFIX_BYTES)
+    return value
+  }
+
+  range(range: RowRange): readonly Row[] {
+    const { from, to, limit, valueBytes } = range
+    this.#meter.charge(COST.range)
+    this.ranges.push(range)
+    let rows: readonly Row[]
+    try {
+      rows = this.#store.range(from, to, limit, valueBytes)
+    } catch (error) {
+      throw this.#missed(error, false)
+    }
+    let bytes = from.length + to.length
+    // Whether the store has cut a value depends on its caches.
+    for (const { key, value } of rows) bytes += key.length + Math.min(value.length, valueBytes)
+    this.#meter.charge(COST.rangeRow * rows.length + COST.byte * bytes)
+    this.#meter.hold((KEY_OVERHEAD + VALUE_OVERHEAD) * (1 + rows.length) + bytes)
+    return rows
+  }
+
+  /** What to fetch after a miss: the keys that the command asked for, then those of `declared` that it did not. */
+  toFetch(declared: readonly ByteString[]): { keys: ByteString[]; plan: FetchPlan } {
+    const prefixes = this.#prefixes.size
+    const wantsPrefixes = this.#isPrefixMiss
+    for (const key of declared) if (!wantsPrefixes || !this.#prefixes.has(key)) this.#whole.add(key)
+    return {
+      keys: this.#prefixes.keys().concat(this.#whole.keys()),
+      plan: { prefixes, needed: prefixes + this.#wholeAtMiss, wantsPrefixes },
+    }
+  }
+
+  #charge(key: ByteString, value: Buffer | ValuePrefix | null, heldMax: number): void {
+    const held = value === null ? 0 : VALUE_OVERHEAD + Math.min(value.length, heldMax)
+    this.#meter.charge(value === null ? COST.absentRow : COST.row + COST.byte * value.length)
+    this.#meter.hold(KEY_OVERHEAD + key.length + held)
+  }
+
+  #missed(error: unknown, isPrefix: boolean): unknown {
+    if (this.miss !== null) return error
+    this.miss = error
+    this.#wholeAtMiss = this.#whole.size
+    this.#isPrefixMiss = isPrefix
+    return error
+  }
+}
