@@ -168,6 +168,10 @@ export const limits = {
   sqlUserDefaultBytes: 1 * KiB,
   /** Indexes of a table. */
   sqlIndexes: 64,
+  /** CHECK constraints of a table. */
+  sqlChecks: 2_000,
+  /** Actions in one ALTER TABLE. */
+  sqlAlterActions: 5_000,
   /** Names of namespaces, tables, columns, indexes and constraints, in characters. */
   sqlNameLength: 64,
   /** Jobs that are over and still shown in system.jobs; the oldest go first. */

@@ -1,10 +1,16 @@
 /** The leader completes indexes and constraints in slices, and forgets deletions when their time is over. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { internalCommands } from '../../engine/commands/command-table.ts'
+import { costLimitReply } from '../../engine/state/abort.ts'
 import { must } from '../../lib/assert.ts'
+import { inputsOf } from '../../sql/expression/inputs.ts'
 import { kinds, TablePlaces } from '../../sql/rows/places.ts'
+import { alteredTable } from '../../sql/schema/altered-table.ts'
 import type { TableDefinition } from '../../sql/schema/definition.ts'
-import { SqlEngine } from '../../testing/engine/sql-engine.ts'
+import { encodeSchemaChange } from '../../sql/schema/schema-change.ts'
+import { parse } from '../../sql/text/parse.ts'
+import { moment, SqlEngine } from '../../testing/engine/sql-engine.ts'
 import { checkTable } from '../../testing/engine/table-invariants.ts'
 import { TableDuty } from './table-duty.ts'
 
@@ -17,6 +23,8 @@ class Leader {
   #duty = this.#newDuty()
   /** Commands so far. */
   proposed = 0
+  /** Leaders change unless this is set. */
+  isStable = false
 
   /** Until `isDone`; every seventh command is refused, every eleventh is the last of its leader. */
   run(isDone: () => boolean, between: () => void = () => {}): void {
@@ -38,7 +46,7 @@ class Leader {
         this.proposed++
         if (this.proposed % 7 === 0) return done({ reply: Buffer.alloc(0), error: 'NO_LEADER' })
         const reply = Buffer.from(this.sql.write(code, args), 'latin1')
-        if (this.proposed % 11 === 0) this.#duty = this.#newDuty()
+        if (this.proposed % 11 === 0 && !this.isStable) this.#duty = this.#newDuty()
         else done({ reply, error: null })
       },
     })
@@ -168,4 +176,86 @@ test('an index over the rows of many users fills, holds for each of them, and go
   sql.replace(table.id, { ...bare, version: bare.version + 1, checks })
   leader.run(() => currentTable(leader, table).checks[0]?.state === 'failed')
   assert.equal(currentTable(leader, table).checks[0]?.problem, 'a row of one user breaks it')
+})
+
+/** Makes an ALTER TABLE the pending change of `table`. */
+function beginChange({ sql }: Leader, table: TableDefinition, text: string): void {
+  const { statement, literals } = must(parse(text)[0], 'statement')
+  assert.ok(statement.kind === 'alter table')
+  const making = {
+    catalogue: sql.engine.tables.catalogue,
+    inputs: inputsOf(literals, []),
+    moment,
+    hasRows: true,
+  }
+  const next = { ...table, version: table.version + 1 }
+  const after = { ...table, pending: alteredTable(table, next, statement.changes, making).table }
+  const tables = [{ id: table.id, before: table.version, after, isEmptied: false, isEmpty: false }]
+  const args = [encodeSchemaChange({ namespaces: [], tables })]
+  assert.match(sql.write(internalCommands.changeSchema.code, args), /SC-/)
+  assert.equal(sql.write(internalCommands.changeSchema.code, args), ':0\r\n', 'one change at a time')
+}
+
+/** The states of all jobs, once none is running. */
+function finishChanges(leader: Leader): string[] {
+  const states = () => leader.sql.engine.tables.cold.jobs.map(({ state }) => state)
+  leader.run(() => !states().includes('running'))
+  return states()
+}
+
+test('Q18: a pending change survives a restore, and leaves exact indexes whether it commits or not', () => {
+  const leader = new Leader()
+  leader.isStable = true
+  const { sql } = leader
+  const table = sql.create('CREATE USER TABLE t (id BIGINT PRIMARY KEY, a INT)')
+  const owners = Array.from({ length: 150 }, (_none, at) => `user${at}`)
+  for (const owner of owners) {
+    sql.owner = owner
+    sql.run('INSERT INTO t VALUES (1, 5), (2, 6)')
+  }
+  const alter = (bound: number) =>
+    `ALTER TABLE t ALTER a TYPE DOUBLE, ADD b INT DEFAULT 1, ADD UNIQUE (b, a), ADD CHECK (a < ${bound})`
+  for (const [bound, state] of [
+    [6, 'failed'],
+    [7, 'completed'],
+  ] as const) {
+    beginChange(leader, currentTable(leader, table), alter(bound))
+    sql.engine.tables.beginAnew(sql.nowMs, sql.nowMs)
+    sql.engine.load(sql.engine.save())
+    sql.run(`INSERT INTO t VALUES (${bound}, ${-bound})`)
+    assert.deepEqual(finishChanges(leader), [state])
+    leader.run(() => currentTable(leader, table).indexes.every((index) => index.state === 'ready'))
+    for (const owner of owners) checkTable(sql.store, currentTable(leader, table), owner)
+  }
+  assert.equal(currentTable(leader, table).indexes.length, 1)
+})
+
+test('expensive rows are validated in short batches that skip no row, while other tables get their turn', () => {
+  const leader = new Leader()
+  leader.isStable = true
+  const { sql } = leader
+  const large = sql.create('CREATE TABLE large (id INT PRIMARY KEY, a TEXT)')
+  const small = sql.create('CREATE TABLE small (id INT PRIMARY KEY)')
+  sql.run(
+    `INSERT INTO small VALUES (1); INSERT INTO large VALUES ${Array.from({ length: 40 }, (_, id) => `(${id}, 'x')`)}`,
+  )
+  beginChange(leader, large, "ALTER TABLE large ADD CHECK (MD5(REPEAT(a, 1000000)) <> '' AND id <> 39)")
+  beginChange(leader, small, 'ALTER TABLE small ADD CHECK (id > 0)')
+  assert.deepEqual(finishChanges(leader), ['failed', 'completed'])
+  const [slow, quick] = sql.engine.tables.cold.jobs
+  assert.match(slow?.message ?? '', /id = 39 breaks/)
+  assert.ok(must(quick, 'job').finishedMs < must(slow, 'job').finishedMs)
+})
+
+test('a row that no command can validate fails the change instead of being retried for ever', () => {
+  const leader = new Leader()
+  leader.isStable = true
+  const table = leader.sql.create('CREATE TABLE t (id INT PRIMARY KEY, a TEXT)')
+  leader.sql.run("INSERT INTO t VALUES (1, 'x'), (2, 'x')")
+  beginChange(leader, table, 'ALTER TABLE t ADD CHECK (id > 0)')
+  const write = leader.sql.write.bind(leader.sql)
+  leader.sql.write = (code, args) =>
+    code === internalCommands.fillIndexes.code ? costLimitReply('cpu').toString('latin1') : write(code, args)
+  assert.deepEqual(finishChanges(leader), ['failed'])
+  assert.deepEqual(currentTable(leader, table).checks, [])
 })

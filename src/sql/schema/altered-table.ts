@@ -1,5 +1,6 @@
 /** The definition that an ALTER TABLE makes of one, and what it says that it did. */
 
+import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { coerce, TEXT } from '../expression/coerce.ts'
 import { isVolatile, replace } from '../expression/hoist.ts'
@@ -44,6 +45,13 @@ export function alteredTable(
   changes: readonly TableChange[],
   making: Making,
 ): Altered {
+  if (changes.length > limits.sqlAlterActions) {
+    throw new SqlFailure('SCHEMA_LIMIT', [
+      'actions in one ALTER TABLE',
+      `${limits.sqlAlterActions}`,
+      'sqlAlterActions',
+    ])
+  }
   let altered = next
   const said = new Map<TableChange, string>()
   for (const change of inExecutionOrder(table, changes)) {
@@ -177,7 +185,7 @@ function withType(
     throw new SqlFailure('TYPE_CHANGE', [name, typeText(from), typeText(type), why], at)
   }
   const isKey = table.primaryKey.includes(id)
-  const isIndexed = table.indexes.some(({ columns }) => columns.includes(id))
+  const isIndexed = table.indexes.some(({ columns, state }) => state !== 'dropped' && columns.includes(id))
   if (hasRows && !isWidening(from, type)) refuse(SOME_LOST)
   // Keys of deleted rows are remembered.
   if ((isKey || (isIndexed && hasRows)) && !isSameInKeys(from, type))

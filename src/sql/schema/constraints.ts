@@ -38,6 +38,9 @@ export function withConstraint(
       const { name, at } = constraint
       if (name !== '') checkName({ text: name, at })
       if (findNamed(table.checks, name) !== null) throw new SqlFailure('CONSTRAINT_EXISTS', [name], at)
+      if (table.checks.length >= limits.sqlChecks) {
+        throw new SqlFailure('SCHEMA_LIMIT', ['checks of a table', `${limits.sqlChecks}`, 'sqlChecks'], at)
+      }
       return withCheck(table, constraint, making)
     }
     case 'primary key': {
@@ -104,7 +107,8 @@ function checkNameFor(table: TableDefinition, condition: Expression, at: number)
   const ids = columnsOf(condition)
   const columns = ids.size === 1 ? table.columns.filter(({ id }) => ids.has(id)) : []
   const names = columns.map(({ name }) => ({ text: name, at }))
-  return nameFor(table, names, 'check', (wanted) => findNamed(table.checks, wanted) !== null)
+  const taken = new Set(table.checks.map(({ name }) => name.toLowerCase()))
+  return nameFor(table, names, 'check', (wanted) => taken.has(wanted.toLowerCase()))
 }
 
 /** The columns that an expression names. */

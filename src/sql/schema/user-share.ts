@@ -1,13 +1,25 @@
 /**
- * How far role `user` may extend a table in which others have rows. New columns use up the table's slots, and their
- * defaults are copied into every row that anyone writes.
+ * How much role `user` may add to the schema. New columns use up the slots of a table in which others have rows, and
+ * their defaults are copied into every row that anyone writes.
  */
 
 import { ByteWriter } from '../../lib/byte-writer.ts'
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { writeValue } from '../types/codec.ts'
-import { livingColumns, type TableDefinition } from './definition.ts'
+import { type Catalogue, livingColumns, type TableDefinition } from './definition.ts'
+import { encodeTable } from './definition-codec.ts'
+
+/** Throws SqlFailure when a new table would take the schema beyond the half that users may fill. */
+export function checkUserTable({ bytes }: Catalogue, table: TableDefinition, at: number): void {
+  const most = limits.sqlSchemaBytes / 2
+  if (bytes + encodeTable(table).length <= most) return
+  throw new SqlFailure(
+    'SCHEMA_LIMIT',
+    ['bytes of all definitions, for role user', `${most}`, 'sqlSchemaBytes / 2'],
+    at,
+  )
+}
 
 /** Throws SqlFailure when the columns that `after` adds exceed the share. */
 export function checkUserShare(before: TableDefinition, after: TableDefinition, at: number): void {

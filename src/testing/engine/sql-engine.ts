@@ -32,7 +32,7 @@ import { MapStore } from '../storage/map-store.ts'
 const SESSION = 1
 const EPOCH_MS = Date.UTC(2026, 0, 1)
 
-const moment: Moment = {
+export const moment: Moment = {
   nowMicros: EPOCH_MS * 1000,
   user: 'root',
   version: '',

@@ -10,6 +10,7 @@ import { judgeBackups } from './backups-judgement.ts'
 import { asValue, command, type Parsed } from './commands.ts'
 import { INSIST_MS, insist } from './insist.ts'
 import type { Machine } from './machine.ts'
+import { hasNoPendingChange } from './migrator.ts'
 import { readRowsOf } from './registrar.ts'
 import type { Simulation } from './simulation.ts'
 import { readAccounts } from './teller.ts'
@@ -53,6 +54,7 @@ export class Convergence {
       ...idempotentWriters,
       ...messengers,
       ...tellers,
+      ...this.#simulation.migrators,
       ...liveWriters,
       ...persons,
       ...registrars,
@@ -83,6 +85,7 @@ export class Convergence {
     this.#deleteCollections()
     this.#accountsAreRight()
     this.#peopleHaveTheirs()
+    this.#migrationsEnd()
     this.#becomeEqual()
     this.#await(RECEIVED_MS, 'what was received of snapshots and not installed is gone', () =>
       this.#members().every(({ node }) => node?.storage.store.status().receivedFiles === 0),
@@ -183,6 +186,15 @@ export class Convergence {
         readAccounts(machine, bank, done),
       )
     }
+  }
+
+  /** Q18: no change stays pending, and each outcome that was reported is true. */
+  #migrationsEnd(): void {
+    const { migrations, migrators } = this.#simulation
+    if (migrators.length === 0) return
+    const haveEnded = (): boolean => this.#sameIndex() && this.#members().every(hasNoPendingChange)
+    this.#await(EQUAL_MS, 'pending schema changes end', haveEnded)
+    for (const machine of this.#members()) migrations.checkOutcomes(machine)
   }
 
   /** Each job is with a worker or in a list, at every node alike. */

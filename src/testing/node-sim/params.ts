@@ -62,6 +62,8 @@ export interface NodeSimParams {
   readonly collectors: number
   /** Clients of SQL. */
   readonly tellers: number
+  /** Clients that change a table by ALTER TABLE with many actions. */
+  readonly migrators: number
   /** Clients that keep copies of live queries. */
   readonly mirrors: number
   /** Names of accounts that come, change and go, each with rows of its own. */
@@ -116,6 +118,7 @@ const WITHOUT_FURTHER = {
   spoilMs: 0,
   collectors: 0,
   tellers: 0,
+  migrators: 0,
   mirrors: 0,
   people: 0,
   liveTtlSeconds: 0,
@@ -144,7 +147,7 @@ const KiB = 1024
 export function drawNodeParams(random: Random, given: Partial<NodeSimParams> = {}): NodeSimParams {
   const params = { ...drawAll(random), ...given }
   // Whoever judges a backup takes all rows of tables for accounts.
-  return params.backupMs > 0 ? { ...params, mirrors: 0, people: 0, ...given } : params
+  return params.backupMs > 0 ? { ...params, mirrors: 0, people: 0, migrators: 0, ...given } : params
 }
 
 function drawAll(random: Random): NodeSimParams {
@@ -225,6 +228,7 @@ function drawFurther(random: Random): Pick<NodeSimParams, keyof typeof WITHOUT_F
     people: pick(0, 0, 0, 0, 2, 3),
     liveTtlSeconds: pick(0, 0, 1, 3),
     workers: pick(0, 0, 0, 2, 5),
+    migrators: pick(0, 0, 0, 0, 0, 2),
   }
 }
 

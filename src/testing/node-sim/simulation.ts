@@ -23,6 +23,7 @@ import { LiveWriter } from './live-writer.ts'
 import { Machine, ProcessEnded } from './machine.ts'
 import { MembershipChanges } from './membership.ts'
 import { MessageOrder, Messenger } from './messenger.ts'
+import { Migrations, Migrator } from './migrator.ts'
 import { drawNodeParams, type NodeSimParams } from './params.ts'
 import { People } from './people.ts'
 import { Person } from './person.ts'
@@ -86,6 +87,8 @@ class Simulation {
   readonly messengers: Messenger[] = []
   readonly bank = new Bank()
   readonly tellers: Teller[] = []
+  readonly migrations = new Migrations()
+  readonly migrators: Migrator[] = []
   readonly liveTruth = new LiveTruth()
   readonly liveClients: LiveClient[] = []
   readonly liveWriters: LiveWriter[] = []
@@ -160,6 +163,8 @@ class Simulation {
       const name = `worker ${i}`
       this.workers.push(new Worker(shared, this.workshop, name, this.#watcherRandom.fork(name)))
     }
+    for (let i = 0; i < params.migrators; i++)
+      this.migrators.push(new Migrator(shared, this.migrations, this.#watcherRandom.fork(`migrator ${i}`)))
     this.faults.begin()
     this.backups?.begin()
     const endMs = params.faultyMs
@@ -293,6 +298,7 @@ export function runNodeSeed(seed: number, options: NodeSimOptions = {}): NodeSim
       onceReplayed: sumOf(simulation.idempotentWriters, (writer) => writer.replayed),
       ...simulation.scriptShelf.counts,
       ...simulation.bank.counts,
+      ...simulation.migrations.counts,
       ...(simulation.params.mirrors === 0 ? {} : simulation.liveTruth.counts),
       ...simulation.people.counts,
       ...(simulation.params.workers === 0 ? {} : simulation.workshop.counts),

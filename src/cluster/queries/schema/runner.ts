@@ -150,6 +150,12 @@ export function failed(failure: SqlFailure): StatementOutcome {
   return { kind: 'error', error: { kind: 'sql', failure } }
 }
 
+/** The deadline has passed while rows are validated. `where` tells the user where the outcome will appear. */
+export function stillValidating({ namespace, name }: TableDefinition, where: string): StatementOutcome {
+  const failure = new SqlFailure('ROWS_NOT_SEEN', [`${namespace}.${name}`, where])
+  return { kind: 'error', error: { kind: 'sql', failure, effect: 'unknown' } }
+}
+
 export function unknownOutcome(detail: string): StatementOutcome {
   return { kind: 'error', error: { kind: 'cluster', code: 'UNKNOWN_OUTCOME', detail } }
 }

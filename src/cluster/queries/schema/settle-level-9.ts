@@ -11,7 +11,7 @@ import { isSameTable } from '../../../sql/schema/new-table.ts'
 import { type Constraint, isUnvalidated, unvalidatedOf } from '../../../sql/schema/pending-change.ts'
 import type { QueryHost, StatementCall } from '../host.ts'
 import { poll } from './poll.ts'
-import { changeSchema, type Done, failed, replaced, unknownOutcome } from './runner.ts'
+import { changeSchema, type Done, failed, replaced, stillValidating, unknownOutcome } from './runner.ts'
 
 export function addConstraintAtLevel9(
   host: QueryHost,
@@ -40,10 +40,8 @@ export function addConstraintAtLevel9(
     const found = find()
     if (found === null) return done(unknownOutcome('another statement changed the table during validation'))
     const { current, constraint } = found
-    if (isUnvalidated(constraint)) {
-      const name = `${table.namespace}.${table.name}`
-      return done(failed(new SqlFailure('ROWS_NOT_SEEN', [name, `SHOW INDEXES FROM ${name}`])))
-    }
+    if (isUnvalidated(constraint))
+      return done(stillValidating(table, 'SHOW INDEXES or information_schema.table_constraints'))
     const isReady = constraint.state === 'ready'
     const code = 'columns' in constraint ? 'ROW_BREAKS_INDEX' : 'ROW_BREAKS_CHECK'
     const answer = (version: number): void =>

@@ -10,7 +10,7 @@ import type { TableDefinition } from '../../../sql/schema/definition.ts'
 import { isBeingChanged, unvalidatedOf } from '../../../sql/schema/pending-change.ts'
 import type { QueryHost, StatementCall } from '../host.ts'
 import { poll } from './poll.ts'
-import { changeSchema, type Done, failed, replaced, unknownOutcome } from './runner.ts'
+import { changeSchema, type Done, failed, replaced, stillValidating, unknownOutcome } from './runner.ts'
 import { addConstraintAtLevel9 } from './settle-level-9.ts'
 
 interface TableChange {
@@ -42,8 +42,7 @@ export function replaceTable(
       const job = currentJob()
       if (job === null) return done(unknownOutcome(`job ${id} has ended and is no longer in system.jobs`))
       if (job.state === 'completed') return then(after.version)
-      const running = [`${table.namespace}.${table.name}`, `job ${id} in system.jobs`]
-      done(failed(isUnfinished(job) ? new SqlFailure('ROWS_NOT_SEEN', running) : failureOf(job)))
+      done(isUnfinished(job) ? stillValidating(table, `job ${id} in system.jobs`) : failed(failureOf(job)))
     })
   })
 }

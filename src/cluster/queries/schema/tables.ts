@@ -1,5 +1,6 @@
 /** CREATE, DROP and TRUNCATE TABLE. */
 
+import { isAtLeast } from '../../../engine/accounts/account.ts'
 import { ACCOUNTS_LEVEL, ATOMIC_SCHEMA_LEVEL } from '../../../engine/level.ts'
 import { SqlFailure } from '../../../sql/errors/failure.ts'
 import type { Catalogue, TableDefinition } from '../../../sql/schema/definition.ts'
@@ -7,6 +8,7 @@ import { emptied, isSameTable, newTable } from '../../../sql/schema/new-table.ts
 import { isBeingChanged } from '../../../sql/schema/pending-change.ts'
 import type { NamespaceReplacement } from '../../../sql/schema/schema-change.ts'
 import { systemNamespaces } from '../../../sql/schema/system-tables.ts'
+import { checkUserTable } from '../../../sql/schema/user-share.ts'
 import type { QualifiedName } from '../../../sql/text/query-syntax.ts'
 import type { QueryHost, StatementCall } from '../host.ts'
 import { kindOfNew } from '../rights.ts'
@@ -49,6 +51,7 @@ export const createTable: SchemaRunner<'create table'> = (host, call, statement,
     const exists = told(`Table ${known.namespace}.${known.name} already exists (IF NOT EXISTS)`)
     return confirm(host, call, (newest) => newest.table(wanted, table.name), exists, done)
   }
+  if (!isAtLeast(call.actor.role, 'service')) checkUserTable(catalogue, after, at)
   const created = told(
     `${kind[0]?.toUpperCase()}${kind.slice(1)} table ${after.namespace}.${after.name} created successfully`,
   )

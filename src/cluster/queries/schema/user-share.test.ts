@@ -60,3 +60,18 @@ test('users fill half of the slots that dropped columns keep', async () => {
   await assert.rejects(ann(addColumns(1)), /sqlColumnSlots \/ 2/)
   await node.rows(addColumns(1))
 })
+
+test('one table of a user cannot take the schema beyond half of its bytes', async () => {
+  const { ann } = await setUp()
+  const create = (name: string) =>
+    `CREATE USER TABLE ${name} (id INT PRIMARY KEY, a TEXT DEFAULT REPEAT('x', ${limits.sqlSchemaBytes * 0.375}))`
+  await ann(create('a'))
+  await assert.rejects(ann(create('b')), /sqlSchemaBytes \/ 2/)
+})
+
+test('R20: the checks of a table and the actions of a statement are limited', async () => {
+  const { node, ann } = await setUp()
+  const checks = Array.from({ length: limits.sqlChecks + 1 }, (_, i) => `CONSTRAINT k${i} CHECK (id > 0)`)
+  await assert.rejects(ann(`CREATE USER TABLE u (id INT PRIMARY KEY, ${checks})`), /sqlChecks/)
+  await assert.rejects(node.rows(dropColumns(limits.sqlAlterActions + 1)), /sqlAlterActions/)
+})
