@@ -6,6 +6,7 @@ import type { Look } from '../../console/wire.ts'
 import { FAILURES_MAX } from '../../engine/accounts/commands.ts'
 import { httpRequest } from '../../testing/clients/http-client.ts'
 import { bootOf, ConsoleFixture, MINUTE_MS, PASSWORD, SCRIPT } from '../../testing/doors/console-fixture.ts'
+import type { RawClient } from '../../testing/doors/door-fixture.ts'
 
 const POSTED = ['', '/login', '/session', '/logout', '/look', '/leave'].map((end) => `/console${end}`)
 const ALL = ['cookie', 'look', 'handover']
@@ -181,6 +182,61 @@ test('wrong passwords are logged, lock an account, and make an address wait', as
   assert.equal(node.fixture.logs.filter(({ message }) => message === 'Wrong password').length, 20)
   node.clock.pass(1_000)
   await node.logIn()
+})
+
+/** A watch and a live query, opened as the page does. */
+async function openStreams(node: ConsoleFixture, cookie: string): Promise<RawClient[]> {
+  const sql = 'CREATE TABLE IF NOT EXISTS default.t (id INT PRIMARY KEY) WITH (ACCESS_LEVEL = \'PUBLIC\')'
+  const headers = { authorization: `Bearer ${PASSWORD}` }
+  assert.equal((await node.ask('/v1/api/sql', { method: 'POST', body: { sql }, headers })).status, 200)
+  const open = async (path: string): Promise<RawClient> => {
+    const client = await node.fixture.webClient()
+    client.send(`GET ${path} HTTP/1.0\r\nHost: localhost\r\nX-Kvorum-Console: 1\r\nCookie: ${cookie}\r\n\r\n`)
+    await client.until(() => client.received.includes('retry: 500'))
+    return client
+  }
+  return Promise.all(['/v1/watch?prefix=', '/v1/live?sql=SELECT+*+FROM+default.t'].map(open))
+}
+
+const ended = (streams: readonly RawClient[]): Promise<unknown> =>
+  Promise.all(streams.map((one) => one.rest()))
+
+test('watches and live queries end at logout, here and at the members that are told', async (t) => {
+  const [node, other] = [await ConsoleFixture.open(t), await ConsoleFixture.open(t)]
+  await node.command('ACL', 'SETUSER', 'ann', 'on', '>ann-password', '~*', '+@all')
+  const [root, second, ann] = [
+    await node.logIn(),
+    await node.logIn(),
+    await node.logIn('ann', 'ann-password'),
+  ]
+  await openStreams(node, second.cookie)
+  const elsewhere = await openStreams(other, root.cookie)
+  for (const { cookie } of [root, ann]) {
+    const streams = await openStreams(node, cookie)
+    await node.post('/console/logout', {}, { cookie })
+    await ended(streams)
+  }
+  assert.equal(node.fixture.executor.live.count, 1, 'the other session keeps its live query')
+  await other.ask('/console/leave', {
+    method: 'POST',
+    body: root.lookTicket,
+    headers: { origin: node.origin },
+  })
+  await ended(elsewhere)
+})
+
+test("watches and live queries end when their cookie expires, and when root's password changes", async (t) => {
+  const node = await ConsoleFixture.open(t)
+  const login = await node.logIn()
+  node.clock.pass(30 * MINUTE_MS - 10_000)
+  const expiring = await openStreams(node, login.cookie)
+  const renewed = await openStreams(node, (await node.renew(login)).cookie)
+  node.clock.pass(10_000)
+  await ended(expiring)
+  assert.equal(node.fixture.executor.live.count, 1)
+  node.fixture.doors.door.credentials.change('another', '')
+  node.clock.pass(5_000)
+  await ended(renewed)
 })
 
 test('logging out ends that session alone: here, and at the members that are told', async (t) => {

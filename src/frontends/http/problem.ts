@@ -79,11 +79,22 @@ export function prepareProblem(
   extra: Record<string, unknown> = {},
 ): Buffer {
   const { http, retryable } = errors[code]
+  const problem = JSON.stringify(problemOf(code, detail, extra))
+  if (retryable && isFromEventSource(reply)) {
+    reply.code(200).header('content-type', 'text/event-stream; charset=utf-8')
+    // No blank line follows: it would dispatch an event, which may reset the client's last event id.
+    return Buffer.from(`retry: ${RETRY_AFTER_SECONDS * 1000}\n: ${problem}\n`)
+  }
   if (http === 401) reply.header('www-authenticate', challengeFor(reply))
   if (retryable) reply.header('retry-after', RETRY_AFTER_SECONDS)
   reply.code(http).header('content-type', PROBLEM_TYPE)
   // As bytes: fastify would add a charset to text, and this type has none.
-  return Buffer.from(JSON.stringify(problemOf(code, detail, extra)))
+  return Buffer.from(problem)
+}
+
+/** An EventSource gives up for good at any status but 200, and reconnects when a stream ends. */
+function isFromEventSource({ request }: FastifyReply): boolean {
+  return request.routeOptions.config.isEventStream === true && request.headers.accept === 'text/event-stream'
 }
 
 /** Offered Basic, a browser would ask for a password by a dialog of its own, in front of the console. */

@@ -59,6 +59,8 @@ declare module 'fastify' {
     takesTicket?: boolean
     /** How an API of its own form tells what is refused before its route sees the request; else by a problem. */
     refuse?: (reply: FastifyReply, refusal: Refusal) => void
+    /** It answers with server-sent events, so its client may be an EventSource. */
+    isEventStream?: boolean
     /** The media types of patches that the path takes, for `Accept-Patch` (RFC 5789, 3.1). */
     patchTypes?: string
   }

@@ -5,6 +5,7 @@
  */
 import { randomBytes } from 'node:crypto'
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http'
+import type { Timer } from '../../lib/clock.ts'
 import { peerOf } from '../connection/ends.ts'
 import type { Door } from '../door.ts'
 import { CONSOLE_HEADER } from '../http/problem.ts'
@@ -26,6 +27,8 @@ const LIFE_MS: Readonly<Record<ConsoleKind, number>> = {
 }
 /** Sessions that are remembered as logged out; the oldest goes first. */
 const ENDED_MAX = 10_000
+/** How often an open stream checks whether its cookie has expired or root's password has changed. */
+const CHECK_MS = 5_000
 const NO_SESSION: Refusal = { ...authRefusal('MISSING_AUTHORIZATION'), detail: 'log in to the console' }
 
 /** The claims that all tokens of a session have. */
@@ -56,6 +59,8 @@ export function isFromConsole(headers: IncomingHttpHeaders): boolean {
 export class ConsoleSessions {
   readonly #door: Door
   readonly #ended = new Set<string>()
+  /** One for each open stream: ends it if its session is over. */
+  readonly #streamChecks = new Set<() => void>()
   /** Any page can make a browser send wrong tickets: that must not keep its machine from giving passwords. */
   readonly #ticketAttempts: Attempts
 
@@ -77,10 +82,11 @@ export class ConsoleSessions {
     return { ...who, session: { sid, untilMs: clock.wallMs() + SESSION_MS, origin: '', fingerprint } }
   }
 
-  /** Its cookie and tickets open nothing at this node any more. */
+  /** Its cookie and tickets open nothing at this node any more, and its streams end. */
   end({ session }: Visitor): void {
     this.#ended.add(session.sid)
     if (this.#ended.size > ENDED_MAX) this.#ended.delete(this.#ended.values().next().value as string)
+    for (const check of this.#streamChecks) check()
   }
 
   /** By the cookie of a request that isFromConsole(). Without a password everybody is root. */
@@ -103,8 +109,13 @@ export class ConsoleSessions {
     if (!door.hasPassword && door.executor.status().clusterId === '') return done(NO_SESSION)
     const judged: Authorized = (who) => {
       if (!('principal' in who)) return done(who)
-      const { sid, untilMs, origin, fingerprint } = claimsOf(token) as unknown as SessionClaims
-      const visitor = { ...who, session: { sid, untilMs, origin, fingerprint } }
+      const claims = claimsOf(token)
+      const { sid, untilMs, origin, fingerprint } = claims as unknown as SessionClaims
+      const visitor: Visitor = {
+        ...who,
+        session: { sid, untilMs, origin, fingerprint },
+        whenEnded: (ended) => this.#watch(visitor, Number(claims.exp) * 1000, ended),
+      }
       done(this.#holds(visitor) ? visitor : NO_SESSION)
     }
     const attempts = kind === 'session' ? door.credentials : this.#ticketAttempts
@@ -121,6 +132,28 @@ export class ConsoleSessions {
     const seconds = token === '' ? 0 : LIFE_MS.session / 1000
     const attributes = `Path=/; Max-Age=${seconds}; HttpOnly; SameSite=Strict${isSecure ? '; Secure' : ''}`
     return `${this.#cookieName()}=${token}; ${attributes}`
+  }
+
+  /** A stream lasts no longer than the cookie that opened it; an open page reconnects with its renewed cookie. */
+  #watch(visitor: Visitor, expiresAtMs: number, ended: () => void): () => void {
+    const { clock } = this.#door
+    let timer: Timer | null = null
+    const release = (): void => {
+      timer?.cancel()
+      this.#streamChecks.delete(check)
+    }
+    const check = (): void => {
+      timer?.cancel()
+      if (this.#holds(visitor) && clock.wallMs() < expiresAtMs) {
+        timer = clock.setTimer(CHECK_MS, check)
+      } else {
+        release()
+        ended()
+      }
+    }
+    this.#streamChecks.add(check)
+    check()
+    return release
   }
 
   #holds({ principal, session }: Visitor): boolean {

@@ -6,6 +6,8 @@ export interface Identity {
   readonly principal: Principal
   /** Of the account's verifiers; of root there is none. */
   readonly verifier: number
+  /** Of a console session: calls `ended` when the session ends. The result unregisters it. */
+  readonly whenEnded?: (ended: () => void) => () => void
 }
 
 export const AS_ROOT: Identity = { principal: ROOT, verifier: 0 }
@@ -13,9 +15,14 @@ export const AS_STRANGER: Identity = { principal: STRANGER, verifier: 0 }
 
 /**
  * For what stays open: `changed` is called when the account may do something else than before, `ended` when the
- * password does not count any more. The result lets go of it.
+ * password or the console session is no longer valid. The result lets go of it.
  */
-export function watchStanding({ principal }: Identity, changed: () => void, ended: () => void): () => void {
-  const { account } = principal
-  return account === null ? () => {} : account.hold(() => (account.now === null ? ended() : changed()))
+export function watchStanding(who: Identity, changed: () => void, ended: () => void): () => void {
+  const { account } = who.principal
+  const releaseAccount = account?.hold(() => (account.now === null ? ended() : changed()))
+  const releaseSession = who.whenEnded?.(ended)
+  return () => {
+    releaseAccount?.()
+    releaseSession?.()
+  }
 }

@@ -1,6 +1,7 @@
 /** A live query: the rows that changed last, the newest on top, kept true by what the node tells. */
 import { useState } from 'preact/hooks'
 import { queryOf } from '../../../client/link/bytes.ts'
+import { hasCode } from '../../../client/link/error.ts'
 import { type ColumnJson, columnsOf } from '../../../client/sql/cells.ts'
 import { follow } from '../../cluster/api.ts'
 import { counted } from '../../text/format.ts'
@@ -53,7 +54,8 @@ export function Live({ sql }: { sql: string }) {
   const [copy] = useState(() => new Copy())
   const [, draw] = useState({})
   const [error, setError] = useState<unknown>(null)
-  useTask('', async (signal) => {
+  const [restarts, setRestarts] = useState(0)
+  useTask(`${restarts}`, async (signal) => {
     let isDue = false
     try {
       for await (const message of follow<Message>(
@@ -69,7 +71,9 @@ export function Live({ sql }: { sql: string }) {
         }, DRAW_MS)
       }
     } catch (thrown) {
-      setError(thrown)
+      // The table was altered or truncated: its rows are read again.
+      if (hasCode(thrown, 'COMPACTED')) setRestarts(restarts + 1)
+      else setError(thrown)
     }
   })
   if (error !== null) return <Problem error={error} isRead />

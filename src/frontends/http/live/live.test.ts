@@ -1,6 +1,8 @@
 /** Live queries as server-sent events and as lines of JSON. */
 import assert from 'node:assert/strict'
 import { after, before, test } from 'node:test'
+import type { ExecuteDone, ExecuteOptions } from '../../../cluster/execute.ts'
+import type { Command } from '../../../protocol/commands.ts'
 import { httpRequest } from '../../../testing/clients/http-client.ts'
 import {
   type DoorFixture,
@@ -61,6 +63,23 @@ test('what cannot be is refused with its status: a browser asks no more', async 
   assert.equal(await statusOf(ALL, { 'last-event-id': '9000000000000000' }), 410)
   assert.equal(await statusOf('sql=nonsense'), 400)
   assert.equal(await statusOf('sql=SELECT+*+FROM+app.missing'), 404)
+})
+
+test('without a majority an EventSource is told to reconnect; other clients get 503', async (t) => {
+  const { executor, doors } = fixture
+  t.mock.method(executor, 'execute', (_command: Command, _options: ExecuteOptions, done: ExecuteDone) =>
+    done({ reply: Buffer.from('-NO_QUORUM\r\n'), error: 'NO_QUORUM' }),
+  )
+  const ask = (path: string, accept: string) => httpRequest(doors.httpPort, path, { headers: { accept } })
+  const { status, headers, text } = await ask(`/v1/live?${ALL}`, 'text/event-stream')
+  assert.deepEqual([status, headers['content-type']], [200, 'text/event-stream; charset=utf-8'])
+  assert.match(text, /^retry: 1000\n: \{.*NO_QUORUM.*\}\n$/)
+  assert.equal((await ask(`/v1/live?${ALL}`, '*/*')).status, 503)
+  assert.equal((await ask('/v1/kv?prefix=a', 'text/event-stream')).status, 503)
+  assert.equal((await ask('/v1/live', 'text/event-stream')).status, 400)
+  t.mock.method(executor, 'watch', () => null)
+  assert.equal((await ask('/v1/watch?prefix=', 'text/event-stream')).status, 200)
+  assert.equal((await ask('/v1/watch?prefix=', '*/*')).status, 429)
 })
 
 test('a query that ends says so, and browsers begin anew where they can', async () => {

@@ -31,14 +31,16 @@ function register(app: FastifyInstance, calls: HttpCalls, native: Native, route:
     if (!isTaken(call, route)) throw new ProblemError('BAD_REQUEST', 'this route takes no Idempotency-Key')
     await route.handle(call, native)
   }
+  const isEventStream = route.replies[200]?.media?.['text/event-stream'] !== undefined
   app.route({
     method: route.method,
     url: routerPath(route.path),
     ...(route.bodyBytes > 0 ? { bodyLimit: route.bodyBytes } : {}),
     // The headers of an answer without an end say nothing.
-    exposeHeadRoute: route.id !== 'watch' && route.id !== 'live',
+    exposeHeadRoute: !isEventStream,
     config: {
       right: route.right ?? 'own',
+      isEventStream,
       ...(route.method === 'PATCH' ? { patchTypes: Object.keys(route.body?.media ?? {}).join(', ') } : {}),
     },
     handler: calls.handler(handle, fail),
