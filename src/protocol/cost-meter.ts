@@ -30,10 +30,10 @@ export class CostMeter {
   #memoryLimit = Number.POSITIVE_INFINITY
 
   /** Starts a command, or another attempt at it. A meter that is not enforced only counts. */
-  begin(isEnforced: boolean): void {
+  begin(isEnforced: boolean, costLimit: number = limits.commandCost): void {
     this.#cost = 0
     this.#heldBytes = 0
-    this.#costLimit = isEnforced ? limits.commandCost : Number.POSITIVE_INFINITY
+    this.#costLimit = isEnforced ? costLimit : Number.POSITIVE_INFINITY
     this.#memoryLimit = isEnforced ? limits.commandMemoryBytes : Number.POSITIVE_INFINITY
   }
 

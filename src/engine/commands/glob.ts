@@ -19,6 +19,8 @@ const NESTING_MAX = 1000
 /** Steps are charged in groups of about this many, and each costs this much. */
 const STEPS_PER_CHARGE = 4_096
 const STEP_PRICE = 8
+/** What starting a match costs, in steps. */
+const FIRST_STEPS = 4
 
 /** Throws to end a match that costs too much: its time grows with the product of both lengths. */
 export type MatchMeter = Pick<CostMeter, 'charge'>
@@ -37,7 +39,7 @@ interface Search {
 
 /** Whether all of `text` matches; upper and lower case differ. */
 export function globMatches(pattern: Buffer, text: Buffer, meter: MatchMeter | null = null): boolean {
-  const search = { meter, steps: 0, pattern, text, exhausted: false }
+  const search = { meter, steps: FIRST_STEPS, pattern, text, exhausted: false }
   const matches = matchFrom(search, 0, 0, 0)
   charge(search)
   return matches

@@ -2,6 +2,7 @@
 
 import { NOT_AN_INTEGER, SYNTAX_ERROR } from '../../engine/commands/arguments.ts'
 import { parseInteger } from '../../engine/commands/integers.ts'
+import type { CostMeter } from '../../protocol/cost-meter.ts'
 import {
   arrayReply,
   bulkReply,
@@ -15,11 +16,14 @@ import {
 import { type LocalCommand, localCommand } from '../client.ts'
 import type { Door } from '../door.ts'
 import type { ClientTracking, TrackingMode, TrackingOptions } from '../live/tracking/client-tracking.ts'
+import { limits } from '../../protocol/limits.ts'
+import { metered } from './metered.ts'
 
 const row = { since: '6.0.0', flags: ['noscript', 'loading', 'stale'], categories: ['@slow', '@connection'] }
 
 const SECOND_REDIRECT = errorReply('ERR A client can only redirect to a single other client')
 const NO_SUCH_CLIENT = errorReply('ERR The client ID you want redirect to does not exist')
+const TOO_MANY_PREFIXES = errorReply(`ERR a node tracks at most ${limits.subscriptions} prefixes`)
 const PREFIX_ALONE = errorReply('ERR PREFIX option requires BCAST mode to be enabled')
 const OTHER_MODE = 'before disabling tracking for this client, and then re-enabling it with a different mode.'
 const SWITCHED_BCAST = errorReply(`ERR You can't switch BCAST mode on/off ${OTHER_MODE}`)
@@ -56,6 +60,7 @@ const tracking = localCommand('client|tracking', {
       return OK_REPLY
     }
     if (word !== 'on') return SYNTAX_ERROR
+    if (door.live.tracking.prefixCount + words.prefixes.length > limits.subscriptions) return TOO_MANY_PREFIXES
     const options = optionsOf(words, door.live.tracking.of(client)?.options)
     if (Buffer.isBuffer(options)) return options
     door.live.tracking.turnOn(client, options)
@@ -142,7 +147,7 @@ function optionsOf(words: Words, before: TrackingOptions | undefined): TrackingO
   if (isSwitched) return SWITCHED_OPT
   if (!bcast) return { mode: modeOf(optin, optout), redirect, noLoop, prefixes: [] }
   const kept = before?.prefixes ?? []
-  const overlap = overlapError(kept, prefixes)
+  const overlap = metered((meter) => overlapError(kept, prefixes, meter))
   if (overlap !== null) return overlap
   const all = [...kept, ...(prefixes.length === 0 && kept.length === 0 ? [EVERY_KEY] : prefixes)]
   return { mode: 'broadcast', redirect, noLoop, prefixes: all }
@@ -153,8 +158,12 @@ function modeOf(optin: boolean, optout: boolean): TrackingMode {
   return optout ? 'optout' : 'all'
 }
 
+const COMPARISON_PRICE = 150
+
 /** A key must match one prefix of a connection at most. */
-function overlapError(kept: readonly Buffer[], given: readonly Buffer[]): Buffer | null {
+function overlapError(kept: readonly Buffer[], given: readonly Buffer[], meter: CostMeter): Buffer | null {
+  const others = kept.length + given.length / 2
+  for (const { length } of given) meter.charge(others * (COMPARISON_PRICE + length / 16))
   for (const [i, prefix] of given.entries()) {
     const old = kept.find((other) => overlaps(prefix, other))
     if (old !== undefined) return overlapReply(prefix, 'an existing prefix', old)
@@ -166,7 +175,7 @@ function overlapError(kept: readonly Buffer[], given: readonly Buffer[]): Buffer
 
 function overlaps(a: Buffer, b: Buffer): boolean {
   const length = Math.min(a.length, b.length)
-  return a.subarray(0, length).equals(b.subarray(0, length))
+  return a.compare(b, 0, length, 0, length) === 0
 }
 
 function overlapReply(prefix: Buffer, what: string, other: Buffer): Buffer {

@@ -6,6 +6,7 @@ import { globMatches } from '../../engine/commands/glob.ts'
 import { hasKeys, type KeySpec, keySpecs, keysWithFlags } from '../../engine/commands/key-uses.ts'
 import { type Argument, parseSyntax } from '../../protocol/command-syntax.ts'
 import type { CommandSpec } from '../../protocol/commands.ts'
+import type { CostMeter } from '../../protocol/cost-meter.ts'
 import {
   arrayReply,
   bulkReply,
@@ -21,6 +22,7 @@ import { localCommand } from '../client.ts'
 import type { Door } from '../door.ts'
 import { type CommandEntry, type Commands, supportedSubcommands } from '../registry/commands.ts'
 import { helpOf } from './help.ts'
+import { metered } from './metered.ts'
 
 const row = { group: 'server', flags: ['loading', 'stale'], categories: ['@slow', '@connection'] }
 
@@ -61,7 +63,9 @@ const list = localCommand('command|list', {
     const filter = listFilter(words)
     if (filter === null) return SYNTAX_ERROR
     const specs = door.commands.supported.flatMap(withSubcommands)
-    return arrayReply(specs.filter(filter).map((spec) => textReply(spec.name)))
+    return metered((meter) =>
+      arrayReply(specs.filter((spec) => filter(spec, meter)).map((spec) => textReply(spec.name))),
+    )
   },
 })
 
@@ -219,11 +223,12 @@ function withSubcommands(entry: CommandEntry): CommandSpec[] {
 }
 
 /** null = the words make no sense. */
-function listFilter(words: readonly string[]): ((spec: CommandSpec) => boolean) | null {
+function listFilter(words: readonly string[]): ((spec: CommandSpec, meter: CostMeter) => boolean) | null {
   if (words.length === 0) return () => true
   const [filterBy, kind, value] = words
   if (words.length !== 3 || filterBy !== 'filterby' || value === undefined) return null
   if (kind === 'aclcat') return (spec) => spec.categories.includes(`@${value}`)
-  if (kind === 'pattern') return (spec) => globMatches(Buffer.from(value, 'latin1'), Buffer.from(spec.name))
+  const pattern = Buffer.from(value, 'latin1')
+  if (kind === 'pattern') return (spec, meter) => globMatches(pattern, Buffer.from(spec.name), meter)
   return kind === 'module' ? () => false : null
 }

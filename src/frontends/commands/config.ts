@@ -11,6 +11,7 @@ import { type Client, localCommand } from '../client.ts'
 import type { Door } from '../door.ts'
 import { type ConfigParameter, configParameters, findParameter } from '../settings/config-parameters.ts'
 import { helpOf } from './help.ts'
+import { metered } from './metered.ts'
 
 const row = {
   group: 'server',
@@ -27,9 +28,13 @@ const get = localCommand('config|get', {
   summary: 'Settings whose names match one of the patterns.',
   run: (_client, args, door) => {
     const patterns = args.map((arg) => Buffer.from(arg.toString('latin1').toLowerCase(), 'latin1'))
-    const found = configParameters.filter(({ name }) =>
-      patterns.some((pattern) => globMatches(pattern, Buffer.from(name))),
+    const found = metered((meter) =>
+      configParameters.filter(({ name }) => {
+        const text = Buffer.from(name)
+        return patterns.some((pattern) => globMatches(pattern, text, meter))
+      }),
     )
+    if (Buffer.isBuffer(found)) return found
     return mapReply(found.flatMap((parameter) => [textReply(parameter.name), textReply(parameter.get(door))]))
   },
 })

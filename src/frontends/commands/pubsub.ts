@@ -7,6 +7,7 @@ import { arrayReply, bulkReply, integerReply, isErrorReply, simpleReply } from '
 import { type LocalCommand, localCommand, type RemotePart } from '../client.ts'
 import type { Audiences } from '../live/pubsub/subscriptions.ts'
 import { wrongSubcommand } from '../resp/errors.ts'
+import { metered } from './metered.ts'
 
 const HELP = [
   'PUBSUB <subcommand> [<arg> [value] [opt] ...]. Subcommands are:',
@@ -119,5 +120,7 @@ export const pubsub = localCommand('pubsub', {
 
 function channelsLike(audiences: Audiences, pattern: Buffer): Buffer {
   const names = [...audiences.values()].map(({ name }) => name)
-  return arrayReply(names.filter((name) => globMatches(pattern, name)).map(bulkReply))
+  return metered((meter) =>
+    arrayReply(names.filter((name) => globMatches(pattern, name, meter)).map(bulkReply)),
+  )
 }

@@ -69,7 +69,7 @@ function askTold(
       if (wanted === null || client.session.closed) return then(reply)
       for (const key of wanted) {
         const { channel, isSharded } = parseChannelKey(key)
-        counts.set(key, door.live.pubsub.countReceivers(channel, isSharded))
+        counts.set(key, door.live.pubsub.countReceivers(channel, isSharded, wanted.length))
       }
       attempt(left - 1)
     })

@@ -431,6 +431,16 @@ describe('subscriptions', () => {
     await eventually(() => fixture.doors.door.live.pubsub.subscriptions.isEmpty)
   })
 
+  test('C13: a pattern that takes too long to match disconnects its subscriber and no other', async () => {
+    const expensive = await subscriber('PSUBSCRIBE', `*[${'b'.repeat(1_000_000)}]`)
+    const ordinary = await subscriber('PSUBSCRIBE', '*a')
+    const publisher = await fixture.client()
+    publisher.command('PUBLISH', 'a'.repeat(1_000_000), 'hello')
+    assert.equal(await publisher.takeUntil('\r\n'), ':1\r\n')
+    await ordinary.takeUntil('hello\r\n')
+    await expensive.until(() => expensive.isClosed || expensive.hasEnded)
+  })
+
   test('are cut off when a snapshot passed over messages', async () => {
     const client = await subscriber('SUBSCRIBE', 'a')
     fixture.executor.effects.reset()

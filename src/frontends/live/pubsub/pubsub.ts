@@ -5,7 +5,6 @@
  * so that they know.
  */
 import type { EffectsListener, Executor, Session } from '../../../cluster/execute.ts'
-import { globMatches } from '../../../engine/commands/glob.ts'
 import type { Effects, Message, Notice } from '../../../engine/effects/effects.ts'
 import { noticeClasses, parseNoticeClasses } from '../../../engine/effects/notice-classes.ts'
 import { toByteString } from '../../../lib/bytes.ts'
@@ -13,6 +12,7 @@ import { channelKey } from '../../../protocol/receivers.ts'
 import type { Client } from '../../connection/client.ts'
 import type { Log } from '../../settings/config.ts'
 import { confirmation, type Frame, messageFrame, patternFrame } from './frames.ts'
+import { PatternMatcher } from './pattern-match.ts'
 import { type Audience, type SubscriptionKind, Subscriptions } from './subscriptions.ts'
 
 /** The words that clients give and get. */
@@ -35,6 +35,7 @@ export interface PubSubOptions {
 export class PubSub implements EffectsListener {
   readonly #options: PubSubOptions
   readonly subscriptions = new Subscriptions()
+  readonly #matcher = new PatternMatcher()
   #stopListening: (() => void) | null = null
   #classes = 0
   /** Receivers here of what was published by the command applied last; what is not asked for is dropped. */
@@ -81,14 +82,15 @@ export class PubSub implements EffectsListener {
     this.#listen()
   }
 
-  /** How many subscriptions of this node a message would reach now. */
-  countReceivers(channel: Buffer, isSharded: boolean): number {
+  /** How many subscriptions of this node a message would reach now; `channels` are counted in a row. */
+  countReceivers(channel: Buffer, isSharded: boolean, channels: number): number {
     const { subscriptions } = this
     const audience = subscriptions[isSharded ? 'shard' : 'channel'].get(toByteString(channel))
     let count = audience?.clients.size ?? 0
     if (isSharded) return count
+    this.#matcher.begin(channels, subscriptions.pattern.size)
     for (const { name, clients } of subscriptions.pattern.values()) {
-      if (globMatches(name, channel)) count += clients.size
+      if (this.#matcher.matches(name, channel) === true) count += clients.size
     }
     return count
   }
@@ -131,6 +133,8 @@ export class PubSub implements EffectsListener {
     this.#receivers.length = 0
     if (settingsChanged) this.#chooseNotices()
     const runBefore = author === null ? undefined : this.#orders.get(author)
+    // A keyspace notification has two channels.
+    this.#matcher.begin(messages.length + 2 * notices.length, this.subscriptions.pattern.size)
     let next = 0
     const tellUntil = (order: number): void => {
       for (; next < notices.length && (notices[next] as Notice).order < order; next++) {
@@ -202,10 +206,22 @@ export class PubSub implements EffectsListener {
     const audience = this.subscriptions.channel.get(toByteString(channel))
     let count = audience === undefined ? 0 : pushAll(audience, messageFrame('message', channel, payload))
     for (const followers of this.subscriptions.pattern.values()) {
-      if (!globMatches(followers.name, channel)) continue
-      count += pushAll(followers, patternFrame(followers.name, channel, payload))
+      const matches = this.#matcher.matches(followers.name, channel)
+      if (matches === null) this.#disconnect(followers)
+      else if (matches) count += pushAll(followers, patternFrame(followers.name, channel, payload))
     }
     return count
+  }
+
+  /** They may miss a message, and a closed connection is how subscribers learn of that. */
+  #disconnect({ clients }: Audience): void {
+    this.#options.log('warn', 'Subscribers are disconnected: their pattern takes too long to match', {
+      clients: clients.size,
+    })
+    for (const client of [...clients]) {
+      this.subscriptions.removeAll(client)
+      client.destroy()
+    }
   }
 }
 

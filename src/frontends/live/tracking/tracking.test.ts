@@ -215,6 +215,15 @@ describe('BCAST', () => {
     await hearsNothing(client)
   })
 
+  test('C13: more prefixes than can be compared with each other in time are refused', async () => {
+    const client = await open3()
+    const prefixes = Array.from({ length: 60_000 }, (_, i) => ['PREFIX', `${i}:`])
+    client.socket.write(
+      `*${4 + 2 * prefixes.length}\r\n${['CLIENT', 'TRACKING', 'on', 'BCAST', ...prefixes.flat()].map(bulk).join('')}`,
+    )
+    assert.match(await client.takeUntil('\r\n'), /^-ERR .*seconds of CPU time/)
+  })
+
   test('without a prefix tells of every change', async () => {
     const client = await open3()
     await run(client, 'CLIENT TRACKING on BCAST NOLOOP', 'SET own 1')

@@ -6,6 +6,7 @@
 import type { EffectsListener, ExecuteDone, Executor, Session } from '../../../cluster/execute.ts'
 import type { Effects, RecordChange } from '../../../engine/effects/effects.ts'
 import { type ByteString, fromByteString, toByteString } from '../../../lib/bytes.ts'
+import { lowerBound } from '../../../lib/lower-bound.ts'
 import type { Command } from '../../../protocol/commands.ts'
 import { arrayReply, bulkReply, integerReply } from '../../../protocol/reply.ts'
 import type { Client } from '../../connection/client.ts'
@@ -157,9 +158,13 @@ export class Tracking implements EffectsListener {
   }
 
   #broadcast(changes: readonly RecordChange[], author: Session | null): void {
-    for (const [text, clients] of this.#prefixes) {
-      const prefix = fromByteString(text)
-      const keys = changes.map(({ key }) => key).filter((key) => startsWith(key, prefix))
+    // Sorted, so that the work is not the product of prefixes and keys.
+    const changed = changes.map(({ key }) => toByteString(key)).sort()
+    for (const [prefix, clients] of this.#prefixes) {
+      const keys: Buffer[] = []
+      for (let at = lowerBound(changed, prefix); changed[at]?.startsWith(prefix); at++) {
+        keys.push(fromByteString(changed[at] as ByteString))
+      }
       if (keys.length === 0) continue
       for (const client of clients) {
         if (client.session === author && this.of(client)?.options.noLoop === true) continue
@@ -217,8 +222,4 @@ function remove<K>(lists: Map<K, Set<Client>>, key: K, client: Client): void {
   const clients = lists.get(key)
   clients?.delete(client)
   if (clients?.size === 0) lists.delete(key)
-}
-
-function startsWith(key: Buffer, prefix: Buffer): boolean {
-  return key.length >= prefix.length && key.subarray(0, prefix.length).equals(prefix)
 }
