@@ -17,7 +17,7 @@ export const PRICE = {
   /** A byte that native code copies or compares, and one that a JavaScript loop visits. */
   copiedByte: 0.5,
   scannedByte: 3,
-  digestedByte: 12,
+  digestedByte: 16,
   /** An entry of a collection that is visited, and one that is added, changed or removed. */
   visitedEntry: 50,
   changedEntry: 600,
@@ -28,7 +28,7 @@ export const PRICE = {
   visitedNode: 600,
   changedNode: 1_500,
   /** One random choice of a member. */
-  draw: 400,
+  draw: 900,
   /** A small object or buffer that outlives its loop, with its share of garbage collection. */
   object: 250,
   /** One comparison of a sort, without the bytes compared. */
@@ -37,7 +37,7 @@ export const PRICE = {
   double: 3_000,
   /** Computing a position and its distance; printing them. */
   place: 1_500,
-  printedPlace: 8_000,
+  printedPlace: 5_000,
   /** An operand of INCRBYFLOAT, and one with an exponent or many digits, all of which are computed. */
   floatOperand: 8_000,
   largeFloatOperand: 400_000,

@@ -3,6 +3,7 @@
 import { NOT_AN_INTEGER, SYNTAX_ERROR } from '../../engine/commands/arguments.ts'
 import { parseInteger } from '../../engine/commands/integers.ts'
 import type { CostMeter } from '../../protocol/cost-meter.ts'
+import { limits } from '../../protocol/limits.ts'
 import {
   arrayReply,
   bulkReply,
@@ -16,7 +17,6 @@ import {
 import { type LocalCommand, localCommand } from '../client.ts'
 import type { Door } from '../door.ts'
 import type { ClientTracking, TrackingMode, TrackingOptions } from '../live/tracking/client-tracking.ts'
-import { limits } from '../../protocol/limits.ts'
 import { metered } from './metered.ts'
 
 const row = { since: '6.0.0', flags: ['noscript', 'loading', 'stale'], categories: ['@slow', '@connection'] }
@@ -60,7 +60,8 @@ const tracking = localCommand('client|tracking', {
       return OK_REPLY
     }
     if (word !== 'on') return SYNTAX_ERROR
-    if (door.live.tracking.prefixCount + words.prefixes.length > limits.subscriptions) return TOO_MANY_PREFIXES
+    if (door.live.tracking.prefixCount + words.prefixes.length > limits.subscriptions)
+      return TOO_MANY_PREFIXES
     const options = optionsOf(words, door.live.tracking.of(client)?.options)
     if (Buffer.isBuffer(options)) return options
     door.live.tracking.turnOn(client, options)

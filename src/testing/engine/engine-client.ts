@@ -54,6 +54,11 @@ export class EngineClient {
 
   /** The command of these words (the first is its name), or null when there is none of that name. */
   command(...words: Word[]): Command | null {
+    return this.commandOf(words)
+  }
+
+  /** The same for more words than a call can spread. */
+  commandOf(words: readonly Word[]): Command | null {
     const [name, ...args] = words.map(toBuffer)
     const word = toByteString(must(name, 'command name')).toLowerCase()
     const spec = commandTable.get(word)

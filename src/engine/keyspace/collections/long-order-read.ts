@@ -22,6 +22,8 @@ export interface ToldRanks {
 
 /** What an entry takes besides its text, about. */
 const ENTRY_FRAME_BYTES = 32
+/** Setting up a reply. */
+const REPLY_PRICE = 3_000
 /** Nodes that are read, and leaves that are told, in one turn. */
 const NODES_TOGETHER = 256
 
@@ -47,7 +49,7 @@ export function ranksReply(
   if (isLong && context.takesTurns && frame.isPart !== true) {
     throw new LongOrderRead(head, rows, ranks, new OrderReply(telling, frame, count, bytes, null), telling)
   }
-  context.work.charge(count * (telling.price ?? 0))
+  context.work.charge(REPLY_PRICE + count * (telling.price ?? 0))
   const reply = new OrderReply(telling, frame, count, bytes, context.work)
   if (isBackwards) order.eachBack(start + count - 1, count, reply.add)
   else order.each(start, count, reply.add)

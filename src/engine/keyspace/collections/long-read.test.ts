@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { must } from '../../../lib/assert.ts'
 import { EngineClient } from '../../../testing/engine/engine-client.ts'
+import { LEASES_LEVEL } from '../../level.ts'
 import { LEGACY_LIMITS } from '../../state/legacy-limits.ts'
 import { CollectionIds } from './collection-ids.ts'
 import type { LongOrderRead } from './long-order-read.ts'
@@ -101,9 +102,9 @@ test('C13: what a large list, sorted set or stream tells in slices is what it te
   assert.equal(slices, 13)
 })
 
-test('C13: within a transaction a large one is refused by name', () => {
+test('C13, before the cost meter: within a transaction a large one is refused by name', () => {
   const alone = { ...SHAPE, splitBytes: 10, joinBytes: 1 }
-  const client = new EngineClient(undefined, undefined, undefined, new CollectionIds(alone))
+  const client = new EngineClient(undefined, undefined, LEASES_LEVEL, new CollectionIds(alone))
   const members = LEGACY_LIMITS.transactionRows + 6_464
   for (let first = 0; first < members; first += 4_000) {
     client.run('SADD', 'set', ...Array.from({ length: 4_000 }, (_, i) => `member ${first + i}`))

@@ -5,6 +5,7 @@ import { EngineClient, type Word } from '../../../testing/engine/engine-client.t
 import { script } from '../../../testing/engine/engine-script.ts'
 import { kvDelete, kvGet, kvPut, runKv } from '../../../testing/engine/kv-requests.ts'
 import { bytesIn } from '../../../testing/engine/sent-reply.ts'
+import { LEASES_LEVEL } from '../../level.ts'
 
 const FIELDS = Array.from({ length: 2_000 }, (_, i) => [`field ${i}`, 'v'.repeat(i % 400)]).flat()
 
@@ -69,8 +70,8 @@ test('COPY and MOVE leave two hashes that know nothing of each other', () => {
   removeAll(client, 'h')
 })
 
-test('C13: what one command cannot copy is refused by name, and nothing is left of the attempt', () => {
-  const client = new EngineClient()
+test('C13, before the cost meter: what one command cannot copy is refused by name, and nothing is left of the attempt', () => {
+  const client = new EngineClient(undefined, undefined, LEASES_LEVEL)
   for (let part = 0; part < 3; part++) {
     const fields = Array.from({ length: 25_000 }, (_, i) => [`${part}-${i}`, ''])
     client.run('HSET', 'h', ...fields.flat())
@@ -86,8 +87,8 @@ test('C13: what one command cannot copy is refused by name, and nothing is left 
   assert.equal(client.run('RENAME', 'h', 'other'), '+OK\r\n')
 })
 
-test('C13: small collections, which are no rows, count by the entries that are gone through', () => {
-  const client = new EngineClient()
+test('C13, before the cost meter: small collections, which are no rows, count by the entries that are gone through', () => {
+  const client = new EngineClient(undefined, undefined, LEASES_LEVEL)
   const members = Array.from({ length: 1_000 }, (_, i) => i.toString(36))
   const keys = Array.from({ length: 20 }, (_, i) => `s${i}`)
   for (const key of keys) client.run('SADD', key, ...members)

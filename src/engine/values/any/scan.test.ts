@@ -5,6 +5,7 @@ import { SeededRandom } from '../../../lib/random.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { EngineClient, type Word } from '../../../testing/engine/engine-client.ts'
 import { MapStore } from '../../../testing/storage/map-store.ts'
+import { LEASES_LEVEL } from '../../level.ts'
 import { LEGACY_LIMITS } from '../../state/legacy-limits.ts'
 import { CURSOR_END, encodePlace } from './scan.ts'
 
@@ -159,8 +160,8 @@ describe('beside other commands', () => {
     assert(store.misses > 0)
   })
 
-  test('C13: KEYS of more than a transaction looks at is refused by name, and nothing of it stays', () => {
-    const client = new EngineClient()
+  test('C13, before the cost meter: KEYS of more than a transaction looks at is refused by name, and nothing of it stays', () => {
+    const client = new EngineClient(undefined, undefined, LEASES_LEVEL)
     for (let i = 0; i <= LEGACY_LIMITS.transactionRows; i += 5_000) {
       const pairs = Array.from({ length: 5_000 }, (_, j) => [`k${i + j}`, 'x'])
       client.run('MSET', ...pairs.flat())

@@ -6,6 +6,7 @@ import { doubleText } from '../../commands/doubles.ts'
 import type { CommandContext } from '../../context.ts'
 import { openSortedSet } from '../../keyspace/collections/sorted-set.ts'
 import { ORDERS_LEVEL } from '../../level.ts'
+import { PRICE } from '../../state/work.ts'
 import { zadd } from '../zset/add.ts'
 import { geohashOf, type Place, placeOfScore, scoreOfPlace } from './cells.ts'
 import { distanceOf } from './shapes.ts'
@@ -61,6 +62,8 @@ function placesOf(context: CommandContext, [key, ...members]: readonly Buffer[])
   const set = openSortedSet(context, key as Buffer)
   if (Buffer.isBuffer(set)) return set
   set?.need(members)
+  context.work.objects(members.length)
+  context.work.charge(members.length * PRICE.printedPlace)
   return members.map((member) => {
     const score = set?.scoreOf(member) ?? null
     return score === null ? null : placeOfScore(score)

@@ -7,6 +7,7 @@ import { EngineClient, type Word } from '../../../testing/engine/engine-client.t
 import { judgeCollections } from '../../../testing/engine/stored-collections.ts'
 import { internalCommands } from '../../commands/command-table.ts'
 import { parseNoticeClasses } from '../../effects/notice-classes.ts'
+import { LEASES_LEVEL } from '../../level.ts'
 
 function encodingOf(client: EngineClient, key: string): string {
   return client.run('OBJECT', 'ENCODING', key).split('\r\n')[1] as string
@@ -125,8 +126,8 @@ test('an expiry stays while elements come and go', () => {
   }
 })
 
-test('R20: more than one reply may tell is neither told, compared, copied nor removed', () => {
-  const client = new EngineClient()
+test('R20, before the cost meter: more than one reply may tell is neither told, compared, copied nor removed', () => {
+  const client = new EngineClient(undefined, undefined, LEASES_LEVEL)
   const value = Buffer.alloc(limits.valueBytes, 'x')
   const many = Math.ceil(limits.multipleReplyBytes / limits.valueBytes) + 1
   for (let i = 0; i < many; i++) client.run('RPUSH', 'a', value)

@@ -9,9 +9,10 @@ import { AclRules } from '../../accounts/acl/rules.ts'
 import { commandKeys } from '../../commands/command-keys.ts'
 import { commandTable } from '../../commands/command-table.ts'
 import { parseNoticeClasses } from '../../effects/notice-classes.ts'
+import { LEASES_LEVEL } from '../../level.ts'
 
-function filled(): EngineClient {
-  const client = new EngineClient()
+function filled(level?: number): EngineClient {
+  const client = new EngineClient(undefined, undefined, level)
   client.run('RPUSH', 'a', 3, 1, 2)
   client.run('MSET', 'w_1', 9, 'w_2', 5, 'w_3', 7)
   return client
@@ -109,8 +110,8 @@ test('scripts and transactions sort, and a set has an order there', () => {
   assert.equal(reply, '*2\r\n:3\r\n*3\r\n$1\r\n2\r\n$1\r\n3\r\n$1\r\n1\r\n')
 })
 
-test('R20: so many are sorted and looked up in one step, and no more', () => {
-  const client = filled()
+test('R20, before the cost meter: so many are sorted and looked up in one step, and no more', () => {
+  const client = filled(LEASES_LEVEL)
   const some = limits.commandEntries / 8
   for (let from = 0; from < limits.commandEntries; from += some) {
     client.run('RPUSH', 's', ...Array.from({ length: some }, (_, i) => from + i))

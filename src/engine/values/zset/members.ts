@@ -70,7 +70,8 @@ export function bytesOf(members: readonly Scored[]): number {
 export function membersReply(work: Work, members: readonly Scored[], withScores: boolean): Buffer {
   const bytes = bytesOf(members)
   if (bytes > limits.multipleReplyBytes) return REPLY_TOO_LARGE
-  if (withScores) work.charge(members.length * PRICE.double)
+  if (withScores)
+    work.charge(members.filter(({ score }) => !Number.isSafeInteger(score)).length * PRICE.double)
   const reply = work.replyWriter(bytes + (withScores ? 3 : 1) * FRAME_BYTES * members.length)
   reply.header(withScores ? '&' : '*', members.length)
   for (const { member, score } of members) {

@@ -10,6 +10,7 @@ import { patch } from '../../../testing/patch.ts'
 import { MapStore } from '../../../testing/storage/map-store.ts'
 import { parseNoticeClasses } from '../../effects/notice-classes.ts'
 import { SortedSet } from '../../keyspace/collections/sorted-set.ts'
+import { LEASES_LEVEL } from '../../level.ts'
 import { LEGACY_LIMITS } from '../../state/legacy-limits.ts'
 
 /** Scores and members, in turn. */
@@ -160,8 +161,8 @@ test('R20: names end where keys do, and few members do not make a reply without 
   assert.match(client.run('ZRANDMEMBER', 'b', -65_537), /^-.*more than 65536 entries drawn/)
 })
 
-test('C13: a key that is named again and again is no work without end', () => {
-  const client = new EngineClient()
+test('C13, before the cost meter: a key that is named again and again is no work without end', () => {
+  const client = new EngineClient(undefined, undefined, LEASES_LEVEL)
   client.run('ZADD', 'a', ...pairs(0, 100))
   const keys = new Array(60_000).fill('a')
   assert.match(client.run('ZUNION', keys.length, ...keys), /^-.*named again have more than 4194304 entries/)
@@ -170,8 +171,8 @@ test('C13: a key that is named again and again is no work without end', () => {
   assert.match(client.run('ZINTERSTORE', 'b', 1_100, ...keys.slice(0, 1_100)), /^-.*named again have more/)
 })
 
-test('C13: no read gathers more members than the heap has room for', () => {
-  const client = new EngineClient()
+test('C13, before the cost meter: no read gathers more members than the heap has room for', () => {
+  const client = new EngineClient(undefined, undefined, LEASES_LEVEL)
   const members = LEGACY_LIMITS.gatheredMembers + 1
   for (let from = 0; from < members; from += 30_000) {
     const numbers = Array.from({ length: Math.min(30_000, members - from) }, (_, i) => from + i)
@@ -211,8 +212,8 @@ test('ZINTERCARD ends at its limit, however many pages that takes', () => {
   }
 })
 
-test('C13: a large part goes at once when as many members stay as one command may write', () => {
-  const client = new EngineClient()
+test('C13, before the cost meter: a large part goes at once when as many members stay as one command may write', () => {
+  const client = new EngineClient(undefined, undefined, LEASES_LEVEL)
   const members = (letter: string, count: number) => Array.from({ length: count }, (_, i) => `${letter}${i}`)
   client.run('SADD', 'a', ...members('a', 32_000))
   client.run('SADD', 'b', ...members('b', 32_000))
@@ -226,8 +227,8 @@ test('C13: a large part goes at once when as many members stay as one command ma
   assert.equal(client.run('ZCARD', 'z'), ':34000\r\n')
 })
 
-test('C13: names count, whether they change anything or not', () => {
-  const client = new EngineClient()
+test('C13, before the cost meter: names count, whether they change anything or not', () => {
+  const client = new EngineClient(undefined, undefined, LEASES_LEVEL)
   client.run('ZADD', 'z', 1, 'a')
   client.run('XADD', 's', '1-1', 'a', 'b')
   for (const words of [

@@ -1,0 +1,123 @@
+/**
+ * Expensive calls of any Redis command, generated from its syntax line and data of an unfavorable shape. A new command
+ * gets its cases without being named here.
+ */
+import type { CommandRow } from '../../engine/commands/command.ts'
+import { must } from '../../lib/assert.ts'
+import type { Random } from '../../lib/random.ts'
+import { type Argument, parseSyntax } from '../../protocol/command-syntax.ts'
+import type { EngineClient, Word } from '../engine/engine-client.ts'
+
+export interface Shape {
+  readonly name: string
+  /** Members of each collection. */
+  readonly count: number
+  readonly member: (index: number) => string
+  /** The value of each string key. */
+  readonly text: string
+  /** How often a repeatable argument is given. */
+  readonly repeats: number
+}
+
+const TYPES = ['string', 'hash', 'set', 'sorted-set', 'geo', 'list', 'stream'] as const
+type KeyType = (typeof TYPES)[number]
+const LONG = 20_000
+const BATCH = 2_000
+
+/** `scale` 1 makes calls of some milliseconds. */
+export function shapesOf(scale: number): Shape[] {
+  const many = 2_000 * scale
+  const long = (index: number): string => String(index).padStart(LONG, 'a')
+  return [
+    {
+      name: 'many',
+      count: many,
+      member: (i) => i.toString(36),
+      text: '\0'.repeat(many * 100),
+      repeats: many,
+    },
+    { name: 'packed', count: 330, member: String, text: '1e4000', repeats: many },
+    {
+      name: 'own rows',
+      count: many / 4,
+      member: (i) => String(i).padStart(300, 'a'),
+      text: 'a'.repeat(1_000),
+      repeats: many / 4,
+    },
+    { name: 'long', count: 10 * scale, member: long, text: 'a'.repeat(many * 100), repeats: 10 * scale },
+  ]
+}
+
+/** Two equal keys of each type: `hash:0`, `hash:1` and so on. */
+export function fill(client: EngineClient, { count, member, text }: Shape): void {
+  for (const copy of [0, 1]) {
+    client.run('SET', `string:${copy}`, text)
+    for (let from = 0; from < count; from += BATCH) {
+      const indexes = Array.from({ length: Math.min(BATCH, count - from) }, (_, i) => from + i)
+      const add = (name: string, type: KeyType, words: (index: number) => Word[]): void => {
+        client.run(name, `${type}:${copy}`, ...indexes.flatMap(words))
+      }
+      add('HSET', 'hash', (i) => [member(i), member(i)])
+      add('SADD', 'set', (i) => [member(i)])
+      add('ZADD', 'sorted-set', (i) => [copy === 0 ? i / 7 : 0, member(i)])
+      add('GEOADD', 'geo', (i) => [((i * 7) % 1_000) / 1e4, i / count / 10, member(i)])
+      add('RPUSH', 'list', (i) => [member(i)])
+      for (const i of indexes) client.run('XADD', `stream:${copy}`, `${i + 1}-0`, 'f', member(i))
+    }
+  }
+}
+
+/** The words of one call. Some are syntax errors, which cost little. */
+export function generateCall(client: EngineClient, row: CommandRow, shape: Shape, random: Random): Word[] {
+  const pick = <T>(items: readonly T[]): T => must(items[random.below(items.length)], 'choice')
+  const { count, member } = shape
+  const group = row.group === 'bitmap' ? 'string' : row.group
+  const type = TYPES.find((name) => name === group) ?? pick(TYPES)
+  const repeats = pick([1, shape.repeats, shape.repeats])
+  const isSame = random.below(3) === 0
+  const first = pick([0, 0, count - 1, count])
+  const copy = random.below(2)
+
+  const choices = ({ name, type: kind }: Argument, index: number): readonly Word[] => {
+    if (name === 'numkeys' || name === 'numfields') return [repeats]
+    if (kind === 'key') return [/dest|dst|new/.test(name) ? 'target' : `${type}:${(copy + index) % 2}`]
+    if (kind === 'pattern') return ['*', `*${'a'.repeat(200)}b`, `*[${'b'.repeat(200)}]`, 'string:*', '#']
+    if (name === 'serialized-value') return [dumpOf(client, `${type}:0`)]
+    if (name === 'encoding') return ['i64']
+    if (name === 'script') return [`return ${'1+'.repeat(150)}1`]
+    if (/longitude|latitude/.test(name)) return [(index % 1_000) / 1e4]
+    if (/radius|width|height/.test(name)) return [1e5]
+    if (/^(cursor|ttl)$/.test(name)) return [0]
+    if (/db|index[12]|bit/.test(name)) return [1]
+    if (type === 'stream' && /id$/.test(name)) return [`${index + 1}-0`, `${count + 1}-0`]
+    if (/^(min|start)$/.test(name)) return kind === 'string' ? [0, '-', `[${member(1)}`] : [0, 1, count]
+    if (/^(max|stop|end)$/.test(name))
+      return kind === 'string' ? [-1, '+', count / 20] : [-1, -2, count, count / 10]
+    if (kind === 'double') return name === 'increment' ? ['0.1', '1e4000'] : [index / 3, -index / 3]
+    if (kind !== 'string' || name === 'threshold')
+      return [0, 1, -1, count, count / 2, count / 10, -count, 4e9]
+    return [member(first + index)]
+  }
+
+  const wordsOf = (argument: Argument): ((index: number) => Word[]) => {
+    if (argument.isOptional && random.below(2) === 0) return () => []
+    const token = argument.token === null ? [] : [argument.token]
+    const choice = random.u32()
+    const parts = (argument.type === 'oneof' ? [pick(argument.parts)] : argument.parts).map(wordsOf)
+    const once = (index: number): Word[] => {
+      if (argument.type === 'pure-token') return token
+      if (parts.length > 0) return [...token, ...parts.flatMap((part) => part(index))]
+      const words = choices(argument, index)
+      return [...token, must(words[choice % words.length], 'word')]
+    }
+    if (!argument.isMultiple) return once
+    return () => Array.from({ length: repeats }, (_, i) => once(isSame ? 0 : i)).flat()
+  }
+
+  return [...row.name.split('|'), ...parseSyntax(row.syntax).flatMap((argument) => wordsOf(argument)(0))]
+}
+
+function dumpOf(client: EngineClient, key: string): string {
+  const reply = client.run('DUMP', key)
+  return reply.slice(reply.indexOf('\n') + 1, -2)
+}

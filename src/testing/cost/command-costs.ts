@@ -1,0 +1,107 @@
+/** Runs the generated calls of every Redis command, and compares their CPU time with what the cost meter charged. */
+import type { CommandRow } from '../../engine/commands/command.ts'
+import { must } from '../../lib/assert.ts'
+import type { ByteString } from '../../lib/bytes.ts'
+import { SeededRandom } from '../../lib/random.ts'
+import { CostMeter } from '../../protocol/cost-meter.ts'
+import { isErrorReply } from '../../protocol/reply.ts'
+import { EngineClient, type Word } from '../engine/engine-client.ts'
+import { patch } from '../patch.ts'
+import { MapStore } from '../storage/map-store.ts'
+import { fill, generateCall, type Shape } from './command-cases.ts'
+
+export interface Measurement {
+  readonly command: string
+  /** The shape and the first words, for a report. */
+  readonly call: string
+  readonly isError: boolean
+  readonly chargedNs: number
+  readonly cpuNs: number
+  readonly replyBytes: number
+  readonly heldBytes: number
+}
+
+export interface CostRun {
+  readonly seed: number
+  readonly shape: Shape
+  readonly callsPerCommand: number
+  /** A call that takes longer is timed again, since compilation and garbage collection only ever add time. */
+  readonly allowedNs: (chargedNs: number) => number
+}
+
+const TIMINGS = 6
+/** Further calls are generated, up to this many, until one is not an error. */
+const CALLS_MAX = 12
+
+/** Once frozen it ignores changes, so that every call meets the same data. */
+class FreezableStore extends MapStore {
+  isFrozen = false
+
+  override put(key: ByteString, value: Buffer | null): void {
+    if (!this.isFrozen) super.put(key, value)
+  }
+
+  override dropRange(): void {}
+}
+
+export function measureCommands(
+  { seed, shape, callsPerCommand, allowedNs }: CostRun,
+  rows: readonly CommandRow[],
+): Measurement[] {
+  const store = new FreezableStore()
+  const client = new EngineClient(store)
+  fill(client, shape)
+  store.isFrozen = true
+  const state = client.engine.save()
+  let meter = new CostMeter()
+  const undo = patch(CostMeter.prototype, 'begin', (begin) => {
+    return function (this: CostMeter, ...how) {
+      meter = this
+      begin.apply(this, how)
+    }
+  })
+
+  const measure = (name: string, words: readonly Word[]): Measurement => {
+    const command = must(client.commandOf(words), 'command')
+    const call = `${shape.name}: ${words
+      .slice(0, 9)
+      .map((word) => String(word).slice(0, 16))
+      .join(' ')} (${words.length} words)`
+    let cpuNs = Number.POSITIVE_INFINITY
+    for (let timing = 1; ; timing++) {
+      meter.begin(true)
+      const since = process.cpuUsage()
+      const sinceMs = performance.now()
+      const reply = client.execute(command)
+      const { user, system } = process.cpuUsage(since)
+      // CPU time includes other threads, and elapsed time includes other processes.
+      cpuNs = Math.min(cpuNs, (user + system) * 1e3, (performance.now() - sinceMs) * 1e6)
+      const { cost: chargedNs, heldBytes } = meter
+      if (command.spec.kind === 'write') client.engine.load(state)
+      if (cpuNs > allowedNs(chargedNs) && timing < TIMINGS) continue
+      return {
+        command: name,
+        call,
+        isError: isErrorReply(reply),
+        chargedNs,
+        cpuNs,
+        replyBytes: reply.length,
+        heldBytes,
+      }
+    }
+  }
+
+  try {
+    return rows.flatMap((row) => {
+      const random = new SeededRandom(seed).fork(`${shape.name} ${row.name}`)
+      const calls: Measurement[] = []
+      const goesOn = (): boolean => calls.length < CALLS_MAX && calls.every(({ isError }) => isError)
+      while (calls.length < callsPerCommand || goesOn()) {
+        calls.push(measure(row.name, generateCall(client, row, shape, random)))
+      }
+      return calls
+    })
+  } finally {
+    undo()
+  }
+}
