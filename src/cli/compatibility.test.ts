@@ -100,10 +100,8 @@ test('docs/scripts.md has the limits of the program', () => {
   for (const row of [
     `| text of a script | ${limits.scriptBytes / 1024} KiB |`,
     `| scripts known to \`EVALSHA\` | ${grouped(limits.scripts)} or ${mebibytes(limits.scriptCacheBytes)};`,
-    `| steps of one run, or of all runs in one \`MULTI\` | ${grouped(limits.scriptSteps)}:`,
-    `| the same for the commands that they call | ${grouped(limits.scriptCallSteps)}:`,
-    `| strings and tables made by one run | ${mebibytes(limits.scriptMemoryBytes)},`,
-    `| records that its commands look at | ${limits.scriptReadBytes / 2 ** 30} GiB,`,
+    `or of a whole \`MULTI\` | about ${limits.commandCost / 1e9} seconds |`,
+    `reads or writes | ${mebibytes(limits.commandMemoryBytes)} |`,
     `| reply | ${mebibytes(limits.scriptReplyBytes)} |`,
   ]) {
     assert.ok(text.includes(row), row)

@@ -60,8 +60,6 @@ const REPEATED: readonly (readonly [keyof typeof limits, RegExp])[] = [
   ['keyBytes', /\bkeys (?:of|have up to) (\d+ KiB)/gi],
   ['valueBytes', /\bvalues? (?:of up to|up to|of|over|beyond) (\d+ MiB)/gi],
   ['jsonBodyBytes', /\b(?:JSON over|bodies of|requests of) (\d+ MiB)/g],
-  ['scriptSteps', /(\d[\d ]*(?: million)?) steps\b/g],
-  ['scriptSteps', /\| steps of one run[^|]*\| ([\d ]*\d)/g],
   ['trackedKeys', /\bremembers (\d[\d ]*) keys/g],
 ]
 const UNITS: Readonly<Record<string, number>> = { KiB: 1024, MiB: 1024 ** 2, million: 1e6 }

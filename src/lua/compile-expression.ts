@@ -1,6 +1,7 @@
 /** Turns expressions into closures: the tree is walked once, and what it says is decided then. */
 import type { Arithmetic, Comparison, Expression, FunctionBody, TableItem } from './ast.ts'
-import { Cell, type Evaluate, type EvaluateMany, type Frame, RETURN, type Run } from './frame.ts'
+import { SLOT_BYTES, STEP_COST } from './budget.ts'
+import { borrowing, Cell, type Evaluate, type EvaluateMany, type Frame, RETURN, type Run } from './frame.ts'
 import { CALL_WEIGHT, type Machine, SHORT_STRING } from './machine.ts'
 import { arithmetic, compute, concatenate, isEqual, isLess, lengthOf, negate } from './operations.ts'
 import { LuaTable } from './table.ts'
@@ -13,6 +14,13 @@ export type CompileBody = (body: FunctionBody) => Run
 
 /** Adds one item of a table constructor: to the table, or to the values without a key. */
 type AddItem = (frame: Frame, table: LuaTable, listed: LuaValue[]) => void
+
+/** The heap that a closure takes, and a variable that one has captured. */
+const CLOSURE_BYTES = 160
+const CELL_BYTES = 56
+/** In units of the cost meter: a call of a Lua function, and each of its parameters. */
+const CALL_COST = 80
+const PARAMETER_COST = 20
 
 export class ExpressionCompiler {
   readonly #compileBody: CompileBody
@@ -73,17 +81,17 @@ export class ExpressionCompiler {
     const last = nodes.at(-1)
     if (last === undefined) return () => []
     if (nodes.length === 1) return this.many(last)
-    const first = nodes.slice(0, -1).map((node) => this.one(node))
-    if (!isMany(last)) {
-      const all = [...first, this.one(last)]
-      return (frame) => all.map((one) => one(frame))
-    }
+    const singles = (isMany(last) ? nodes.slice(0, -1) : nodes).map((node) => this.one(node))
+    const bytes = nodes.length * SLOT_BYTES
+    if (!isMany(last)) return borrowing(bytes, (frame) => evaluateAll(singles, frame))
     const rest = this.many(last)
-    return (frame) => {
-      const values = first.map((one) => one(frame))
-      for (const value of rest(frame)) values.push(value)
+    return borrowing(bytes, (frame) => {
+      const values = evaluateAll(singles, frame)
+      const more = rest(frame)
+      frame.machine.charge(more.length * STEP_COST)
+      for (const value of more) values.push(value)
       return values
-    }
+    })
   }
 
   /** A condition, without making a value of it. */
@@ -134,8 +142,8 @@ export class ExpressionCompiler {
       const table = object(frame)
       const at = key(frame)
       const isShort = typeof at !== 'string' || at.length <= SHORT_STRING
-      if (isShort && table instanceof LuaTable && table.metatable === null) return table.get(at)
       const { machine } = frame
+      if (isShort && table instanceof LuaTable && table.metatable === null) return machine.rawGet(table, at)
       machine.lines[machine.level] = line
       return machine.index(table, at, what)
     }
@@ -193,12 +201,13 @@ export class ExpressionCompiler {
   #concat({ line, parts }: Of<'concat'>): Evaluate {
     const all = parts.map((part) => this.one(part))
     const names = parts.map(nameOf)
-    return (frame) => {
-      const values = all.map((part) => part(frame))
+    const partName = (part: number): string => names[part] ?? 'value'
+    return borrowing(parts.length * SLOT_BYTES, (frame) => {
+      const values = evaluateAll(all, frame)
       const { machine } = frame
       machine.lines[machine.level] = line
-      return concatenate(machine, values, (part) => names[part] ?? 'value')
-    }
+      return concatenate(machine, values, partName)
+    })
   }
 
   #unary({ line, operator, operand }: Of<'unary'>): Evaluate {
@@ -254,14 +263,14 @@ export class ExpressionCompiler {
     }
     // Items are evaluated as they stand there; those without a key take their places last.
     const steps = items.map((item, i) => this.#tableItem(item, i === items.length - 1))
-    return (frame) => {
+    return borrowing(items.length * SLOT_BYTES, (frame) => {
       const { machine } = frame
       const table = machine.newTable()
       const listed: LuaValue[] = []
       for (const step of steps) step(frame, table, listed)
       if (listed.length > 0) machine.fillList(table, listed)
       return table
-    }
+    })
   }
 
   #tableItem({ key, value }: TableItem, isLast: boolean): AddItem {
@@ -287,10 +296,15 @@ export class ExpressionCompiler {
     const { upvalues } = body
     const make = functionMaker(body, this.#compileBody(body))
     return (frame) => {
+      const { machine } = frame
+      machine.allocate(0)
+      machine.hold(CLOSURE_BYTES + 8 * upvalues.length)
       const cells = upvalues.map(({ isLocal, index }) => {
-        return (isLocal ? frame.slots[index] : frame.upvalues[index]) as Cell
+        const cell = (isLocal ? frame.slots[index] : frame.upvalues[index]) as Cell
+        if (!cell.isHeld) machine.hold(CELL_BYTES)
+        cell.isHeld = true
+        return cell
       })
-      frame.machine.allocate(0)
       return make(cells)
     }
   }
@@ -304,6 +318,7 @@ export function functionMaker(body: FunctionBody, run: Run): (upvalues: readonly
   const captured = parameters.filter(({ isCaptured }) => isCaptured).map(({ slot }) => slot)
   return (upvalues) =>
     new LuaFunction('?', (machine: Machine, args: LuaValues) => {
+      machine.charge(CALL_COST + count * PARAMETER_COST)
       machine.enter(weight)
       const slots: Frame['slots'] = args.slice(0, count)
       while (slots.length < count) slots.push(undefined)
@@ -332,6 +347,12 @@ export function nameOf(node: Expression): string {
     default:
       return 'value'
   }
+}
+
+function evaluateAll(all: readonly Evaluate[], frame: Frame): LuaValues {
+  const values: LuaValues = new Array(all.length)
+  for (let i = 0; i < all.length; i++) values[i] = (all[i] as Evaluate)(frame)
+  return values
 }
 
 function localGetter({ local }: Of<'local'>): Evaluate {

@@ -1,7 +1,7 @@
 /** Turns statements into closures, and a whole program into the function that it is. */
 import type { Block, Expression, FunctionBody, Local, Statement } from './ast.ts'
 import { ExpressionCompiler, functionMaker, nameOf } from './compile-expression.ts'
-import { BREAK, Cell, type Evaluate, type Frame, NORMAL, RETURN, type Run } from './frame.ts'
+import { BREAK, borrowing, Cell, type Evaluate, type Frame, NORMAL, RETURN, type Run } from './frame.ts'
 import { toNumber } from './operations.ts'
 import { parseProgram } from './parser.ts'
 import type { LuaFunction, LuaValue } from './values.ts'
@@ -11,10 +11,25 @@ type Assign = (frame: Frame, value: LuaValue) => void
 /** Evaluates what a target hangs on, before anything is assigned. */
 type Prepare = (frame: Frame) => (value: LuaValue) => void
 
-/** The function that the program is: call it with the program's arguments. Throws SyntaxFailure. */
-export function compileProgram(source: string, chunk: string): LuaFunction {
-  const body = parseProgram(source, chunk)
-  return functionMaker(body, compileBody(body))([])
+export interface Program {
+  /** Runs the program; its arguments are the program's. */
+  readonly main: LuaFunction
+  /** An upper bound of the heap that it takes, computed from the source. */
+  readonly heapBytes: number
+}
+
+/** In units of the cost meter: compiling a byte of the densest source; initializing a variable; an assignment's target. */
+export const COMPILE_BYTE_COST = 6_000
+const LOCAL_COST = 20
+const TARGET_COST = 40
+/** The heap that each token and upvalue takes once compiled, and a target while its assignment runs. */
+export const TOKEN_BYTES = 500
+const TARGET_BYTES = 160
+
+/** Throws SyntaxFailure. Older cluster versions are not `strict`: see Tokens.checkUpvalues(). */
+export function compileProgram(source: string, chunk: string, strict = true): Program {
+  const { body, size } = parseProgram(source, chunk, strict)
+  return { main: functionMaker(body, compileBody(body))([]), heapBytes: source.length + size * TOKEN_BYTES }
 }
 
 const expressions = new ExpressionCompiler(compileBody)
@@ -27,9 +42,7 @@ function compileBlock({ statements, cost }: Block): Run {
   const runs = statements.map(compileStatement)
   const count = runs.length
   return (frame) => {
-    const { machine } = frame
-    machine.steps -= cost
-    if (machine.steps < 0) machine.outOfSteps()
+    frame.machine.spend(cost)
     for (let i = 0; i < count; i++) {
       const signal = (runs[i] as Run)(frame)
       if (signal !== NORMAL) return signal
@@ -91,6 +104,7 @@ function compileLocal({ locals, values }: Of<'local'>): Run {
   const inits = locals.map(declare)
   const list = expressions.list(values)
   return (frame) => {
+    frame.machine.charge(inits.length * LOCAL_COST)
     const found = list(frame)
     for (let i = 0; i < inits.length; i++) (inits[i] as Assign)(frame, found[i])
     return NORMAL
@@ -145,12 +159,13 @@ function compileAssign({ targets, values, line }: Of<'assign'>): Run {
   }
   const prepares = targets.map((each) => prepareTarget(each, line))
   const list = expressions.list(values)
-  return (frame) => {
+  return borrowing(targets.length * TARGET_BYTES, (frame) => {
+    frame.machine.charge(targets.length * TARGET_COST)
     const assigns = prepares.map((prepare) => prepare(frame))
     const found = list(frame)
     for (let i = assigns.length - 1; i >= 0; i--) (assigns[i] as (value: LuaValue) => void)(found[i])
     return NORMAL
-  }
+  })
 }
 
 /** table[key] = value, the commonest, without anything made on the way. */
@@ -283,6 +298,7 @@ function compileGenericFor({ locals, values, body, line }: Of<'genericFor'>): Ru
     let control = initial
     for (;;) {
       machine.lines[machine.level] = line
+      machine.charge(inits.length * LOCAL_COST)
       const found = machine.invoke(iterator, [state, control], 'value')
       control = found[0]
       if (control === undefined) return NORMAL

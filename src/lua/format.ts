@@ -11,6 +11,12 @@ const REAL_STEPS = 8
 /** What one conversion counts for besides its text, and one character that %q must mark. */
 const CONVERSION_STEPS = 15
 const MARK_STEPS = 4
+/** In units of the cost meter: a conversion, each byte of its flags and width, and printing a real number exactly. */
+const CONVERSION_COST = 600
+const SCANNED_BYTE_COST = 3
+const EXACT_DIGITS_COST = 8_000
+/** The longest text of a number. */
+const CONVERSION_BYTES = 512
 const QUOTE_SPECIALS = /["\\\n\r\0]/g
 const FLAGS_MAX = 5
 const TWO_64 = 2n ** 64n
@@ -31,17 +37,20 @@ export function formatText(args: Arguments, machine: Machine): string {
   while (at < template.length) {
     const next = template.indexOf('%', at)
     const plain = template.slice(at, next < 0 ? undefined : next)
-    parts.push(plain)
+    machine.charge(plain.length)
+    machine.addPart(parts, plain)
     length += plain.length
     if (next < 0) break
     machine.spend(CONVERSION_STEPS)
     if (template[next + 1] === '%') {
-      parts.push('%')
+      machine.addPart(parts, '%')
       at = next + 2
       continue
     }
     CONVERSION.lastIndex = next
     const [whole = '%', flags = '', width = '', precision, letter = ''] = CONVERSION.exec(template) ?? []
+    machine.charge(CONVERSION_COST + whole.length * SCANNED_BYTE_COST)
+    machine.borrow(CONVERSION_BYTES)
     if (flags.length > FLAGS_MAX) machine.raise('invalid format (repeated flags)')
     if (width.length > 2 || (precision ?? '').length > 2)
       machine.raise('invalid format (width or precision too long)')
@@ -50,14 +59,13 @@ export function formatText(args: Arguments, machine: Machine): string {
       width: Number(width),
       precision: precision === undefined ? -1 : Number(precision),
     })
-    parts.push(shown)
+    machine.addPart(parts, shown)
     length += shown.length
     if (length > STRING_MAX) machine.raise('string length overflow')
     at = next + whole.length
   }
-  const text = parts.join('')
-  machine.allocate(text.length)
-  return text
+  machine.allocate(parts.reduce((sum, part) => sum + part.length, 0))
+  return parts.join('')
 }
 
 function convert(
@@ -122,6 +130,7 @@ function unsigned(value: number, letter: string, how: Conversion): string {
 function real(machine: Machine, value: number, letter: string, how: Conversion): string {
   const precision = how.precision < 0 ? 6 : how.precision
   machine.spend(REAL_STEPS * (1 + precision))
+  machine.charge(EXACT_DIGITS_COST)
   const keepZeros = how.flags.includes('#')
   const size = Math.abs(value)
   const kind = letter.toLowerCase()
@@ -160,7 +169,7 @@ function padded(text: string, { flags, width }: Conversion): string {
 
 function quoted(machine: Machine, text: string): string {
   machine.work(text.length)
-  const escaped = escapeEach(text, QUOTE_SPECIALS, (char) => {
+  const escaped = escapeEach(machine, text, QUOTE_SPECIALS, (char) => {
     machine.spend(MARK_STEPS)
     if (char === '\r') return '\\r'
     return char === '\0' ? '\\000' : `\\${char}`

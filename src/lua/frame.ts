@@ -5,6 +5,8 @@ import type { LuaValue, LuaValues } from './values.ts'
 /** A local variable that inner functions share. */
 export class Cell {
   value: LuaValue
+  /** A closure has captured it, and its memory is charged. */
+  isHeld = false
 
   constructor(value: LuaValue) {
     this.value = value
@@ -30,3 +32,19 @@ export type Signal = typeof NORMAL | typeof BREAK | typeof RETURN
 export type Run = (frame: Frame) => Signal
 export type Evaluate = (frame: Frame) => LuaValue
 export type EvaluateMany = (frame: Frame) => LuaValues
+
+/** Less temporary memory than this is not worth counting: the depth of calls bounds its total. */
+const UNCOUNTED_BYTES = 1_024
+
+/** `run`, with the memory that it needs while it evaluates a long list of expressions, any of which may be a call. */
+export function borrowing<T>(bytes: number, run: (frame: Frame) => T): (frame: Frame) => T {
+  if (bytes < UNCOUNTED_BYTES) return run
+  return (frame) => {
+    const { machine } = frame
+    const mark = machine.borrowedBytes
+    machine.borrow(bytes)
+    const result = run(frame)
+    machine.giveBack(mark)
+    return result
+  }
+}

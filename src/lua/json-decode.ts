@@ -2,6 +2,7 @@
 import { JSON_WEIGHT, type JsonSettings } from './json-encode.ts'
 import type { Machine } from './machine.ts'
 import { parseNumber } from './numbers.ts'
+import { chargeDigits } from './operations.ts'
 import type { LuaTable } from './table.ts'
 import type { LightUserdata, LuaValue } from './values.ts'
 
@@ -196,6 +197,7 @@ export class JsonDecoder {
       /[+-]?(?:inf(?:inity)?|nan|0x[0-9a-f]*\.?[0-9a-f]*(?:p[+-]?\d+)?|\d*\.?\d*(?:e[+-]?\d+)?)/iy
     pattern.lastIndex = at
     const word = pattern.exec(this.#text)?.[0] ?? ''
+    chargeDigits(this.#machine, word)
     const isPlain = /^-?(0|[1-9]\d*|0?\.\d+|(0|[1-9]\d*)\.\d*)([e.]|$)/i.test(word)
     if (!isPlain && !this.#settings.decodeInvalid) return this.#invalid('invalid number', at)
     const value = parseNumber(word)
@@ -206,13 +208,14 @@ export class JsonDecoder {
 
   #string(): Token {
     const start = this.#at
+    const mark = this.#machine.borrowedBytes
     const parts: string[] = []
     let at = start + 1
     for (;;) {
       const plain = /[^"\\]*/y
       plain.lastIndex = at
       const run = plain.exec(this.#text)?.[0] ?? ''
-      parts.push(run)
+      this.#machine.addPart(parts, run)
       at += run.length
       const char = this.#text[at]
       if (char === undefined) return this.#invalid('unexpected end of string', at)
@@ -222,13 +225,13 @@ export class JsonDecoder {
         const isUnicode = this.#text[at + 1] === 'u'
         return this.#invalid(isUnicode ? 'invalid unicode escape code' : 'invalid escape code', at)
       }
-      parts.push(escaped.text)
+      this.#machine.addPart(parts, escaped.text)
       at += escaped.length
     }
     this.#at = at + 1
-    const value = parts.join('')
-    this.#machine.allocate(value.length)
-    return { kind: 'string', value, at: start }
+    this.#machine.allocate(parts.reduce((sum, part) => sum + part.length, 0))
+    this.#machine.giveBack(mark)
+    return { kind: 'string', value: parts.join(''), at: start }
   }
 
   #escape(at: number): { text: string; length: number } | null {

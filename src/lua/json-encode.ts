@@ -1,7 +1,6 @@
 /** cjson.encode(): values as JSON text, as lua-cjson 2.1 writes it. */
 import { escapeEach } from './escape.ts'
-import type { Machine } from './machine.ts'
-import { typeName } from './machine.ts'
+import { type Machine, REAL_TEXT_COST, typeName } from './machine.ts'
 import { general } from './numbers.ts'
 import { LuaTable } from './table.ts'
 import { LightUserdata, type LuaValue } from './values.ts'
@@ -64,12 +63,12 @@ export class JsonEncoder {
 
   encode(value: LuaValue): string {
     this.#value(value, 0)
-    return this.#parts.join('')
+    return this.#machine.join(this.#parts)
   }
 
   #add(text: string): void {
     this.#machine.allocate(text.length)
-    this.#parts.push(text)
+    this.#machine.addPart(this.#parts, text)
   }
 
   #value(value: LuaValue, depth: number): void {
@@ -88,7 +87,7 @@ export class JsonEncoder {
 
   #string(text: string): void {
     this.#machine.work(text.length)
-    const escaped = escapeEach(text, SPECIALS, (char) => {
+    const escaped = escapeEach(this.#machine, text, SPECIALS, (char) => {
       this.#machine.spend(ESCAPE_STEPS)
       return ESCAPES[char] ?? `\\u00${char.charCodeAt(0).toString(16).padStart(2, '0')}`
     })
@@ -96,12 +95,20 @@ export class JsonEncoder {
   }
 
   #number(value: number): void {
-    const { encodeInvalid, precision } = this.#settings
+    const { encodeInvalid } = this.#settings
     this.#machine.spend(NUMBER_STEPS)
-    if (Number.isFinite(value)) this.#add(general(value, precision, false))
+    if (Number.isFinite(value)) this.#add(this.#digits(value))
     else if (encodeInvalid === 'null') this.#add('null')
     else if (!encodeInvalid) this.#refuse(value, 'must not be NaN or Inf')
-    else this.#add(general(value, precision, false))
+    else this.#add(this.#digits(value))
+  }
+
+  #digits(value: number): string {
+    const { precision } = this.#settings
+    const whole = Number.isSafeInteger(value) && value > 0 ? String(value) : null
+    if (whole !== null && whole.length <= precision) return whole
+    this.#machine.charge(REAL_TEXT_COST)
+    return general(value, precision, false)
   }
 
   #table(table: LuaTable, depth: number): void {
@@ -138,7 +145,7 @@ export class JsonEncoder {
   #list(table: LuaTable, length: number, depth: number): void {
     for (let i = 1; i <= length; i++) {
       this.#add(i === 1 ? '[' : ',')
-      this.#value(table.get(i), depth)
+      this.#value(this.#machine.rawGet(table, i), depth)
     }
     this.#add(']')
   }
@@ -150,7 +157,7 @@ export class JsonEncoder {
       key = field[0]
       this.#add(before)
       before = ','
-      if (typeof key === 'number') this.#add(`"${general(key, this.#settings.precision, false)}"`)
+      if (typeof key === 'number') this.#add(`"${this.#digits(key)}"`)
       else if (typeof key === 'string') this.#string(key)
       else this.#refuse(key, 'table key must be a number or string')
       this.#add(':')

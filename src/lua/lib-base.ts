@@ -1,10 +1,11 @@
 /** The functions that Lua has outside of any library. */
 import { type Arguments, type LibraryFunction, native } from './arguments.ts'
-import { compileProgram } from './compile-statement.ts'
+import { OBJECT_BYTES } from './budget.ts'
+import { COMPILE_BYTE_COST, compileProgram, TOKEN_BYTES } from './compile-statement.ts'
 import { SyntaxFailure } from './lexer.ts'
 import { type Machine, READONLY, typeName } from './machine.ts'
 import { NUMBER_TEXT_MAX, parseInBase } from './numbers.ts'
-import { isEqual, toNumber } from './operations.ts'
+import { chargeDigits, isEqual, toNumber } from './operations.ts'
 import { LuaTable } from './table.ts'
 import { isTruthy, type LuaError, type LuaValue, type LuaValues } from './values.ts'
 
@@ -13,6 +14,8 @@ const UNPACK_MAX = 8_000
 /** A program that is compiled while another runs counts for these steps, and for each of its bytes. */
 const COMPILE_STEPS = 500
 const COMPILE_BYTE_STEPS = 40
+/** The heap that an empty program or a syntax error takes. */
+const PROGRAM_BYTES = 1_024
 /** A longer name of a program is cut. */
 const CHUNK_NAME_MAX = 40
 
@@ -23,9 +26,9 @@ const next = native('next', (args, machine) => {
   return found ?? undefined
 })
 
-const iterate = native('ipairs_iterator', (args) => {
+const iterate = native('ipairs_iterator', (args, machine) => {
   const index = args.number(2) + 1
-  const value = args.table(1).get(index)
+  const value = machine.rawGet(args.table(1), index)
   return value === undefined ? undefined : [index, value]
 })
 
@@ -36,6 +39,7 @@ function raiseError(args: Arguments, machine: Machine): never {
   const text = typeof value === 'string' || typeof value === 'number' ? machine.text(value) : null
   if (text === null || level <= 0) throw machine.errorOf(value)
   machine.allocate(text.length)
+  machine.hold(3 * OBJECT_BYTES)
   throw machine.errorOf(machine.where(level) + text)
 }
 
@@ -43,7 +47,7 @@ function raiseError(args: Arguments, machine: Machine): never {
 function protectedCall(args: Arguments, machine: Machine): LuaValues {
   const callee = args.any(1)
   return machine.protect<LuaValues>(
-    () => [true, ...machine.call(callee, args.values.slice(1))],
+    () => withStatus(machine, true, machine.call(callee, args.values.slice(1))),
     ({ value }) => {
       const text = value instanceof LuaTable ? value.get('err') : undefined
       return [false, typeof text === 'string' ? text : value]
@@ -54,16 +58,28 @@ function protectedCall(args: Arguments, machine: Machine): LuaValues {
 function handledCall(args: Arguments, machine: Machine): LuaValues {
   const callee = args.any(1)
   const handler = args.at(2)
-  const failed = ({ value }: LuaError): LuaValues => [false, ...machine.call(handler, [value])]
-  return machine.protect<LuaValues>(() => [true, ...machine.call(callee, [])], failed)
+  const failed = ({ value }: LuaError): LuaValues =>
+    withStatus(machine, false, machine.call(handler, [value]))
+  return machine.protect<LuaValues>(() => withStatus(machine, true, machine.call(callee, [])), failed)
+}
+
+function withStatus(machine: Machine, status: boolean, results: LuaValues): LuaValues {
+  machine.copied(2 * results.length)
+  return [status, ...results]
 }
 
 function load(machine: Machine, source: string, chunk: string): LuaValues {
   machine.spend(COMPILE_STEPS + source.length * COMPILE_BYTE_STEPS)
+  machine.charge(source.length * COMPILE_BYTE_COST)
+  // The tree and the closures exist at the same time.
+  machine.borrow(2 * source.length * TOKEN_BYTES)
   try {
-    return [compileProgram(source, chunk)]
+    const { main, heapBytes } = compileProgram(source, chunk, machine.isMetered)
+    machine.hold(heapBytes + PROGRAM_BYTES)
+    return [main]
   } catch (error) {
     if (!(error instanceof SyntaxFailure)) throw error
+    machine.hold(error.message.length + PROGRAM_BYTES)
     return [undefined, error.message]
   }
 }
@@ -117,7 +133,7 @@ const functions: Readonly<Record<string, LibraryFunction>> = {
     const table = args.table(1)
     const key = args.any(2)
     if (typeof key === 'string') machine.compared(key.length)
-    return table.get(key)
+    return machine.rawGet(table, key)
   },
   rawset: (args, machine) => {
     const table = args.table(1)
@@ -149,9 +165,13 @@ const functions: Readonly<Record<string, LibraryFunction>> = {
     if (base < 2 || base > 36) args.bad(2, 'base out of range')
     const text = args.string(1)
     machine.spend(Math.min(text.length, NUMBER_TEXT_MAX) / 2)
+    chargeDigits(machine, text)
     return parseInBase(text, base)
   },
-  tostring: (args, machine) => machine.text(args.any(1)),
+  tostring: (args, machine) => {
+    if (typeof args.at(1) !== 'string') machine.hold(OBJECT_BYTES)
+    return machine.text(args.any(1))
+  },
   type: (args) => typeName(args.any(1)),
   unpack: (args, machine) => {
     const table = args.table(1)
@@ -160,7 +180,10 @@ const functions: Readonly<Record<string, LibraryFunction>> = {
     if (from > to) return []
     if (to - from + 1 >= UNPACK_MAX) machine.raise('too many results to unpack')
     machine.allocate((to - from + 1) * 8)
-    return Array.from({ length: to - from + 1 }, (_, i) => table.get(from + i))
+    machine.copied(to - from + 1)
+    const values: LuaValues = []
+    for (let i = 0; i <= to - from; i++) values.push(machine.rawGet(table, from + i))
+    return values
   },
   xpcall: handledCall,
 }

@@ -1,5 +1,6 @@
 /** The library `bit` of LuaJIT, as Redis brings it: operations on 32-bit integers. */
 import { type Arguments, type LibraryFunction, library } from './arguments.ts'
+import { OBJECT_BYTES } from './budget.ts'
 
 const TWO_32 = 2 ** 32
 
@@ -32,6 +33,7 @@ function swapBytes(bits: number): number {
 
 /** The last |n| hexadecimal digits; capital letters when n is negative. */
 function toHex(args: Arguments): string {
+  args.machine.hold(2 * OBJECT_BYTES)
   const count = args.at(2) === undefined ? 8 : toBits(args, 2)
   const digits = Math.min(Math.abs(count), 8)
   const text = (toBits(args, 1) >>> 0)

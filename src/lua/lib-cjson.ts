@@ -9,6 +9,8 @@ const NULL = new LightUserdata('null')
 const INT_MAX = 2 ** 31 - 1
 /** The default of nesting is the most, too: the JavaScript stack must hold it on every node. */
 const DEPTH_MAX = 1_000
+/** The heap that one copy of the library takes. */
+const LIBRARY_BYTES = 6_144
 
 function only(args: Arguments): void {
   if (args.count !== 1) args.bad(1, 'expected 1 argument')
@@ -56,7 +58,10 @@ function functionsOf(settings: JsonSettings): Readonly<Record<string, LibraryFun
       settings.sparseSafe = bounded(args, 3, 0, INT_MAX) ?? settings.sparseSafe
       return [settings.sparseConvert, settings.sparseRatio, settings.sparseSafe]
     },
-    new: (): LuaValue => cjsonLibrary(),
+    new: (_args, machine): LuaValue => {
+      machine.hold(LIBRARY_BYTES)
+      return cjsonLibrary()
+    },
   }
 }
 

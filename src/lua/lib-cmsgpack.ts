@@ -11,6 +11,11 @@ const WEIGHT = 2
 /** What packing a number of several bytes counts for, and any value that is read. */
 const NUMBER_STEPS = 8
 const VALUE_STEPS = 4
+/** The heap of a key and its value while their table is packed. */
+const FIELD_PAIR_BYTES = 80
+/** In units of the cost meter: the buffer of a packed number, and a view of the input. */
+const NUMBER_COST = 800
+const VIEW_COST = 100
 
 class Packer {
   readonly #machine: Machine
@@ -21,7 +26,7 @@ class Packer {
   }
 
   get text(): string {
-    return this.#parts.join('')
+    return this.#machine.join(this.#parts)
   }
 
   value(value: LuaValue, level = 0): void {
@@ -34,7 +39,7 @@ class Packer {
 
   #add(text: string): void {
     this.#machine.allocate(text.length)
-    this.#parts.push(text)
+    this.#machine.addPart(this.#parts, text)
   }
 
   #byte(byte: number): void {
@@ -44,6 +49,7 @@ class Packer {
   /** A byte that says what follows, and an integer of so many bytes. */
   #sized(kind: number, value: number | bigint, size: number): void {
     this.#machine.spend(NUMBER_STEPS)
+    this.#machine.charge(NUMBER_COST)
     const bytes = Buffer.alloc(1 + size)
     bytes[0] = kind
     let bits = BigInt.asUintN(8 * size, BigInt(value))
@@ -81,6 +87,7 @@ class Packer {
 
   #real(value: number): void {
     this.#machine.spend(NUMBER_STEPS)
+    this.#machine.charge(NUMBER_COST)
     const isShort = Object.is(Math.fround(value), value)
     const bytes = Buffer.alloc(isShort ? 5 : 9)
     bytes[0] = isShort ? 0xca : 0xcb
@@ -95,6 +102,7 @@ class Packer {
     const machine = this.#machine
     for (let field = machine.next(table, undefined); field; field = machine.next(table, field[0])) {
       this.#machine.spend(1)
+      machine.borrow(FIELD_PAIR_BYTES)
       fields.push(field)
       if (field[0] !== fields.length) isList = false
     }
@@ -181,6 +189,7 @@ class Unpacker {
 
   #take(size: number): Buffer {
     if (this.at + size > this.#bytes.length) this.#machine.raise('Missing bytes in input.')
+    this.#machine.charge(VIEW_COST)
     const part = this.#bytes.subarray(this.at, this.at + size)
     this.at += size
     return part
@@ -231,9 +240,13 @@ function unpackFrom(args: Arguments, machine: Machine, limit: number | null, off
   }
   if (offset > text.length) machine.raise(`Start offset ${offset} greater than input length ${text.length}.`)
   machine.work(text.length)
+  machine.borrow(text.length)
   const unpacker = new Unpacker(machine, Buffer.from(text, 'latin1'), offset)
   const found: LuaValue[] = []
-  while (!unpacker.isAtEnd && (limit === null || found.length < limit)) found.push(unpacker.value())
+  while (!unpacker.isAtEnd && (limit === null || found.length < limit)) {
+    machine.copied(2)
+    found.push(unpacker.value())
+  }
   if (limit === null) return found
   return [unpacker.isAtEnd ? -1 : unpacker.at, ...found]
 }

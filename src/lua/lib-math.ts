@@ -24,12 +24,19 @@ import type { LuaValue } from './values.ts'
 /** A function made of many operations. */
 const FUNCTION_STEPS = 10
 const POWER_STEPS = 30
+/** In units of the cost meter: an operation that takes longer the more two exponents differ. */
+const EXPONENT_COST = 600
 
 function unary(run: (x: number) => number): LibraryFunction {
   return (args, machine) => {
     machine.spend(FUNCTION_STEPS)
     return run(args.number(1))
   }
+}
+
+function remainder(args: Arguments, machine: Machine): number {
+  machine.charge(EXPONENT_COST)
+  return args.number(1) % args.number(2)
 }
 
 function extreme(args: Arguments, isBetter: (a: number, b: number) => boolean): number {
@@ -64,17 +71,18 @@ const functions: Readonly<Record<string, LibraryFunction>> = {
   deg: unary((x) => x / (Math.PI / 180)),
   exp: unary(exponentialOf),
   floor: unary(Math.floor),
-  fmod: (args) => args.number(1) % args.number(2),
+  fmod: remainder,
   frexp: (args) => splitExponent(args.number(1)),
   ldexp: (args, machine) => {
     machine.spend(POWER_STEPS)
+    machine.charge(EXPONENT_COST)
     return scaleExponent(args.number(1), args.integer(2))
   },
   log: unary(logarithm),
   log10: unary(logarithm10),
   max: (args) => extreme(args, (a, b) => a > b),
   min: (args) => extreme(args, (a, b) => a < b),
-  mod: (args) => args.number(1) % args.number(2),
+  mod: remainder,
   modf: (args) => {
     const x = args.number(1)
     const whole = Math.trunc(x)

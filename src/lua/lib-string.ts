@@ -13,6 +13,16 @@ const LETTERS = 26
 /** What a letter and its capital differ by. */
 const CASE_BIT = 0x20
 const SPECIALS = /[\^$*+?.([%-]/
+/** A plain search looks for this much of its needle, in this much of the text at a time. V8 is linear only up to 250. */
+const HEAD_BYTES = 128
+const WINDOW_BYTES = 1_024
+/** In units of the cost meter: a byte that a plain search passes, and one that a JavaScript loop or a RegExp visits. */
+const SEARCHED_BYTE_COST = 12
+const SCANNED_BYTE_COST = 3
+/** A string's way into a buffer and back. */
+const BUFFER_COST = 400
+/** The heap that the iterator of gmatch() takes. */
+const ITERATOR_BYTES = 320
 
 function at(position: number, length: number): number {
   return position >= 0 ? position : Math.max(position + length + 1, 0)
@@ -26,9 +36,10 @@ function search(args: Arguments, machine: Machine, isFind: boolean): LuaValue | 
   if (from < 0) from = 0
   if (from > text.length) from = text.length
   const isPlain = args.at(4) !== undefined && args.at(4) !== false
+  machine.charge(pattern.length * SCANNED_BYTE_COST)
   if (isFind && (isPlain || !SPECIALS.test(pattern))) {
     machine.work(text.length - from + pattern.length)
-    const found = text.indexOf(pattern, from)
+    const found = findPlain(machine, text, pattern, from)
     return found < 0 ? undefined : [found + 1, found + pattern.length]
   }
   const matcher = new Matcher(machine, text, pattern)
@@ -41,7 +52,22 @@ function search(args: Arguments, machine: Machine, isFind: boolean): LuaValue | 
   return undefined
 }
 
+/** text.indexOf(needle, from), whose worst case is the product of both lengths, in pieces that are charged. */
+function findPlain(machine: Machine, text: string, needle: string, from: number): number {
+  const head = needle.slice(0, HEAD_BYTES)
+  for (let start = from; start + needle.length <= text.length; start += WINDOW_BYTES) {
+    const window = text.slice(start, start + WINDOW_BYTES + head.length - 1)
+    machine.charge(window.length * SEARCHED_BYTE_COST)
+    for (let found = window.indexOf(head); found >= 0; found = window.indexOf(head, found + 1)) {
+      machine.charge(needle.length * SCANNED_BYTE_COST)
+      if (text.slice(start + found, start + found + needle.length) === needle) return start + found
+    }
+  }
+  return -1
+}
+
 function gmatch(args: Arguments): LuaValue {
+  args.machine.hold(ITERATOR_BYTES)
   const text = args.string(1)
   const pattern = args.string(2)
   let from = 0
@@ -65,6 +91,8 @@ function replacer(args: Arguments, machine: Machine): Replace {
   const by = args.at(3)
   if (typeof by === 'string' || typeof by === 'number') {
     const template = args.string(3)
+    machine.charge(template.length)
+    if (!template.includes('%')) return () => template
     return (matcher, start, end) => expand(machine, template, matcher, start, end)
   }
   if (by instanceof LuaTable)
@@ -76,8 +104,9 @@ function replacer(args: Arguments, machine: Machine): Replace {
 }
 
 function expand(machine: Machine, template: string, matcher: Matcher, start: number, end: number): string {
-  if (!template.includes('%')) return template
   machine.spend(template.length)
+  const mark = machine.borrowedBytes
+  machine.copied(template.length)
   const parts: string[] = []
   for (let i = 0; i < template.length; i++) {
     const char = template[i] as string
@@ -94,6 +123,7 @@ function expand(machine: Machine, template: string, matcher: Matcher, start: num
   }
   const text = parts.join('')
   machine.allocate(text.length)
+  machine.giveBack(mark)
   return text
 }
 
@@ -108,7 +138,7 @@ function gsub(args: Arguments, machine: Machine): LuaValues {
   const add = (part: string): void => {
     length += part.length
     if (length > STRING_MAX) machine.raise('string length overflow')
-    parts.push(part)
+    machine.addPart(parts, part)
   }
   let from = 0
   let count = 0
@@ -148,6 +178,8 @@ function repeat(args: Arguments, machine: Machine): string {
 function swapCase(args: Arguments, machine: Machine, first: string): string {
   const text = args.string(1)
   machine.allocate(text.length)
+  machine.charge(BUFFER_COST + text.length * SCANNED_BYTE_COST)
+  machine.borrow(text.length)
   const bytes = Buffer.from(text, 'latin1')
   const from = first.charCodeAt(0)
   for (let i = 0; i < bytes.length; i++) {
@@ -170,7 +202,9 @@ const functions: Readonly<Record<string, LibraryFunction>> = {
     if (from > to) return []
     if (to - from >= BYTES_MAX) machine.raise('string slice too long')
     machine.spend((to - from) / 2)
-    return Array.from({ length: to - from + 1 }, (_, i) => text.charCodeAt(from - 1 + i))
+    const codes: LuaValues = []
+    for (let i = from - 1; i < to; i++) codes.push(text.charCodeAt(i))
+    return codes
   },
   char: (args, machine) => {
     machine.spend(args.count)
@@ -193,8 +227,13 @@ const functions: Readonly<Record<string, LibraryFunction>> = {
   lower: (args, machine) => swapCase(args, machine, 'A'),
   match: (args, machine) => search(args, machine, false),
   rep: repeat,
-  reverse: (args, machine) =>
-    made(machine, Buffer.from(args.string(1), 'latin1').reverse().toString('latin1')),
+  reverse: (args, machine) => {
+    const text = args.string(1)
+    machine.allocate(text.length)
+    machine.charge(BUFFER_COST + text.length * SCANNED_BYTE_COST)
+    machine.borrow(text.length)
+    return Buffer.from(text, 'latin1').reverse().toString('latin1')
+  },
   sub: (args, machine) => {
     const text = args.string(1)
     const from = Math.max(at(args.integer(2), text.length), 1)

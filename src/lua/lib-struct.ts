@@ -7,6 +7,9 @@ import type { LuaValue, LuaValues } from './values.ts'
 const INTEGER_MAX = 32
 /** What one item counts for besides its bytes. */
 const ITEM_STEPS = 10
+/** In units of the cost meter: an item, and each byte of an integer. */
+const ITEM_COST = 300
+const INTEGER_BYTE_COST = 80
 const ALIGNMENT_MAX = 8
 const SIZES: Readonly<Record<string, number>> = { b: 1, B: 1, h: 2, H: 2, l: 8, L: 8, T: 8, f: 4, d: 8, x: 1 }
 
@@ -45,6 +48,7 @@ class Layout {
 
   #item(option: string, offset: number): Item {
     const size = this.#size(option)
+    this.#args.machine.charge(ITEM_COST + Math.min(size, INTEGER_MAX) * INTEGER_BYTE_COST)
     const to = option === 'c' || size === 0 ? 1 : Math.min(size, this.#alignment)
     const isPadded = option !== 'x' && option !== 's' && to > 1
     return { option, size, padding: isPadded ? (to - (offset % to)) % to : 0, isLittle: this.#isLittle }
@@ -64,6 +68,7 @@ class Layout {
   }
 
   #align(): void {
+    this.#args.machine.charge(INTEGER_BYTE_COST)
     const alignment = this.#number() ?? ALIGNMENT_MAX
     if (alignment <= 0 || (alignment & (alignment - 1)) !== 0) {
       this.#args.machine.raise('alignment is not a power of 2')
@@ -94,9 +99,9 @@ function pack(args: Arguments, machine: Machine): string {
     machine.spend(ITEM_STEPS)
     machine.allocate(text.length)
     length += text.length
-    parts.push(text)
+    machine.addPart(parts, text)
   }
-  return parts.join('')
+  return machine.join(parts)
 }
 
 function packed(args: Arguments, position: number, item: Item): string {
@@ -147,7 +152,9 @@ function unpack(args: Arguments, machine: Machine): LuaValues {
       if (typeof length !== 'number') return machine.raise("format 'c0' needs a previous size")
       size = length
     }
-    if (at + size > data.length || size < 0) args.bad(2, 'data string too short')
+    // A size that is NaN would disable all counting.
+    if (at + size > data.length || size < 0 || (machine.isMetered && Number.isNaN(size)))
+      args.bad(2, 'data string too short')
     if (option === 's') {
       const end = data.indexOf('\0', at)
       if (end < 0) {
@@ -158,6 +165,7 @@ function unpack(args: Arguments, machine: Machine): LuaValues {
     }
     machine.spend(ITEM_STEPS)
     machine.allocate(size)
+    machine.copied(2)
     const value = unpacked(data.slice(at, at + size), item)
     if (option !== 'x') found.push(value)
     at += size

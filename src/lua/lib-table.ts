@@ -13,14 +13,14 @@ function concat(args: Arguments, machine: Machine): string {
   let length = 0
   for (let i = from; i <= to; i++) {
     machine.spend(1)
-    const value = table.get(i)
+    const value = machine.rawGet(table, i)
     if (typeof value !== 'string' && typeof value !== 'number') {
       return machine.raise(`invalid value (${typeName(value)}) at index ${i} in table for 'concat'`)
     }
     const part = machine.text(value)
     length += part.length + separator.length
     if (length > STRING_MAX) machine.raise('string length overflow')
-    parts.push(part)
+    machine.addPart(parts, part)
   }
   machine.allocate(length)
   return parts.join(separator)
@@ -35,7 +35,7 @@ function insert(args: Arguments, machine: Machine): LuaValues {
     const last = Math.max(end, at)
     for (let i = last; i > at; i--) {
       machine.spend(1)
-      machine.rawSet(table, i, table.get(i - 1))
+      machine.rawSet(table, i, machine.rawGet(table, i - 1))
     }
     machine.rawSet(table, at, args.at(3))
   } else machine.raise("wrong number of arguments to 'insert'")
@@ -50,7 +50,7 @@ function remove(args: Arguments, machine: Machine): LuaValues {
   const removed = table.get(at)
   for (let i = at; i < end; i++) {
     machine.spend(1)
-    machine.rawSet(table, i, table.get(i + 1))
+    machine.rawSet(table, i, machine.rawGet(table, i + 1))
   }
   machine.rawSet(table, end, undefined)
   return [removed]
@@ -68,8 +68,9 @@ function sort(args: Arguments, machine: Machine): LuaValues {
     order === undefined
       ? (a: LuaValue, b: LuaValue): boolean => isLess(machine, a, b, false)
       : (a: LuaValue, b: LuaValue): boolean => isTruthy(machine.call(order, [a, b])[0])
-  const values = Array.from({ length: table.length }, (_, i) => table.get(i + 1))
-  machine.allocate(values.length * 16)
+  machine.allocate(table.length * 16)
+  machine.copied(table.length)
+  const values = table.list.slice()
   const sorted = machine.inLibrary(() =>
     mergeSort(values, (a, b) => {
       machine.spend(COMPARE_STEPS)
@@ -116,7 +117,7 @@ const functions: Readonly<Record<string, LibraryFunction>> = {
     const table = args.table(1)
     const run = args.function(2)
     for (let i = 1; i <= table.length; i++) {
-      const found = machine.call(run, [i, table.get(i)])
+      const found = machine.call(run, [i, machine.rawGet(table, i)])
       if (found[0] !== undefined) return found.slice(0, 1)
     }
     return []

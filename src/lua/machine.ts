@@ -1,27 +1,10 @@
-/**
- * One run of a Lua program: what it may still use (steps, memory, depth), its globals, and the operations of the
- * language that look at metatables. All limits are counted, never measured: a program ends at the same place on every
- * node.
- */
+/** One run of a Lua program: its globals, its calls, and the operations of the language that look at metatables. */
+import type { CostMeter } from '../protocol/cost-meter.ts'
+import { Budget, FIELD_BYTES, OBJECT_BYTES, SLOT_BYTES, type StepLimits } from './budget.ts'
 import { numberText } from './numbers.ts'
 import { ScriptRandom } from './random.ts'
-import { LuaTable } from './table.ts'
-import {
-  LightUserdata,
-  LuaError,
-  LuaExhausted,
-  LuaFunction,
-  type LuaValue,
-  type LuaValues,
-} from './values.ts'
-
-/** What a run may use. */
-export interface Budget {
-  /** About one per node of the program's tree that is evaluated, and more for library work by its size. */
-  readonly steps: number
-  /** Bytes of strings and tables made, all together: what became garbage counts too. */
-  readonly bytes: number
-}
+import { LIST_BYTES, LuaTable, NO_NEW_FIELD, TABLE_BYTES } from './table.ts'
+import { LightUserdata, LuaError, LuaFunction, type LuaValue, type LuaValues } from './values.ts'
 
 /**
  * Levels of the JavaScript stack that a run may take, as counted by weights: a call counts the depth of the called
@@ -34,17 +17,13 @@ export const CALL_WEIGHT = 8
 const INDEX_CHAIN_MAX = 100
 /** As Redis says it. */
 export const READONLY = 'Attempt to modify a readonly table'
-/** What a string or table counts for besides its contents. */
-const OBJECT_BYTES = 32
-const FIELD_BYTES = 32
-/** What these count for: a new string or table, a new item or field of a table, an error, the text of a number. */
-const ALLOCATION_STEPS = 2
+/** What these count for: a new item or field of a table, an error, the text of a number. */
 const ITEM_STEPS = 5
 const FIELD_STEPS = 40
 const ERROR_STEPS = 40
 const INTEGER_STEPS = 2
 const REAL_STEPS = 30
-/** Library work: bytes that count for a step. */
+/** Compared bytes that count for a step. */
 const BYTES_PER_STEP = 32
 /** Strings up to this length are compared, and found as keys, for nothing. */
 export const SHORT_STRING = 64
@@ -57,54 +36,34 @@ const FEW_VALUES = 8
 const INTEGER_TEXT_MAX = 1e14
 /** Places without a value that count for a step. */
 const PASSED_PER_STEP = 4
+/** In units of the cost meter: throwing an error, each level of the stack that it unwinds, printing a real number. */
+const THROW_COST = 3_000
+const UNWIND_COST = 400
+export const REAL_TEXT_COST = 4_000
+/** The heap that the pieces of an error message take besides their bytes. */
+const MESSAGE_BYTES = 320
+/** A call from a library function or a metamethod, and each value that is copied from one list to another. */
+const INNER_CALL_COST = 80
+const VALUE_COST = 20
 
-export class Machine {
+export class Machine extends Budget {
   readonly globals = new LuaTable()
   /** Metatable of all strings. */
   stringMetatable: LuaTable | null = null
   /** The name of the program in error texts. */
   readonly chunk: string
   readonly random = new ScriptRandom()
-  steps: number
-  #bytes: number
   #depth = 0
   /** Calls under way: of each the line that it is at; 0 = a library function. */
   level = 0
   readonly lines: number[] = [0]
-  readonly #budget: Budget
 
-  constructor(chunk: string, budget: Budget) {
+  constructor(chunk: string, meter: CostMeter, stepLimits: StepLimits | null) {
+    super(meter, stepLimits)
     this.chunk = chunk
-    this.#budget = budget
-    this.steps = budget.steps
-    this.#bytes = budget.bytes
   }
 
-  // --- The budget ---
-
-  /** Counts `steps`; throws LuaExhausted when there are no more. */
-  spend(steps: number): void {
-    this.steps -= steps
-    if (this.steps < 0) this.outOfSteps()
-  }
-
-  outOfSteps(): never {
-    throw new LuaExhausted(`the script ran for more than ${Math.floor(this.#budget.steps)} steps`)
-  }
-
-  /** Counts bytes that are made, and the work of making them. */
-  allocate(bytes: number): void {
-    this.spend(ALLOCATION_STEPS + bytes / BYTES_PER_STEP)
-    this.#bytes -= bytes + OBJECT_BYTES
-    if (this.#bytes < 0) {
-      throw new LuaExhausted(`the script made more than ${this.#budget.bytes} bytes of strings and tables`)
-    }
-  }
-
-  /** Counts library work on `bytes`. */
-  work(bytes: number): void {
-    this.spend(1 + bytes / BYTES_PER_STEP)
-  }
+  // --- Costs ---
 
   /** Counts a comparison that looks at `length` bytes of strings at most, or the search for a key so long. */
   compared(length: number): void {
@@ -116,15 +75,23 @@ export class Machine {
     if (count > FEW_VALUES) this.spend(count / VALUES_PER_STEP)
   }
 
-  fieldAdded(steps: number): void {
-    this.steps -= steps
-    this.#bytes -= FIELD_BYTES
-    if (this.#bytes < 0) this.allocate(0)
+  /** Charges a copy of a list of values. */
+  copied(count: number): void {
+    this.charge(count * VALUE_COST)
+    this.borrow(count * SLOT_BYTES)
   }
 
   newTable(): LuaTable {
     this.allocate(OBJECT_BYTES)
+    this.hold(TABLE_BYTES)
     return new LuaTable()
+  }
+
+  /** A table with one field that the runtime builds, such as {err = text}. */
+  recordOf(field: string, value: LuaValue): LuaTable {
+    const table = new LuaTable()
+    this.hold(3 * OBJECT_BYTES + TABLE_BYTES + table.set(field, value))
+    return table
   }
 
   /** A table of values 1..n. */
@@ -137,6 +104,7 @@ export class Machine {
   /** Puts values at 1..n of a new table. */
   fillList(table: LuaTable, values: readonly LuaValue[]): void {
     this.allocate(values.length * FIELD_BYTES)
+    if (values.length > 0) this.hold(LIST_BYTES)
     table.setList(values)
   }
 
@@ -169,13 +137,14 @@ export class Machine {
   /** An error of any value, to be thrown. */
   errorOf(value: LuaValue): LuaError {
     this.spend(ERROR_STEPS)
-    return new LuaError(value, this.line)
+    return this.#error(value)
   }
 
   /** Raises an error with the place of the running function in front. */
   raise(message: string): never {
     this.spend(ERROR_STEPS + message.length)
-    throw new LuaError(this.where() + message, this.line)
+    this.hold(message.length + MESSAGE_BYTES)
+    throw this.#error(this.where() + message)
   }
 
   /** The same in `line`. */
@@ -191,7 +160,12 @@ export class Machine {
   /** Raises an error that has no place in front: one of the language itself, met inside a library function. */
   raiseInLibrary(message: string): never {
     this.allocate(message.length)
-    throw new LuaError(message, this.line)
+    throw this.#error(message)
+  }
+
+  #error(value: LuaValue): LuaError {
+    this.charge(THROW_COST)
+    return new LuaError(value, this.line)
   }
 
   // --- Calls ---
@@ -206,6 +180,7 @@ export class Machine {
 
   /** Calls a value from a library function: the level of the library function is between. */
   call(callee: LuaValue, args: LuaValues): LuaValues {
+    this.charge(INNER_CALL_COST)
     this.enter(CALL_WEIGHT)
     this.lines[++this.level] = 0
     const found = this.invoke(callee, args, 'value')
@@ -217,25 +192,42 @@ export class Machine {
   /** Calls a value; `what` names it in the error text. */
   invoke(callee: LuaValue, args: LuaValues, what: string): LuaValues {
     this.handedOn(args.length)
-    if (callee instanceof LuaFunction) return callee.call(this, args)
+    if (callee instanceof LuaFunction) {
+      const mark = this.borrowedBytes
+      if (args.length > FEW_VALUES) this.copied(args.length)
+      const results = callee.call(this, args)
+      if (this.borrowedBytes !== mark) this.giveBack(mark)
+      return results
+    }
     const handler = this.metamethod(callee, '__call')
     if (!(handler instanceof LuaFunction)) return this.raise(`attempt to call ${described(what, callee)}`)
-    return handler.call(this, [callee, ...args])
+    const mark = this.borrowedBytes
+    this.copied(2 * args.length + FEW_VALUES)
+    const results = handler.call(this, [callee, ...args])
+    this.giveBack(mark)
+    return results
   }
 
   /** Runs `attempt` as pcall() does: the state of calls is as before when it fails. */
   protect<T>(attempt: () => T, failed: (error: LuaError) => T): T {
-    const { level } = this
+    const { level, borrowedBytes } = this
     const depth = this.#depth
     try {
       return attempt()
     } catch (error) {
       // What a run has used up, and what the engine throws for its own reasons, is not the program's to catch.
       if (!(error instanceof LuaError)) throw error
+      this.unwind(depth)
+      this.giveBack(borrowedBytes)
       this.level = level
-      this.#depth = depth
       return failed(error)
     }
+  }
+
+  /** An error has unwound the stack to `depth`. */
+  unwind(depth = 0): void {
+    this.charge((this.#depth - depth) * UNWIND_COST)
+    this.#depth = depth
   }
 
   // --- Metatables ---
@@ -256,7 +248,7 @@ export class Machine {
     for (let i = 0; i < INDEX_CHAIN_MAX; i++) {
       let handler: LuaValue
       if (at instanceof LuaTable) {
-        const value = at.get(key)
+        const value = this.rawGet(at, key)
         if (value !== undefined || at.metatable === null) return value
         handler = at.metatable.get('__index')
         if (handler === undefined) return undefined
@@ -278,7 +270,7 @@ export class Machine {
       let handler: LuaValue
       if (at instanceof LuaTable) {
         const { metatable } = at
-        if (metatable === null || at.get(key) !== undefined) return this.rawSet(at, key, value)
+        if (metatable === null || this.rawGet(at, key) !== undefined) return this.rawSet(at, key, value)
         handler = metatable.get('__newindex')
         if (handler === undefined) return this.rawSet(at, key, value)
       } else {
@@ -295,16 +287,26 @@ export class Machine {
     this.raise('loop in settable')
   }
 
+  rawGet(table: LuaTable, key: LuaValue): LuaValue {
+    this.charge(table.lookupCost(key))
+    return table.get(key)
+  }
+
   rawSet(table: LuaTable, key: LuaValue, value: LuaValue): void {
     if (table.isReadonly) this.raise(READONLY)
     if (key === undefined) this.raise('table index is nil')
     if (Number.isNaN(key)) this.raise('table index is NaN')
     if (typeof key === 'string') this.compared(key.length)
-    if (table.set(key, value)) this.fieldAdded(typeof key === 'number' ? ITEM_STEPS : FIELD_STEPS)
+    this.charge(2 * table.lookupCost(key))
+    const addedBytes = table.set(key, value)
+    if (addedBytes === NO_NEW_FIELD) return
+    this.addField(typeof key === 'number' ? ITEM_STEPS : FIELD_STEPS)
+    this.hold(addedBytes)
   }
 
   /** The field of `table` behind `key`, as LuaTable has it. */
   next(table: LuaTable, key: LuaValue): [key: LuaValue, value: LuaValue] | null | undefined {
+    this.charge(INNER_CALL_COST + 2 * table.lookupCost(key))
     const found = table.next(key)
     if (table.passed > 0) this.spend(table.passed / PASSED_PER_STEP)
     if (typeof key === 'string') this.compared(key.length)
@@ -315,6 +317,7 @@ export class Machine {
   numberText(value: number): string {
     const isShort = Number.isInteger(value) && Math.abs(value) < INTEGER_TEXT_MAX
     this.spend(isShort ? INTEGER_STEPS : REAL_STEPS)
+    this.charge(isShort ? 2 * INNER_CALL_COST : REAL_TEXT_COST)
     return numberText(value)
   }
 

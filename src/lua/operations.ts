@@ -17,6 +17,8 @@ const EVENTS: Readonly<Record<Arithmetic, string>> = {
 }
 /** What reading a number counts for besides its digits. */
 const PARSE_STEPS = 4
+/** In units of the cost meter. */
+const DIGIT_COST = 40
 /** A longer string cannot be made, whatever memory is left. */
 export const STRING_MAX = 128 * 1024 * 1024
 
@@ -25,7 +27,13 @@ export function toNumber(machine: Machine, value: LuaValue): number | undefined 
   if (typeof value === 'number') return value
   if (typeof value !== 'string') return undefined
   machine.spend(PARSE_STEPS + Math.min(value.length, NUMBER_TEXT_MAX) / 2)
+  chargeDigits(machine, value)
   return parseNumber(value)
+}
+
+/** Charges reading a number digit by digit, as for any base but ten. */
+export function chargeDigits(machine: Machine, text: string): void {
+  machine.charge(Math.min(text.length, NUMBER_TEXT_MAX) * DIGIT_COST)
 }
 
 /** a % b with the sign of b, computed as Lua 5.1 does: 2.5 % 0.1 is 0 there. */

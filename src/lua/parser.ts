@@ -4,14 +4,19 @@ import { ExpressionParser } from './parse-expression.ts'
 import { FunctionScope } from './scope.ts'
 import { Tokens } from './tokens.ts'
 
-/** The function that a program is. Throws SyntaxFailure; `chunk` is the program's name in error texts. */
-export function parseProgram(source: string, chunk: string): FunctionBody {
-  const tokens = new Tokens(source, chunk)
+/** The function that a program is, and its size as Tokens counts it. Throws SyntaxFailure. */
+export function parseProgram(
+  source: string,
+  chunk: string,
+  strict: boolean,
+): { body: FunctionBody; size: number } {
+  const tokens = new Tokens(source, chunk, strict)
   tokens.scope.isVariadic = true
   const body = new StatementParser(tokens).block()
   if (tokens.token.kind !== 'end') tokens.fail("'<eof>' expected")
   const { slotCount } = tokens.scope
-  return { line: 0, parameters: [], isVariadic: true, upvalues: [], slotCount, body }
+  const main = { line: 0, parameters: [], isVariadic: true, upvalues: [], slotCount, body }
+  return { body: main, size: tokens.size }
 }
 
 class StatementParser {
@@ -225,8 +230,10 @@ class StatementParser {
     const parameters = this.#parameters(hasSelf)
     const body = this.block()
     tokens.expectClose('end', 'function', line)
+    scope.close(0)
     tokens.scope = outer
     const { isVariadic, upvalues, slotCount } = scope
+    tokens.size += upvalues.length
     return { line, parameters, isVariadic, upvalues, slotCount, body }
   }
 

@@ -9,6 +9,9 @@ const CAPTURES_MAX = 32
 const DEPTH_MAX = 200
 /** What one step of a match counts for. */
 const STEP = 4
+/** In units of the cost meter: a byte of a set, beyond its steps, and building the list of captures. */
+const SET_BYTE_COST = 4
+const CAPTURES_COST = 400
 const CAPTURE_OPEN = -1
 const CAPTURE_POSITION = -2
 
@@ -89,6 +92,7 @@ export class Matcher {
   /** What the match from `start` to `end` captured: all of it when the pattern captures nothing and `whole` is set. */
   captures(start: number, end: number, whole: boolean): LuaValue[] {
     const count = this.#level === 0 && whole ? 1 : this.#level
+    this.#machine.charge(CAPTURES_COST)
     return Array.from({ length: count }, (_, i) => this.capture(i, start, end))
   }
 
@@ -114,11 +118,9 @@ export class Matcher {
 
   #match(from: number, at: number): number {
     if (++this.#depth > DEPTH_MAX) this.#machine.raise('pattern too complex')
-    try {
-      return this.#matchHere(from, at)
-    } finally {
-      this.#depth--
-    }
+    const end = this.#matchHere(from, at)
+    this.#depth--
+    return end
   }
 
   /** Goes along while there is but one way; where there are several, each is tried one level deeper. */
@@ -200,8 +202,7 @@ export class Matcher {
   /** As often as possible, then less often. */
   #mostFirst(from: number, at: number, end: number): number {
     let count = 0
-    while (this.#isOne(from + count, at, end)) count++
-    this.#machine.spend(STEP * count)
+    for (; this.#isOne(from + count, at, end); count++) this.#machine.spend(STEP)
     for (; count >= 0; count--) {
       const found = this.#match(from + count, end + 1)
       if (found >= 0) return found
@@ -248,7 +249,7 @@ export class Matcher {
     const start = this.#starts[index] as number
     const captured = this.#text.slice(start, start + Math.max(this.#lengths[index] as number, 0))
     this.#machine.work(captured.length)
-    return this.#text.startsWith(captured, from) ? from + captured.length : -1
+    return this.#text.slice(from, from + captured.length) === captured ? from + captured.length : -1
   }
 
   /** Behind the single character or class at `at`. */
@@ -286,6 +287,7 @@ export class Matcher {
     const isNegated = pattern.charCodeAt(at) === CARET
     if (isNegated) at++
     this.#machine.spend((close - at) / 8)
+    this.#machine.charge((close - at) * SET_BYTE_COST)
     for (; at < close; at++) {
       const wanted = pattern.charCodeAt(at)
       if (wanted === ESCAPE) {

@@ -12,6 +12,13 @@ export type Resolved =
 
 const GLOBAL: Resolved = { kind: 'global' }
 
+/** A visible local variable, and the one of the same name that it hides. */
+interface Binding {
+  readonly local: Local
+  readonly owner: FunctionScope
+  readonly hidden: Binding | undefined
+}
+
 /** One function under construction. */
 export class FunctionScope {
   readonly parent: FunctionScope | null
@@ -21,11 +28,17 @@ export class FunctionScope {
   /** Loops around the statement being parsed. */
   loops = 0
   readonly upvalues: Upvalue[] = []
-  readonly #active: Local[] = []
+  /** This function if it has too many upvalues; else one around it that the last name gave too many. */
+  overfull: FunctionScope | null = null
+  readonly #active: Binding[] = []
+  /** Shared by all functions of a program, so that resolving a name takes constant time. */
+  readonly #visible: Map<string, Binding>
+  readonly #upvalueIndexes = new Map<Local, number>()
 
   constructor(parent: FunctionScope | null, line: number) {
     this.parent = parent
     this.line = line
+    this.#visible = parent === null ? new Map() : parent.#visible
   }
 
   get activeCount(): number {
@@ -35,45 +48,40 @@ export class FunctionScope {
   /** Makes a name visible from here on, in the next free slot. */
   declare(name: string): Local {
     const local: Local = { name, slot: this.#active.length, isCaptured: false }
-    this.#active.push(local)
+    const binding = { local, owner: this, hidden: this.#visible.get(name) }
+    this.#visible.set(name, binding)
+    this.#active.push(binding)
     if (this.#active.length > this.slotCount) this.slotCount = this.#active.length
     return local
   }
 
   /** A block ends: names declared since there were `count` are gone. */
   close(count: number): void {
-    this.#active.length = count
+    for (const { local, hidden } of this.#active.splice(count).reverse()) {
+      if (hidden === undefined) this.#visible.delete(local.name)
+      else this.#visible.set(local.name, hidden)
+    }
   }
 
   resolve(name: string): Resolved {
-    const local = this.#find(name)
-    if (local !== null) return { kind: 'local', local }
-    const index = this.#upvalue(name)
-    return index < 0 ? GLOBAL : { kind: 'upvalue', index }
+    const binding = this.#visible.get(name)
+    if (binding === undefined) return GLOBAL
+    if (binding.owner === this) return { kind: 'local', local: binding.local }
+    return { kind: 'upvalue', index: this.#upvalue(binding) }
   }
 
-  #find(name: string): Local | null {
-    for (let i = this.#active.length - 1; i >= 0; i--) {
-      const local = this.#active[i] as Local
-      if (local.name === name) return local
-    }
-    return null
-  }
-
-  /** The place among this function's upvalues, added when it is new; -1 for a global. */
-  #upvalue(name: string): number {
-    const { parent } = this
-    if (parent === null) return -1
-    const found = parent.resolve(name)
-    if (found.kind === 'global') return -1
-    const isLocal = found.kind === 'local'
-    if (isLocal) found.local.isCaptured = true
-    const index = isLocal ? found.local.slot : found.index
-    const known = this.upvalues.findIndex(
-      (upvalue) => upvalue.name === name && upvalue.isLocal === isLocal && upvalue.index === index,
-    )
-    if (known >= 0) return known
-    this.upvalues.push({ name, isLocal, index })
+  /** The index among this function's upvalues of a variable of an enclosing function; added if it is new. */
+  #upvalue(binding: Binding): number {
+    const { local, owner } = binding
+    const known = this.#upvalueIndexes.get(local)
+    if (known !== undefined) return known
+    const parent = this.parent as FunctionScope
+    const isLocal = owner === parent
+    local.isCaptured = true
+    const index = isLocal ? local.slot : parent.#upvalue(binding)
+    this.#upvalueIndexes.set(local, this.upvalues.length)
+    this.upvalues.push({ name: local.name, isLocal, index })
+    this.overfull = this.upvalues.length > UPVALUES_MAX ? this : parent.overfull
     return this.upvalues.length - 1
   }
 }

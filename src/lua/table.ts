@@ -3,17 +3,43 @@
  * keys in the order in which they were first set: the same on every node. A key that was cleared keeps its place until
  * the table makes room, so that programs may clear fields while they traverse.
  */
+import { HASHED_LENGTH_MAX } from '../lib/map-key.ts'
 import type { LuaValue } from './values.ts'
 
 /** Cleared keys are swept once there are more than this, and more than half of all. */
 const CLEARED_KEPT = 8
+/** Shared by all tables without fields, and never changed. */
+const NONE: LuaValue[] = []
+
+/** Heap bytes beyond those that Budget counts for each object and entry: of a table, of its list, of its index. */
+export const TABLE_BYTES = 72
+export const LIST_BYTES = 128
+const INDEX_BYTES = 480
+const INDEXED_FIELD_BYTES = 128
+/** What set() returns if it added no field. */
+export const NO_NEW_FIELD = -1
+
+/** A lookup may compare a key longer than HASHED_LENGTH_MAX with all others of that kind, at this speed. */
+const COMPARED_BYTES_PER_UNIT = 8
+/** A larger index does not stay in the CPU's caches. */
+const CACHED_FIELDS = 4_096
+/** In units of the cost meter. */
+const CACHE_MISS_COST = 400
+const INTEGER_KEY_COST = 200
+const REAL_KEY_COST = 800
+/** Digits of the largest array index. */
+const INDEX_DIGITS = 10
 
 export class LuaTable {
   /** Values of 1..n; the last one is never nil. */
   readonly list: LuaValue[] = []
   #index: Map<LuaValue, number> | null = null
-  #keys: LuaValue[] = []
-  #values: LuaValue[] = []
+  #keys = NONE
+  #values = NONE
+  /** Whether a number was ever a key outside the list. */
+  #hasNumberFields = false
+  /** Total length of the keys that V8 does not hash. */
+  #longKeyBytes = 0
   /** Places among the keys that hold nil. */
   #cleared = 0
   /** Places without a value that the last next() passed by: what it cost. */
@@ -33,27 +59,36 @@ export class LuaTable {
   }
 
   get(key: LuaValue): LuaValue {
-    if (typeof key === 'number') {
+    if (typeof key === 'number' && this.#isInList(key)) {
       const value = this.list[key - 1]
-      if (value !== undefined || this.#index === null) return value
+      if (value !== undefined) return value
     }
-    if (this.#index === null) return undefined
-    const at = this.#index.get(key)
+    const at = this.#find(key)
     return at === undefined ? undefined : this.#values[at]
   }
 
-  /** Without metamethods. `key` is neither nil nor NaN; true when a field was added. */
-  set(key: LuaValue, value: LuaValue): boolean {
-    const { list } = this
+  /** What looking up `key` costs beyond a step, in units of the cost meter. */
+  lookupCost(key: LuaValue): number {
+    if (this.#index === null) return 0
+    const base = this.#keys.length > CACHED_FIELDS ? CACHE_MISS_COST : 0
     if (typeof key === 'number') {
-      if (key >= 1 && key <= list.length && Number.isInteger(key)) {
-        list[key - 1] = value
-        if (value === undefined && key === list.length) this.#trim()
-        return false
-      }
-      if (key === list.length + 1) return this.#append(key, value)
+      if (!this.#hasNumberFields) return 0
+      return base + ((key | 0) === key ? INTEGER_KEY_COST : REAL_KEY_COST)
     }
-    return this.#setField(key, value)
+    if (typeof key !== 'string') return base
+    if (key.length > HASHED_LENGTH_MAX) return base + this.#longKeyBytes / COMPARED_BYTES_PER_UNIT
+    return base + (mayBeIndex(key) ? INTEGER_KEY_COST : key.length)
+  }
+
+  /** Without metamethods. `key` is neither nil nor NaN. Returns the heap bytes of a new field, or NO_NEW_FIELD. */
+  set(key: LuaValue, value: LuaValue): number {
+    const { list } = this
+    if (typeof key === 'number' && this.#isInList(key)) {
+      list[key - 1] = value
+      if (value === undefined && key === list.length) this.#trim()
+      return NO_NEW_FIELD
+    }
+    return key === list.length + 1 ? this.#append(list.length + 1, value) : this.#setField(key, value)
   }
 
   /** The values of a table constructor take the places 1..n: nil inside is kept as a hole. */
@@ -70,10 +105,10 @@ export class LuaTable {
   next(key: LuaValue): [key: LuaValue, value: LuaValue] | null | undefined {
     this.passed = 0
     let at = -1
-    if (typeof key === 'number' && Number.isInteger(key) && key >= 1 && this.#index?.has(key) !== true) {
+    if (typeof key === 'number' && Number.isInteger(key) && key >= 1 && this.#find(key) === undefined) {
       at = key - 1
     } else if (key !== undefined) {
-      const place = this.#index?.get(key)
+      const place = this.#find(key)
       return place === undefined ? undefined : this.#nextField(place + 1)
     }
     for (let i = at + 1; i < this.list.length; i++) {
@@ -81,6 +116,16 @@ export class LuaTable {
       this.passed++
     }
     return this.#nextField(0)
+  }
+
+  #isInList(key: number): boolean {
+    return key >= 1 && key <= this.list.length && Number.isInteger(key)
+  }
+
+  /** The position of `key` among the fields. */
+  #find(key: LuaValue): number | undefined {
+    if (typeof key === 'number' && !this.#hasNumberFields) return undefined
+    return this.#index?.get(indexKey(key))
   }
 
   #nextField(from: number): [LuaValue, LuaValue] | null {
@@ -91,28 +136,28 @@ export class LuaTable {
     return null
   }
 
-  #append(key: number, value: LuaValue): boolean {
+  #append(key: number, value: LuaValue): number {
     if (value === undefined) return this.#setField(key, undefined)
     this.#forgetField(key)
     this.list.push(value)
     if (this.#index !== null) this.#pullFields()
-    return true
+    return key === 1 ? LIST_BYTES : 0
   }
 
   /** A key that the list holds has no place among the fields, not even a cleared one: traversal goes by it. */
   #forgetField(key: number): void {
-    const at = this.#index?.get(key)
+    const at = this.#find(key)
     if (at === undefined) return
     if (this.#values[at] !== undefined) this.#cleared++
     this.#values[at] = undefined
-    this.#index?.delete(key)
+    this.#index?.delete(indexKey(key))
   }
 
   /** Fields that follow the list now become part of it. */
   #pullFields(): void {
     for (;;) {
       const key = this.list.length + 1
-      const at = this.#index?.get(key)
+      const at = this.#find(key)
       const value = at === undefined ? undefined : this.#values[at]
       if (at === undefined || value === undefined) return
       this.#forgetField(key)
@@ -125,22 +170,29 @@ export class LuaTable {
     while (list.length > 0 && list[list.length - 1] === undefined) list.pop()
   }
 
-  #setField(key: LuaValue, value: LuaValue): boolean {
-    const at = this.#index?.get(key)
+  #setField(key: LuaValue, value: LuaValue): number {
+    const at = this.#find(key)
     if (at !== undefined) {
       const before = this.#values[at]
       this.#values[at] = value
       if (before === undefined && value !== undefined) this.#cleared--
       else if (before !== undefined && value === undefined) this.#cleared++
-      return false
+      return NO_NEW_FIELD
     }
-    if (value === undefined) return false
+    if (value === undefined) return NO_NEW_FIELD
     if (this.#cleared > CLEARED_KEPT && this.#cleared * 2 > this.#keys.length) this.#compact()
-    this.#index ??= new Map()
-    this.#index.set(key, this.#keys.length)
+    if (typeof key === 'number') this.#hasNumberFields = true
+    if (typeof key === 'string' && key.length > HASHED_LENGTH_MAX) this.#longKeyBytes += key.length
+    const isFirst = this.#index === null
+    if (this.#index === null) {
+      this.#index = new Map()
+      this.#keys = []
+      this.#values = []
+    }
+    this.#index.set(indexKey(key), this.#keys.length)
     this.#keys.push(key)
     this.#values.push(value)
-    return true
+    return INDEXED_FIELD_BYTES + (isFirst ? INDEX_BYTES : 0)
   }
 
   #compact(): void {
@@ -150,7 +202,7 @@ export class LuaTable {
     for (let at = 0; at < this.#keys.length; at++) {
       const value = this.#values[at]
       if (value === undefined) continue
-      this.#index.set(this.#keys[at], keys.length)
+      this.#index.set(indexKey(this.#keys[at]), keys.length)
       keys.push(this.#keys[at])
       values.push(value)
     }
@@ -158,4 +210,19 @@ export class LuaTable {
     this.#values = values
     this.#cleared = 0
   }
+}
+
+/**
+ * V8 hashes numbers, and strings that are array indexes, without a random seed: a program could choose keys that all
+ * collide. The index holds them as other strings, behind a character that no Lua string has.
+ */
+function indexKey(key: LuaValue): LuaValue {
+  if (typeof key === 'number') return `\u0100${key}`
+  return typeof key === 'string' && mayBeIndex(key) ? `\u0101${key}` : key
+}
+
+function mayBeIndex(key: string): boolean {
+  if (key.length === 0 || key.length > INDEX_DIGITS) return false
+  const first = key.charCodeAt(0)
+  return first >= 0x30 && first <= 0x39
 }

@@ -16,9 +16,13 @@ export class Tokens {
   scope = new FunctionScope(null, 0)
   /** Steps of the block being parsed so far. */
   cost = 0
+  /** Tokens, escape sequences and upvalues so far: what the compiled program's memory grows with. */
+  size = 0
   #nesting = 0
+  readonly #strict: boolean
 
-  constructor(source: string, chunk: string) {
+  constructor(source: string, chunk: string, strict: boolean) {
+    this.#strict = strict
     this.#lexer = new Lexer(source, chunk)
     this.token = this.#lexer.next()
   }
@@ -27,6 +31,7 @@ export class Tokens {
   advance(): Token {
     const taken = this.token
     this.lastLine = taken.line
+    this.size += 1 + taken.raw.length - Math.min(taken.text.length, taken.raw.length)
     this.token = this.#ahead ?? this.#lexer.next()
     this.#ahead = null
     return taken
@@ -87,12 +92,15 @@ export class Tokens {
     return this.scope.declare(name)
   }
 
+  /** Older cluster versions check the innermost function only, although a name is an upvalue of those around it, too. */
   checkUpvalues(): void {
-    if (this.scope.upvalues.length > UPVALUES_MAX) this.tooMany(UPVALUES_MAX, 'upvalues')
+    const { overfull } = this.scope
+    if (overfull !== null && (this.#strict || overfull === this.scope)) {
+      this.tooMany(UPVALUES_MAX, 'upvalues', overfull)
+    }
   }
 
-  tooMany(limit: number, what: string): never {
-    const { line } = this.scope
+  tooMany(limit: number, what: string, { line } = this.scope): never {
     const which = line === 0 ? 'main function' : `function at line ${line}`
     return this.#lexer.fail(`${which} has more than ${limit} ${what}`, null, this.lastLine)
   }

@@ -47,7 +47,7 @@ export class LuaError {
   }
 }
 
-/** A program used up what it was given (steps, memory): it ends, and cannot catch this. */
+/** Ends a program at a limit other than the cost meter's. The program cannot catch it. */
 export class LuaExhausted extends Error {}
 
 export function isTruthy(value: LuaValue): boolean {

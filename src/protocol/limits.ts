@@ -117,14 +117,6 @@ export const limits = {
   /** Scripts that EVALSHA knows, and what they take, in bytes (the one stored first goes first). */
   scripts: 4_096,
   scriptCacheBytes: 64 * MiB,
-  /** Steps that the scripts of one command may run, about one per operation; beyond it all ends without effect. */
-  scriptSteps: 4_000_000,
-  /** The same for calls of commands, by how many there are and their words: 20 000 jobs of a queue go in one script. */
-  scriptCallSteps: 24_000_000,
-  /** Strings and tables that a script may make, in bytes, all together. */
-  scriptMemoryBytes: 96 * MiB,
-  /** Records that the commands of a script may look at, in bytes, each time counted. */
-  scriptReadBytes: 1024 * MiB,
   /** The reply of a script, in bytes. */
   scriptReplyBytes: 64 * MiB,
   /** LCS: cells of its table, the product of both lengths, each plus one. */

@@ -1,10 +1,13 @@
 /**
  * What scripts can do counts for about the time it takes: each of these does one thing a few hundred times, and must
- * be ended by its budget. Where the work were not counted, it would go through to its end.
+ * be ended by the cost meter, and by the limits of the cluster version before it. Where the work were not counted, it would go through to its end.
  */
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
+import { STEP_COST } from '../../lua/budget.ts'
+import { withCostLimit } from '../../testing/cost/script-meter.ts'
 import { EngineClient } from '../../testing/engine/engine-client.ts'
+import { COST_METER_LEVEL } from '../level.ts'
 
 const TIMES = 600
 const MEGABYTE = "string.rep('x', 1000000)"
@@ -63,19 +66,51 @@ const WORK: Readonly<Record<string, readonly [prepare: string, work: string]>> =
   SETRANGE: ['', "redis.call('setrange', 'k', 1000000, 'x') redis.call('del', 'k')"],
 }
 
+function legacyClient(): EngineClient {
+  return new EngineClient(undefined, undefined, COST_METER_LEVEL - 1)
+}
+
 describe('R20: what a script does is counted', () => {
   for (const [name, [prepare, work]] of Object.entries(WORK)) {
     test(name, () => {
       const script = `${prepare} for times = 1, ${TIMES} do ${work} end return 'not counted'`
       assert.match(
-        new EngineClient().run('EVAL', script, 0),
+        legacyClient().run('EVAL', script, 0),
         /^-ERR the script (ran for more than|made more than|'s commands read more than)/,
       )
+      const reply = withCostLimit(3_000_000 * STEP_COST, () => new EngineClient().run('EVAL', script, 0))
+      assert.match(reply, /^-ERR .*needs more than/)
     })
   }
+})
+
+describe('R7: before the cost meter', () => {
+  test('a script takes exactly as many steps as in the released version', () => {
+    const script = `
+      local t = {1, 2.5, 'x', a = {}} for i = 1, 99 do t[#t + 1] = ('%5.2f'):format(i) .. i end
+      redis.call('set', 'k', cjson.encode(cmsgpack.unpack(cmsgpack.pack(t))))
+      table.sort(t, function(a, b) return tostring(a) < tostring(b) end) pcall(error, 'x')
+      return {t, table.concat(t):gsub('%d+', '%0%0'), struct.pack('i3', 7), cjson.decode(redis.call('get', 'k'))}`
+    const reply = legacyClient().transaction([
+      ['EVAL', script, 0],
+      ['EVAL', "string.rep('x', 1.3e8)", 0],
+    ])
+    assert.match(reply, /^-ERR the script ran for more than 3963342 steps; nothing that it did was kept/)
+  })
+
+  test('memory and the bytes that commands read have limits of their own', () => {
+    const client = legacyClient()
+    const run = (script: string): string => client.run('EVAL', script, 0)
+    assert.match(
+      run("while true do string.rep('x', 2^20) end"),
+      /^-ERR the script made more than 100663296 bytes/,
+    )
+    run("redis.call('set', 'large', string.rep('x', 2^23))")
+    assert.match(run("while true do redis.call('strlen', 'large') end"), /read more than 1073741824 bytes/)
+  })
 
   test('calls of commands have steps of their own: a queue of 20 000 jobs can go in one script', () => {
-    const client = new EngineClient()
+    const client = legacyClient()
     const remove = "redis.call('hget', i, 'a') redis.call('hget', i, 'b') redis.call('del', i, 1, 2, 3, 4, 5)"
     assert.equal(client.run('EVAL', `for i = 1, 20000 do ${remove} end return 'all'`, 0), '$3\r\nall\r\n')
     assert.match(
@@ -85,7 +120,7 @@ describe('R20: what a script does is counted', () => {
   })
 
   test('a reply of many small values, and one that is nested deeply', () => {
-    const client = new EngineClient()
+    const client = legacyClient()
     const many =
       'local a = {} for i = 1, 9000 do a[i] = 1 end local b = {} for i = 1, 900 do b[i] = a end return b'
     assert.match(client.run('EVAL', many, 0), /^-ERR the script ran for more than/)
@@ -94,7 +129,7 @@ describe('R20: what a script does is counted', () => {
   })
 
   test('texts that only grow when they are marked end by the budget, not with the process', () => {
-    const client = new EngineClient()
+    const client = legacyClient()
     for (const made of ['cjson.encode(s)', "string.format('%q', s)"]) {
       const script = `local s = string.rep('\\1\\0', 30000000) return #${made}`
       assert.match(client.run('EVAL', script, 0), /^-ERR the script (ran for more than|made more than)/)
@@ -102,7 +137,7 @@ describe('R20: what a script does is counted', () => {
   })
 
   test('scripts of one transaction share the steps, and nothing of it stays when they are used up', () => {
-    const client = new EngineClient()
+    const client = legacyClient()
     const part = "redis.call('incr', 'k') for i = 1, 500000 do end return 1"
     assert.equal(client.run('EVAL', part, 0), ':1\r\n')
     const reply = client.transaction(Array.from({ length: 10 }, () => ['EVAL', part, 0]))
@@ -114,8 +149,8 @@ describe('R20: what a script does is counted', () => {
 test('R20: MGET and transactions whose replies would be too large are refused before they are made', () => {
   const client = new EngineClient()
   client.run('SET', 'k', Buffer.alloc(8_000_000))
-  assert.match(client.run('MGET', ...Array.from({ length: 500 }, () => 'k')), /^-ERR .*exceeds/)
+  assert.match(client.run('MGET', ...Array.from({ length: 500 }, () => 'k')), /^-ERR .*MiB of memory/)
   const gets = Array.from({ length: 50 }, () => ['GET', 'k'])
-  assert.match(client.transaction([['SET', 'other', 1], ...gets]), /^-ERR .*exceed/)
+  assert.match(client.transaction([['SET', 'other', 1], ...gets]), /^-ERR .*MiB of memory/)
   assert.equal(client.run('GET', 'other'), '$-1\r\n')
 })

@@ -4,10 +4,11 @@
  */
 
 import type { Arguments } from '../../lua/arguments.ts'
+import { REAL_TEXT_COST } from '../../lua/machine.ts'
 import { LuaTable } from '../../lua/table.ts'
 import type { LuaValue } from '../../lua/values.ts'
 import type { CommandSpec } from '../../protocol/commands.ts'
-import { arrayReply, bulkReply, NULL_REPLY, OK_REPLY, PONG_REPLY, textReply } from '../../protocol/reply.ts'
+import { arrayReply, bulkReply, OK_REPLY, PONG_REPLY, textReply } from '../../protocol/reply.ts'
 import { denialText } from '../accounts/acl/denial.ts'
 import { databaseOf } from '../commands/arguments.ts'
 import { checkCommand, hasArity } from '../commands/check-command.ts'
@@ -19,10 +20,11 @@ import { valueOfReply } from './from-reply.ts'
 import { argumentText } from './number-text.ts'
 import type { ScriptRun } from './script-run.ts'
 
-/** What a call counts for besides its bytes: about its time, in steps of the language. */
-const CALL_STEPS = 250
-/** What each of its words counts for: most commands of many words do something for each. */
-const WORD_STEPS = 25
+/** In units of the cost meter: finding and checking the command, and converting each of its words. */
+const CALL_COST = 900
+const WORD_COST = 200
+/** The heap that a word takes besides its bytes. */
+const WORD_BYTES = 128
 /** No command has a longer name. */
 const NAME_MAX = 64
 
@@ -31,6 +33,8 @@ const NO_WORDS = 'ERR Lua redis lib command arguments must be strings or integer
 const UNKNOWN = 'ERR Unknown Redis command called from script'
 const WRONG_COUNT = 'ERR Wrong number of args calling Redis command from script'
 const NOT_ALLOWED = 'ERR This Redis command is not allowed from script'
+const INVALID_CHECK = 'ERR Invalid command passed to redis.acl_check_cmd()'
+const WRONG_CHECK_COUNT = 'ERR Wrong number of args for redis.acl_check_cmd()'
 const READ_ONLY = 'ERR Write commands are not allowed from read-only scripts.'
 
 /** Commands of connections and nodes: known, and refused. */
@@ -70,6 +74,10 @@ const OWN: Readonly<Record<string, { readonly spec: CommandSpec; readonly answer
   },
 }
 
+function ownCommand(name: string): (typeof OWN)[string] | undefined {
+  return Object.hasOwn(OWN, name) ? OWN[name] : undefined
+}
+
 function ownSpec(name: string, syntax: string, ...about: string[]): CommandSpec {
   const categories = [...about, '@fast']
   const texts = { group: 'connection', since: '', summary: '', note: '', uses: '' }
@@ -78,12 +86,50 @@ function ownSpec(name: string, syntax: string, ...about: string[]): CommandSpec 
 
 export function callCommand(run: ScriptRun, args: Arguments, raises: boolean): LuaValue {
   const { machine } = run
-  run.spendOnCall(CALL_STEPS + args.count * WORD_STEPS)
-  const words = args.values.map((value) => wordOf(value, run.context.engineLevel))
-  const reply = isComplete(words) ? execute(run, words) : words.length === 0 ? NO_COMMAND : NO_WORDS
-  const value = typeof reply === 'string' ? errorTable(reply) : valueOfReply(machine, reply, run.protocol)
+  run.legacy?.countCall(args.count)
+  const words = wordsOf(run, args)
+  const reply = words === null ? NO_WORDS : words.length === 0 ? NO_COMMAND : execute(run, words)
+  const value =
+    typeof reply === 'string' ? errorTable(machine, reply) : valueOfReply(machine, reply, run.protocol)
   if (raises && value instanceof LuaTable && isError(reply)) throw machine.errorOf(value)
   return value
+}
+
+/**
+ * redis.acl_check_cmd(): whether the account may run the command, or the text of an error. The rules for commands
+ * that only a frontend knows cannot be evaluated here, so only root is told that it may run those.
+ */
+export function mayCall(run: ScriptRun, args: Arguments): boolean | string {
+  const { rules, meter } = run.context
+  const words = wordsOf(run, args)
+  if (words === null) return NO_WORDS
+  const name = nameOf(words[0])
+  const spec = ownCommand(name)?.spec ?? find(run, name, words)
+  if (spec === null) return REFUSED.has(name) ? rules === null : INVALID_CHECK
+  const given = words.slice(spec.name === name ? 1 : 2)
+  if (!hasArity(spec, given.length)) return WRONG_CHECK_COUNT
+  return (rules?.refusal(spec, given, meter) ?? null) === null
+}
+
+/** The arguments as the words of a command; null if one is neither a string nor a number. */
+function wordsOf({ machine, context }: ScriptRun, { values }: Arguments): Buffer[] | null {
+  machine.charge(CALL_COST + values.length * WORD_COST)
+  const texts: string[] = []
+  let bytes = 0
+  for (const value of values) {
+    if (typeof value !== 'string' && typeof value !== 'number') return null
+    if (typeof value === 'number' && !Number.isSafeInteger(value)) machine.charge(REAL_TEXT_COST)
+    const text = typeof value === 'string' ? value : argumentText(value, context.engineLevel)
+    texts.push(text)
+    bytes += text.length
+  }
+  if (texts.length > 0) machine.work(bytes)
+  machine.borrow(bytes + texts.length * WORD_BYTES)
+  return texts.map((text) => Buffer.from(text, 'latin1'))
+}
+
+function find({ context }: ScriptRun, name: string, words: readonly Buffer[]): CommandSpec | null {
+  return context.findCommand(name) ?? context.findCommand(`${name}|${nameOf(words[1])}`)
 }
 
 function isError(reply: Buffer | string): boolean {
@@ -92,32 +138,29 @@ function isError(reply: Buffer | string): boolean {
 
 /** The reply, or the text of an error that is the script's, not the command's. */
 function execute(run: ScriptRun, words: readonly Buffer[]): Buffer | string {
-  run.machine.work(words.reduce((sum, word) => sum + word.length, 0))
   const name = nameOf(words[0])
-  const own = Object.hasOwn(OWN, name) ? OWN[name] : undefined
+  const own = ownCommand(name)
   if (own !== undefined) {
     const { spec, answer } = own
     const args = words.slice(1)
     if (!hasArity(spec, args.length) || args.length > 1) return WRONG_COUNT
     return denied(run, spec, args) ?? shown(run, words, answer(run, args))
   }
-  const { context } = run
-  const whole = context.findCommand(name)
-  const spec = whole ?? context.findCommand(`${name}|${nameOf(words[1])}`)
+  const spec = find(run, name, words)
   if (spec === null) return REFUSED.has(name) ? NOT_ALLOWED : absent(run, words)
-  const args = words.slice(whole === null ? 2 : 1)
+  const args = words.slice(spec.name === name ? 1 : 2)
   if (!hasArity(spec, args.length)) return WRONG_COUNT
   const denial = denied(run, spec, args)
   if (denial !== null) return denial
   if (spec.flags.includes('noscript')) return NOT_ALLOWED
   if (spec.kind === 'write' && run.isReadOnly) return READ_ONLY
   const refusal = checkCommand({ spec, database: run.database, args })
-  return refusal ?? shown(run, words, counted(run, spec, args))
+  return refusal ?? shown(run, words, run.execute({ code: spec.code, database: run.database, args }))
 }
 
 /** The error when the account that runs the script may not give the command. */
 function denied({ context }: ScriptRun, spec: CommandSpec, args: readonly Buffer[]): string | null {
-  const denial = context.rules?.refusal(spec, args) ?? null
+  const denial = context.rules?.refusal(spec, args, context.meter) ?? null
   return denial === null ? null : `ERR ACL failure in script: ${denialText(denial)}`
 }
 
@@ -139,46 +182,6 @@ function unknown({ context }: ScriptRun, [name, sub]: readonly Buffer[]): string
   const isContainer = sub !== undefined && context.findCommand(`${nameOf(name)}|help`) !== null
   const words = isContainer ? [name, sub] : [name]
   return `${UNKNOWN}: '${words.map((word) => word?.toString('latin1', 0, NAME_MAX)).join(' ')}'`
-}
-
-/** Counts what the command did that neither its words nor its reply show. */
-function counted(run: ScriptRun, spec: CommandSpec, args: readonly Buffer[]): Buffer {
-  const { context, machine } = run
-  const before = context.scannedBytes
-  const lookups = context.work.legacy?.visited ?? 0
-  const reply = inner(run, spec, args)
-  machine.work(context.scannedBytes - before)
-  // One takes about as long as a step.
-  machine.spend((context.work.legacy?.visited ?? 0) - lookups)
-  return reply
-}
-
-/** What the engine throws is kept for the end of the run: until then nothing was there to be found. */
-function inner(run: ScriptRun, spec: CommandSpec, args: readonly Buffer[]): Buffer {
-  const { context } = run
-  run.startCommand()
-  const own = { spec: context.spec, database: context.database }
-  context.effects.isScripted = true
-  try {
-    return context.runInner({ code: spec.code, database: run.database, args })
-  } catch (error) {
-    run.interruption ??= error
-    return NULL_REPLY
-  } finally {
-    context.spec = own.spec
-    context.database = own.database
-    context.effects.isScripted = false
-  }
-}
-
-function wordOf(value: LuaValue, engineLevel: number): Buffer | null {
-  if (typeof value === 'string') return Buffer.from(value, 'latin1')
-  if (typeof value === 'number') return Buffer.from(argumentText(value, engineLevel))
-  return null
-}
-
-function isComplete(words: readonly (Buffer | null)[]): words is Buffer[] {
-  return words.length > 0 && !words.includes(null)
 }
 
 function nameOf(word: Buffer | undefined): string {

@@ -7,13 +7,14 @@ import { compileProgram } from '../../lua/compile-statement.ts'
 import { SyntaxFailure } from '../../lua/lexer.ts'
 import type { LuaFunction } from '../../lua/values.ts'
 import type { Command } from '../../protocol/commands.ts'
+import { limits } from '../../protocol/limits.ts'
 import { usesReceivers } from './publish-use.ts'
 
 /** What error texts call every script. */
 export const CHUNK = 'user_script'
-/** Programs kept, and the bytes of their texts. */
+/** Programs kept, and the heap that they may take. */
 const KEPT = 1_000
-const KEPT_BYTES = 16 * 1024 * 1024
+const KEPT_BYTES = 48 * 1024 * 1024
 
 export interface CompiledScript {
   readonly sha: string
@@ -23,6 +24,8 @@ export interface CompiledScript {
   readonly failure: string
   /** It says of itself that it writes nothing (a first line with flags=no-writes). */
   readonly isReadOnly: boolean
+  /** An upper bound of the heap that it takes. */
+  readonly heapBytes: number
 }
 
 const PUBLISH = /publish/i
@@ -36,17 +39,23 @@ export function compiledScript(source: Buffer): CompiledScript {
   const text = source.toString('latin1')
   const known = kept.get(text)
   if (known !== undefined) return known
-  const script = compile(source, text)
+  const script = compile(source, text, true)
   kept.set(text, script)
   publishing.set(script.sha, script.program !== null && usesReceivers(text))
-  keptBytes += text.length
-  for (const oldest of kept.keys()) {
+  keptBytes += script.heapBytes
+  for (const [oldestText, oldest] of kept) {
     if (kept.size <= KEPT && keptBytes <= KEPT_BYTES) break
-    publishing.delete(kept.get(oldest)?.sha ?? '')
-    kept.delete(oldest)
-    keptBytes -= oldest.length
+    publishing.delete(oldest.sha)
+    kept.delete(oldestText)
+    keptBytes -= oldest.heapBytes
   }
   return script
+}
+
+/** The same below COST_METER_LEVEL, which accepts some programs with too many upvalues. */
+export function legacyCompiledScript(source: Buffer): CompiledScript {
+  const script = compiledScript(source)
+  return script.program === null ? compile(source, source.toString('latin1'), false) : script
 }
 
 /**
@@ -56,6 +65,7 @@ export function compiledScript(source: Buffer): CompiledScript {
 export function mayUseReceivers({ spec: { name }, args }: Command): boolean {
   if (name !== 'eval' && name !== 'evalsha') return false
   const [script, ...others] = args as [Buffer, ...Buffer[]]
+  if (script.length > limits.scriptBytes) return false
   const sha = name === 'eval' ? compiledScript(script).sha : script.toString('latin1').toLowerCase()
   return (
     (publishing.get(sha) ?? true) ||
@@ -75,17 +85,18 @@ export function dropKeptScripts(): void {
   keptBytes = 0
 }
 
-function compile(source: Buffer, text: string): CompiledScript {
+function compile(source: Buffer, text: string, strict: boolean): CompiledScript {
   const sha = sha1Hex(source)
+  const failed = { sha, program: null, isReadOnly: false, heapBytes: 2 * text.length }
   const shebang = parseShebang(text)
-  if (typeof shebang === 'string') return { sha, program: null, failure: shebang, isReadOnly: false }
+  if (typeof shebang === 'string') return { ...failed, failure: shebang }
   const { isReadOnly, body } = shebang
   try {
-    return { sha, program: compileProgram(body, CHUNK), failure: '', isReadOnly }
+    const { main, heapBytes } = compileProgram(body, CHUNK, strict)
+    return { sha, program: main, failure: '', isReadOnly, heapBytes: heapBytes + text.length }
   } catch (error) {
     if (!(error instanceof SyntaxFailure)) throw error
-    const failure = `Error compiling script (new function): ${error.message}`
-    return { sha, program: null, failure, isReadOnly }
+    return { ...failed, failure: `Error compiling script (new function): ${error.message}` }
   }
 }
 

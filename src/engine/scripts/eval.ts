@@ -1,6 +1,7 @@
 /** EVAL, EVALSHA, their read-only forms, and SCRIPT: programs that run here, in the entry's place, on every replica. */
 import { must } from '../../lib/assert.ts'
 import { grouped } from '../../lib/grouped.ts'
+import { COMPILE_BYTE_COST } from '../../lua/compile-statement.ts'
 import { limits } from '../../protocol/limits.ts'
 import {
   arrayReply,
@@ -15,7 +16,7 @@ import { command } from '../commands/command.ts'
 import { parseInteger } from '../commands/integers.ts'
 import type { CommandContext } from '../context.ts'
 import { SCRIPTS_LEVEL } from '../level.ts'
-import { type CompiledScript, compiledScript, dropKeptScripts } from './compiled.ts'
+import { type CompiledScript, compiledScript, dropKeptScripts, legacyCompiledScript } from './compiled.ts'
 import { runScript } from './script-run.ts'
 import { flushScripts, storedScript, storeScript } from './stored.ts'
 
@@ -36,6 +37,12 @@ const NOT_BUSY = errorReply('NOTBUSY No scripts in execution right now.')
 const FLUSH_OPTION = errorReply('ERR SCRIPT FLUSH only support SYNC|ASYNC option')
 const DEBUG_OPTION = errorReply('ERR Use SCRIPT DEBUG YES/SYNC/NO')
 const NO_DEBUGGER = errorReply('ERR SCRIPT DEBUG is not supported: a script runs on every node at once')
+
+/** In units of the cost meter: compiling an empty script, and finding a script by each byte of its text. */
+const COMPILE_COST = 30_000
+const TEXT_BYTE_COST = 4
+/** No script's text has this character. */
+const DIGEST_MARK = '\u0100'
 
 const HELP = [
   'SCRIPT <subcommand> [<arg> [value] [opt] ...]. Subcommands are:',
@@ -58,12 +65,12 @@ export const evalScript = command(1000, 'eval', {
   does: 'write',
   since: '2.6.0',
   summary: 'Runs a script.',
-  note: `at most ${grouped(limits.scriptSteps)} steps, then it ends without effect; reads of scripts are not tracked for client caches`,
+  note: 'a script that exceeds the cost limit of a command is undone; reads of scripts are not tracked for client caches',
   flags: RUNS,
   execute: (context, args) => {
     const source = must(args[0], 'a script')
     return run(context, args, false, () => {
-      const script = compiledScript(source)
+      const script = compiled(context, source)
       if (script.program !== null && !context.growthRefused) storeScript(context, script.sha, source)
       return script
     })
@@ -79,7 +86,7 @@ export const evalReadOnly = command(1002, 'eval_ro', {
   summary: 'Runs a script that reads.',
   note: 'keeps nothing for `EVALSHA_RO`: load it with `SCRIPT LOAD`',
   flags: ['readonly', ...RUNS],
-  execute: (context, args) => run(context, args, true, () => compiledScript(must(args[0], 'a script'))),
+  execute: (context, args) => run(context, args, true, () => compiled(context, must(args[0], 'a script'))),
 })
 
 export const evalsha = command(1001, 'evalsha', {
@@ -114,7 +121,7 @@ export const scriptLoad = command(1010, 'script|load', {
     const source = must(args[0], 'a script')
     if (source.length > limits.scriptBytes) return tooLarge(source)
     if (context.growthRefused) return DISK_FULL
-    const { sha, program, failure } = compiledScript(source)
+    const { sha, program, failure } = compiled(context, source)
     if (program === null) return errorReply(`ERR ${failure}`)
     storeScript(context, sha, source)
     return textReply(sha)
@@ -188,8 +195,29 @@ export const scriptHelp = command(1015, 'script|help', {
 })
 
 function stored(context: CommandContext, args: readonly Buffer[]): CompiledScript | null {
-  const source = storedScript(context, must(args[0], 'a digest').toString('latin1'))
-  return source === null ? null : compiledScript(source)
+  const sha = must(args[0], 'a digest').toString('latin1')
+  const source = storedScript(context, sha)
+  return source === null ? null : compiled(context, source, `${DIGEST_MARK}${sha.toLowerCase()}`)
+}
+
+/**
+ * Compilation is charged whether or not this node has the program cached. A command keeps the programs that it has
+ * paid for under their `name`, so a transaction that runs one script many times pays once.
+ */
+function compiled(context: CommandContext, source: Buffer, name?: string): CompiledScript {
+  if (!context.isMetered) return legacyCompiledScript(source)
+  const { meter, scripts } = context
+  if (name === undefined) meter.charge(source.length * TEXT_BYTE_COST)
+  const key = name ?? source.toString('latin1')
+  const known = scripts.compiled.get(key)
+  if (known !== undefined) return known
+  const cost = COMPILE_COST + source.length * COMPILE_BYTE_COST
+  meter.charge(cost)
+  scripts.compileCost += cost
+  const script = compiledScript(source)
+  meter.hold(script.heapBytes)
+  scripts.compiled.set(key, script)
+  return script
 }
 
 function run(

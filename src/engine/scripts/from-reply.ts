@@ -1,38 +1,44 @@
 /** Replies of commands as values of Lua, the way Redis hands them to scripts. */
+import { OBJECT_BYTES } from '../../lua/budget.ts'
 import type { Machine } from '../../lua/machine.ts'
 import type { LuaTable } from '../../lua/table.ts'
 import type { LuaValue } from '../../lua/values.ts'
 import { errorTable } from './errors.ts'
 
-const CR = 0x0d
+/** In units of the cost meter: one value of a reply. */
+const VALUE_COST = 200
+const FRAMING_BYTES = 24
 /** '^2' and its line end. */
 const PAIR_HEADER_BYTES = 4
 
 /** Reads one reply; `protocol` is what the script chose with redis.setresp(). */
 export function valueOfReply(machine: Machine, reply: Buffer, protocol: 2 | 3): LuaValue {
-  return new ReplyReader(machine, reply, protocol).value()
+  machine.charge(reply.length)
+  machine.borrow(reply.length)
+  return new ReplyReader(machine, reply.toString('latin1'), protocol).value()
 }
 
 class ReplyReader {
   readonly #machine: Machine
-  readonly #bytes: Buffer
+  readonly #bytes: string
   readonly #protocol: 2 | 3
   #at = 0
 
-  constructor(machine: Machine, bytes: Buffer, protocol: 2 | 3) {
+  constructor(machine: Machine, bytes: string, protocol: 2 | 3) {
     this.#machine = machine
     this.#bytes = bytes
     this.#protocol = protocol
   }
 
   value(): LuaValue {
-    const type = String.fromCharCode(this.#bytes[this.#at++] as number)
+    this.#machine.charge(VALUE_COST)
+    const type = this.#bytes[this.#at++]
     const line = this.#line()
     switch (type) {
       case '+':
-        return this.#single('ok', line)
+        return this.#single('ok', this.#kept(line))
       case '-':
-        return errorTable(line)
+        return errorTable(this.#machine, this.#kept(line))
       case ':':
         return Number(line)
       case '$':
@@ -56,7 +62,7 @@ class ReplyReader {
       case ',':
         return this.#double(line)
       case '(':
-        return this.#protocol === 2 ? line : this.#single('big_number', line)
+        return this.#protocol === 2 ? this.#kept(line) : this.#single('big_number', this.#kept(line))
       case '=':
         return this.#verbatim(this.#bulk(Number(line)))
       default:
@@ -65,15 +71,23 @@ class ReplyReader {
   }
 
   #line(): string {
-    const end = this.#bytes.indexOf(CR, this.#at)
-    const line = this.#bytes.toString('latin1', this.#at, end)
+    const end = this.#bytes.indexOf('\r', this.#at)
+    const line = this.#bytes.slice(this.#at, end)
     this.#at = end + 2
+    return line
+  }
+
+  /** A line that the script gets as a string. */
+  #kept(line: string): string {
+    this.#machine.hold(OBJECT_BYTES + line.length)
     return line
   }
 
   #bulk(length: number): string {
     this.#machine.allocate(length)
-    const text = this.#bytes.toString('latin1', this.#at, this.#at + length)
+    // The string is a slice, which keeps the whole reply with its framing.
+    this.#machine.hold(FRAMING_BYTES)
+    const text = this.#bytes.slice(this.#at, this.#at + length)
     this.#at += length + 2
     return text
   }
@@ -85,12 +99,15 @@ class ReplyReader {
 
   #single(field: string, value: LuaValue): LuaTable {
     const table = this.#machine.newTable()
-    table.set(field, value)
+    this.#machine.hold(table.set(field, value))
     return table
   }
 
   #array(count: number): LuaTable {
-    return this.#machine.listOf(Array.from({ length: count }, () => this.value()))
+    this.#machine.copied(count)
+    const values: LuaValue[] = []
+    for (let i = 0; i < count; i++) values.push(this.value())
+    return this.#machine.listOf(values)
   }
 
   #pairs(count: number): LuaTable {
@@ -127,7 +144,7 @@ class ReplyReader {
   }
 
   #double(line: string): LuaValue {
-    if (this.#protocol === 2) return line
+    if (this.#protocol === 2) return this.#kept(line)
     const number =
       line === 'inf' ? Number.POSITIVE_INFINITY : line === '-inf' ? Number.NEGATIVE_INFINITY : Number(line)
     return this.#single('double', number)
@@ -136,8 +153,7 @@ class ReplyReader {
   #verbatim(text: string): LuaValue {
     if (this.#protocol === 2) return text.slice(4)
     const inner = this.#machine.newTable()
-    inner.set('string', text.slice(4))
-    inner.set('format', text.slice(0, 3))
+    this.#machine.hold(inner.set('string', text.slice(4)) + inner.set('format', text.slice(0, 3)))
     return this.#single('verbatim_string', inner)
   }
 }

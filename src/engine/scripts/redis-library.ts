@@ -5,7 +5,7 @@ import type { Machine } from '../../lua/machine.ts'
 import { LuaTable } from '../../lua/table.ts'
 import type { LuaValue, LuaValues } from '../../lua/values.ts'
 import { REDIS_VERSION } from '../../protocol/redis-version.ts'
-import { callCommand } from './call.ts'
+import { callCommand, mayCall } from './call.ts'
 import { errorTable, errorTableOf } from './errors.ts'
 import type { ScriptRun } from './script-run.ts'
 
@@ -13,12 +13,15 @@ type RunFunction = (run: ScriptRun, args: Arguments, machine: Machine) => LuaVal
 
 /** No command has a longer name. */
 const NAME_MAX = 64
+/** The cost of a digest of nothing, in units of the cost meter, and the heap that a digest takes. */
+const DIGEST_COST = 4_000
+const DIGEST_BYTES = 400
 const LOG_LEVELS = ['LOG_DEBUG', 'LOG_VERBOSE', 'LOG_NOTICE', 'LOG_WARNING']
 const WRONG_ARGUMENTS = 'wrong number or type of arguments'
 
 /** Raises an error in the form that redis.call() raises. */
 function fail(machine: Machine, text: string): never {
-  throw machine.errorOf(errorTable(`ERR ${text}`))
+  throw machine.errorOf(errorTable(machine, `ERR ${text}`))
 }
 
 function log(_run: ScriptRun, args: Arguments, machine: Machine): LuaValues {
@@ -37,10 +40,17 @@ function setProtocol(run: ScriptRun, args: Arguments, machine: Machine): LuaValu
   return []
 }
 
-/** There is one user, who may do everything that exists. */
 function checkAccess(run: ScriptRun, args: Arguments, machine: Machine): LuaValue {
   if (args.count === 0)
     fail(machine, 'Please specify at least one argument for this redis.acl_check_cmd() call')
+  if (run.legacy !== null) return commandExists(run, args, machine)
+  const answer = mayCall(run, args)
+  if (typeof answer === 'string') throw machine.errorOf(errorTable(machine, answer))
+  return answer
+}
+
+/** Below COST_METER_LEVEL, redis.acl_check_cmd() ignores the account's rules. */
+function commandExists(run: ScriptRun, args: Arguments, machine: Machine): LuaValue {
   const [name, sub] = [args.string(1), args.optionalString(2, '')].map((word) => {
     return word.slice(0, NAME_MAX + 1).toLowerCase()
   }) as [string, string]
@@ -56,20 +66,21 @@ const FUNCTIONS: Readonly<Record<string, RunFunction>> = {
     const text = args.at(1)
     if (typeof text === 'string') machine.allocate(text.length)
     return args.count === 1 && typeof text === 'string'
-      ? errorTableOf(text)
-      : errorTable(`ERR ${WRONG_ARGUMENTS}`)
+      ? errorTableOf(machine, text)
+      : errorTable(machine, `ERR ${WRONG_ARGUMENTS}`)
   },
-  status_reply: (_run, args) => {
+  status_reply: (_run, args, machine) => {
     const text = args.at(1)
-    if (args.count !== 1 || typeof text !== 'string') return errorTable(`ERR ${WRONG_ARGUMENTS}`)
-    const table = new LuaTable()
-    table.set('ok', text)
-    return table
+    if (args.count !== 1 || typeof text !== 'string') return errorTable(machine, `ERR ${WRONG_ARGUMENTS}`)
+    return machine.recordOf('ok', text)
   },
   sha1hex: (_run, args, machine) => {
     if (args.count !== 1) return fail(machine, 'wrong number of arguments')
     const text = args.string(1)
     machine.spend(text.length)
+    machine.charge(DIGEST_COST)
+    machine.hold(DIGEST_BYTES)
+    machine.borrow(text.length)
     return sha1Hex(Buffer.from(text, 'latin1'))
   },
   log,

@@ -4,11 +4,13 @@ import { test } from 'node:test'
 import { must } from '../../lib/assert.ts'
 import { toByteString } from '../../lib/bytes.ts'
 import { encodeWarrant } from '../../protocol/warrant.ts'
+import { withCostLimit } from '../../testing/cost/script-meter.ts'
 import { EngineClient } from '../../testing/engine/engine-client.ts'
 import { type Account, newAccount } from '../accounts/account.ts'
 import { AclRules } from '../accounts/acl/rules.ts'
 import { accountChange } from '../accounts/commands.ts'
 import { internalCommands } from '../commands/command-table.ts'
+import { COST_METER_LEVEL } from '../level.ts'
 
 const ACL = '~own:* resetchannels &own -@all +eval +eval_ro +get +set +publish +ping'
 const ANN: Account = { ...newAccount('ann', null), acl: ACL }
@@ -59,4 +61,31 @@ test('in a write', () => {
     const reply = client.write({ code: spec.code, database: 0, args, warrant })
     assert.equal(toByteString(reply), expected(error), call)
   }
+})
+
+function readAs(client: EngineClient, acl: string, source: string): string {
+  const command = must(client.command('EVAL_RO', source, 0), 'EVAL_RO')
+  const outcome = client.engine.executeRead(command, client.engine.stampMs, false, AclRules.of(acl))
+  assert.ok(outcome.kind === 'reply', outcome.kind)
+  return toByteString(outcome.reply)
+}
+
+test('redis.acl_check_cmd() answers as the call would be authorized', () => {
+  const client = new EngineClient()
+  for (const [call, error] of [...CALLS, ...WRITES, ["'config', 'get', 'x'", 'not granted']]) {
+    const source = `return redis.acl_check_cmd(${call})`
+    assert.equal(readAs(client, ACL, source), error === null ? ':1\r\n' : '$-1\r\n', source)
+    assert.equal(client.run('EVAL', source, 0), ':1\r\n', `root: ${source}`)
+  }
+  assert.match(readAs(client, ACL, "redis.acl_check_cmd('nosuch')"), /^-ERR Invalid command passed/)
+  assert.match(readAs(client, ACL, "redis.acl_check_cmd('get')"), /^-ERR Wrong number of args/)
+  const older = new EngineClient(undefined, undefined, COST_METER_LEVEL - 1)
+  assert.equal(readAs(older, ACL, "return redis.acl_check_cmd('get', 'other')"), ':1\r\n')
+})
+
+test('R20: matching keys against the rules is charged', () => {
+  const acl = `~*${'a'.repeat(500)}b +@all`
+  const source = "for i = 1, 100 do redis.pcall('get', ('a'):rep(1000)) end"
+  const reply = withCostLimit(20_000_000, () => readAs(new EngineClient(), acl, source))
+  assert.match(reply, /^-ERR .*CPU time/)
 })

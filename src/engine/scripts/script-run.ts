@@ -1,7 +1,8 @@
 /**
- * One run of a script: its globals, the commands that it calls, and how it ends. A record that is not in memory does
- * not end the run at once: the script goes on as if the command had replied nothing, so that one run finds most of what
- * it will read; then everything is dropped and the engine's own MISS goes up (R2). No script can catch that.
+ * One run of a script: its globals, the commands that it calls, and how it ends.
+ *
+ * A miss does not end the attempt at once (R2). The script goes on as if the command had replied nothing, so that one
+ * attempt finds many of the records that it needs. Whatever happens after the miss, the attempt ends by throwing it.
  */
 
 import { openBase } from '../../lua/lib-base.ts'
@@ -15,18 +16,28 @@ import { tableLibrary } from '../../lua/lib-table.ts'
 import { Machine } from '../../lua/machine.ts'
 import type { LuaTable } from '../../lua/table.ts'
 import { LuaError, LuaExhausted, type LuaFunction, type LuaValue } from '../../lua/values.ts'
-import { limits } from '../../protocol/limits.ts'
+import type { DecodedCommand } from '../../protocol/commands.ts'
+import { CostLimitExceeded } from '../../protocol/cost-meter.ts'
+import { errorReply, NULL_REPLY } from '../../protocol/reply.ts'
 import type { CommandContext } from '../context.ts'
-import { ORDERS_LEVEL, SCRIPT_SEEDS_LEVEL } from '../level.ts'
+import { SCRIPT_SEEDS_LEVEL } from '../level.ts'
 import { CommandAborted } from '../state/abort.ts'
 import { CHUNK } from './compiled.ts'
-import { exhausted, uncaught } from './errors.ts'
+import { uncaught } from './errors.ts'
 import { guardGlobals } from './globals.ts'
+import { LegacyScriptLimits } from './legacy-limits.ts'
 import { redisLibrary } from './redis-library.ts'
-import { ValueWriter } from './to-reply.ts'
+import { ReplyTooLarge, ValueWriter } from './to-reply.ts'
 
-/** Commands that run after one has missed: what they want is fetched together, so it is bounded. */
-const LOOKAHEAD = 64
+/** In units of the cost meter: building the globals of a run, and converting one of its arguments. */
+const RUN_COST = 30_000
+const ARGUMENT_COST = 150
+/**
+ * After a miss an attempt goes on until its cost has grown by this factor and this amount. Attempts therefore grow
+ * geometrically, and together cost a small multiple of the last one.
+ */
+const LOOKAHEAD_FACTOR = 4
+const LOOKAHEAD_COST = 2_000_000
 
 export interface ScriptCall {
   readonly sha: string
@@ -46,64 +57,80 @@ export class ScriptRun {
   protocol: 2 | 3 = 2
   /** The database of the next command: SELECT changes it, for this run. */
   database: number
-  /** What the engine threw: the run goes on to its end, and counts for nothing. */
-  interruption: unknown = null
-
-  /** Commands since the interruption. */
-  #blind = 0
+  /** Null from COST_METER_LEVEL on. */
+  readonly legacy: LegacyScriptLimits | null
 
   constructor(context: CommandContext, isReadOnly: boolean) {
     this.context = context
     this.isReadOnly = isReadOnly
     this.database = context.database
-    const steps = limits.scriptSteps - context.scripts.steps
-    this.machine = new Machine(CHUNK, { steps, bytes: limits.scriptMemoryBytes })
+    this.legacy = context.isMetered ? null : new LegacyScriptLimits(context)
+    this.machine = new Machine(CHUNK, context.meter, this.legacy)
     if (context.engineLevel >= SCRIPT_SEEDS_LEVEL)
       this.machine.random.firstSeed = context.scripts.seeds.next()
   }
 
-  /** Counts a call of a command: on older levels against the steps of the language. */
-  spendOnCall(steps: number): void {
-    const { engineLevel, scripts } = this.context
-    if (engineLevel < ORDERS_LEVEL) return this.machine.spend(steps)
-    scripts.callSteps += steps
-    if (scripts.callSteps <= limits.scriptCallSteps) return
-    throw new LuaExhausted(`the script ran for more than ${limits.scriptCallSteps} steps in its commands`)
+  /** Runs a command of the script. */
+  execute(command: DecodedCommand): Buffer {
+    return this.legacy?.countCommand(() => this.#execute(command)) ?? this.#execute(command)
   }
 
-  /** Ends the run when its commands have read enough, or after an interruption looked ahead far enough. */
-  startCommand(): void {
-    if (this.interruption !== null && ++this.#blind > LOOKAHEAD) throw this.interruption
-    if (this.context.readBytes > limits.scriptReadBytes) {
-      throw new LuaExhausted(`the script's commands read more than ${limits.scriptReadBytes} bytes`)
+  #execute(command: DecodedCommand): Buffer {
+    const { context, machine } = this
+    const { spec, database, meter } = context
+    context.effects.isScripted = true
+    try {
+      return context.runInner(command)
+    } catch (error) {
+      if (context.rows.miss === null) throw error
+      const stopAtCost = LOOKAHEAD_FACTOR * (meter.cost - context.scripts.compileCost) + LOOKAHEAD_COST
+      machine.stopAtCost = Math.min(machine.stopAtCost, stopAtCost + context.scripts.compileCost)
+      return NULL_REPLY
+    } finally {
+      context.spec = spec
+      context.database = database
+      context.effects.isScripted = false
     }
   }
 }
 
 /** Runs a script and gives its reply; an error that the script did not catch is one, too. */
-export function runScript(
-  context: CommandContext,
-  { sha, program, keys, args, isReadOnly }: ScriptCall,
-): Buffer {
-  const run = new ScriptRun(context, isReadOnly)
-  const { machine } = run
+export function runScript(context: CommandContext, call: ScriptCall): Buffer {
+  context.meter.charge(RUN_COST)
+  const run = new ScriptRun(context, call.isReadOnly)
   try {
-    openGlobals(run, keys, args)
-    const [value] = program.call(machine, [])
-    if (run.interruption !== null) throw run.interruption
-    return new ValueWriter(machine, run.context.engineLevel, run.protocol, sha).reply(value)
+    return replyOf(run, call)
   } catch (error) {
-    if (run.interruption !== null) throw run.interruption
-    if (error instanceof LuaError) return uncaught(error, sha)
-    if (error instanceof LuaExhausted) context.scripts.endIfWanting()
-    if (error instanceof LuaExhausted) throw new CommandAborted(exhausted(error.message, sha))
-    throw error
+    if (context.rows.miss !== null) throw context.rows.miss
+    // The script may have looped on a PUBLISH that was told 0 for want of the true number.
+    if (error instanceof LuaExhausted || error instanceof CostLimitExceeded) context.scripts.endIfWanting()
+    if (!(error instanceof LuaExhausted || error instanceof ReplyTooLarge)) throw error
+    throw new CommandAborted(limitReply(run, error.message, call.sha))
   } finally {
-    context.scripts.steps = limits.scriptSteps - machine.steps
+    run.legacy?.end()
+    run.machine.releaseAll()
   }
 }
 
-function openGlobals(run: ScriptRun, keys: readonly Buffer[], args: readonly Buffer[]): void {
+function replyOf(run: ScriptRun, { sha, program, keys, args }: ScriptCall): Buffer {
+  const { context, machine } = run
+  openGlobals(run, keys, args)
+  try {
+    const [value] = program.call(machine, [])
+    if (context.rows.miss !== null) throw context.rows.miss
+    return new ValueWriter(machine, context.engineLevel, run.protocol).reply(value)
+  } catch (error) {
+    if (!(error instanceof LuaError) || context.rows.miss !== null) throw error
+    machine.unwind()
+    return uncaught(machine, error, sha)
+  }
+}
+
+function limitReply({ legacy }: ScriptRun, problem: string, sha: string): Buffer {
+  return legacy?.reply(problem, sha) ?? errorReply(`ERR ${problem}; nothing was changed. script: ${sha}`)
+}
+
+export function openGlobals(run: ScriptRun, keys: readonly Buffer[], args: readonly Buffer[]): void {
   const { machine } = run
   const { globals } = machine
   machine.stringMetatable = stringMetatable
@@ -125,6 +152,7 @@ function listOf(machine: Machine, items: readonly Buffer[]): LuaTable {
   return machine.listOf(
     items.map((item): LuaValue => {
       machine.allocate(item.length)
+      machine.charge(ARGUMENT_COST)
       return item.toString('latin1')
     }),
   )

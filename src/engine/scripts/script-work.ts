@@ -1,6 +1,7 @@
 /** What the scripts of the command in execution share, and what is told of them. */
 import { channelKey, type ReceiverCounts, wantedReply } from '../../protocol/receivers.ts'
 import { CommandAborted } from '../state/abort.ts'
+import type { CompiledScript } from './compiled.ts'
 import { ScriptSeeds } from './seeds.ts'
 
 /** Hears of each command that a script called, in their order, once the script has taken effect. */
@@ -8,12 +9,17 @@ export type ScriptCallListener = (database: number, words: readonly Buffer[]) =>
 
 /** Names of channels that are asked for together. */
 const WANTED_BYTES = 64 * 1024
+/** MONITOR is shown the calls of one command up to this much memory, and each word takes this much besides its bytes. */
+const CALLS_BYTES = 32 * 1024 * 1024
+const WORD_BYTES = 128
 
 export class ScriptWork {
-  /** Steps taken so far: those of one transaction share what a script may take. */
+  /** What the scripts of this command have used of the limits in legacy-limits.ts. */
   steps = 0
-  /** The same of the calls of commands, which have a budget of their own. */
   callSteps = 0
+  /** The scripts whose compilation this command was charged for, by how it named them, and that charge. */
+  readonly compiled = new Map<string, CompiledScript>()
+  compileCost = 0
   readonly seeds = new ScriptSeeds()
   #listener: ScriptCallListener | null = null
   #isHeard = false
@@ -22,6 +28,7 @@ export class ScriptWork {
   readonly #wanted = new Set<string>()
   #wantedBytes = 0
   #calls: { readonly database: number; readonly words: readonly Buffer[] }[] = []
+  #callsBytes = 0
 
   /** Null: nobody wants to know, and nothing is kept. */
   listen(listener: ScriptCallListener | null): void {
@@ -32,6 +39,8 @@ export class ScriptWork {
   begin(isOwn: boolean): void {
     this.steps = 0
     this.callSteps = 0
+    this.compileCost = 0
+    if (this.compiled.size > 0) this.compiled.clear()
     this.#isHeard = isOwn && this.#listener !== null
     this.forgetCalls()
     this.receivers = null
@@ -62,10 +71,14 @@ export class ScriptWork {
   /** The command left nothing behind. */
   forgetCalls(): void {
     if (this.#calls.length > 0) this.#calls = []
+    this.#callsBytes = 0
   }
 
   called(database: number, words: readonly Buffer[]): void {
-    if (this.#isHeard) this.#calls.push({ database, words })
+    if (!this.#isHeard) return
+    // The cost meter cannot count this: only one node has a listener.
+    for (const word of words) this.#callsBytes += WORD_BYTES + word.length
+    if (this.#callsBytes <= CALLS_BYTES) this.#calls.push({ database, words })
   }
 
   /** The command has taken effect. */

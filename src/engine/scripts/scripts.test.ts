@@ -6,6 +6,7 @@ import { SeededRandom } from '../../lib/random.ts'
 import { sha1Hex } from '../../lib/sha1.ts'
 import { limits } from '../../protocol/limits.ts'
 import { encodeReceivers, wantedChannels } from '../../protocol/receivers.ts'
+import { withCostLimit } from '../../testing/cost/script-meter.ts'
 import { EngineClient } from '../../testing/engine/engine-client.ts'
 import { MapStore } from '../../testing/storage/map-store.ts'
 import { internalCommands } from '../commands/command-table.ts'
@@ -16,6 +17,11 @@ import { keptScripts } from './compiled.ts'
 
 const NO_SCRIPT = '-NOSCRIPT No matching script. Please use EVAL.\r\n'
 const ENDLESS = "redis.call('set', 'k', 'new') while true do end"
+
+/** Endless scripts end soon. */
+function quickly(run: () => void): () => void {
+  return () => withCostLimit(200_000_000, run)
+}
 
 function shaOf(script: string): string {
   return sha1Hex(Buffer.from(script, 'latin1'))
@@ -99,60 +105,54 @@ describe('what a script leaves behind', () => {
     assert.equal(client.run('GET', 'k'), '$1\r\nv\r\n')
   })
 
-  test('R20: an endless script ends, and nothing of it is kept', () => {
-    const client = new EngineClient()
-    client.run('SET', 'k', 'old')
-    const { revision } = client.engine
-    assert.match(
-      client.run('EVAL', ENDLESS, 0),
-      /^-ERR the script ran for more than \d+ steps; nothing that it did/,
-    )
-    assert.match(
-      client.run('EVAL', `pcall(function() ${ENDLESS} end) return 1`, 0),
-      /^-ERR the script ran for more/,
-    )
-    assert.equal(client.run('GET', 'k'), '$3\r\nold\r\n')
-    assert.equal(client.engine.revision, revision)
-  })
+  test(
+    'R20: an endless script ends, and nothing of it is kept',
+    quickly(() => {
+      const client = new EngineClient()
+      client.run('SET', 'k', 'old')
+      const { revision } = client.engine
+      assert.match(client.run('EVAL', ENDLESS, 0), /^-ERR .*CPU time; nothing was changed/)
+      assert.match(client.run('EVAL', `pcall(function() ${ENDLESS} end) return 1`, 0), /^-ERR .*CPU time/)
+      assert.equal(client.run('GET', 'k'), '$3\r\nold\r\n')
+      assert.equal(client.engine.revision, revision)
+    }),
+  )
 
   test('R20: memory, the stack and replies end as well', () => {
     const client = new EngineClient()
     const run = (script: string): string => client.run('EVAL', script, 0)
-    assert.match(
-      run("local s while true do s = string.rep('x', 2^20) end"),
-      /^-ERR the script made more than \d+ bytes/,
-    )
-    assert.match(run('local t = {} while true do t = {t} end'), /^-ERR the script (made|ran for) more than/)
+    assert.match(run("local s while true do s = string.rep('x', 2^20) end"), /^-ERR .*MiB of memory/)
+    assert.match(run('local t = {} while true do t = {t} end'), /^-ERR .*MiB of memory/)
     assert.match(run('local function f() return f() + 1 end return f()'), /stack overflow/)
     assert.match(
       run("local s = string.rep('x', 2^20) local t = {} for i = 1, 65 do t[i] = s end return t"),
       /reply is larger/,
     )
-    assert.match(
-      run("return string.find(string.rep('a', 40), string.rep('a?', 40) .. string.rep('a', 40))"),
-      /steps/,
-    )
-    run("redis.call('set', 'large', string.rep('x', 2^23))")
-    assert.match(run("while true do redis.call('strlen', 'large') end"), /commands read more than \d+ bytes/)
+    const backtracking =
+      "return string.find(string.rep('a', 40), string.rep('a?', 40) .. string.rep('a', 40))"
+    quickly(() => assert.match(run(backtracking), /CPU time/))()
   })
 
-  test('inside MULTI an endless script undoes the whole transaction, an error only says so', () => {
-    const client = new EngineClient()
-    const failed = client.transaction([
-      ['SET', 'a', '1'],
-      ['EVAL', "error('stop')", 0],
-      ['SET', 'b', '2'],
-    ])
-    assert.match(failed, /^\*3\r\n\+OK\r\n-ERR user_script:1: stop.*\r\n\+OK\r\n$/)
-    assert.match(
-      client.transaction([
-        ['SET', 'a', 'x'],
-        ['EVAL', ENDLESS, 0],
-      ]),
-      /^-ERR the script ran for more/,
-    )
-    assert.equal(client.run('MGET', 'a', 'b', 'k'), '*3\r\n$1\r\n1\r\n$1\r\n2\r\n$-1\r\n')
-  })
+  test(
+    'inside MULTI an endless script undoes the whole transaction, an error only says so',
+    quickly(() => {
+      const client = new EngineClient()
+      const failed = client.transaction([
+        ['SET', 'a', '1'],
+        ['EVAL', "error('stop')", 0],
+        ['SET', 'b', '2'],
+      ])
+      assert.match(failed, /^\*3\r\n\+OK\r\n-ERR user_script:1: stop.*\r\n\+OK\r\n$/)
+      assert.match(
+        client.transaction([
+          ['SET', 'a', 'x'],
+          ['EVAL', ENDLESS, 0],
+        ]),
+        /^-ERR .*CPU time/,
+      )
+      assert.equal(client.run('MGET', 'a', 'b', 'k'), '*3\r\n$1\r\n1\r\n$1\r\n2\r\n$-1\r\n')
+    }),
+  )
 
   test('an idempotent script that failed after a change is not run again', () => {
     const client = new EngineClient()
@@ -258,30 +258,33 @@ describe('R7: from engine level 4 on', () => {
     assert.notEqual(other.run('EVAL_RO', draw, 0), client.run('EVAL_RO', draw, 0))
   })
 
-  test('PUBLISH tells what the transaction brought along, and asks for the rest without effect', () => {
-    const missing = new EngineClient(new MapStore({ random: new SeededRandom(5), missShare: 0.5 }))
-    for (const client of [new EngineClient(), missing]) {
-      const run = (script: string, counts: Record<string, number>, isWhole = false): string => {
-        const args = encodeReceivers({ isWhole, counts: new Map(Object.entries(counts)) })
-        const receivers = { spec: internalCommands.receivers, database: 0, args }
-        const command = must(client.command('EVAL', script, 0), 'EVAL')
-        return client.execute(transactionCommand([], [receivers, command])).toString()
+  test(
+    'PUBLISH tells what the transaction brought along, and asks for the rest without effect',
+    quickly(() => {
+      const missing = new EngineClient(new MapStore({ random: new SeededRandom(5), missShare: 0.5 }))
+      for (const client of [new EngineClient(), missing]) {
+        const run = (script: string, counts: Record<string, number>, isWhole = false): string => {
+          const args = encodeReceivers({ isWhole, counts: new Map(Object.entries(counts)) })
+          const receivers = { spec: internalCommands.receivers, database: 0, args }
+          const command = must(client.command('EVAL', script, 0), 'EVAL')
+          return client.execute(transactionCommand([], [receivers, command])).toString()
+        }
+        const script =
+          "redis.call('incr', 'k') if redis.call('publish', 'a', '') > 1 then return redis.call('spublish', 'b', '') end"
+        assert.deepEqual(wantedChannels(Buffer.from(run(script, {}))), ['ca'])
+        assert.deepEqual(wantedChannels(Buffer.from(run(script, { ca: 2 }))), ['sb'])
+        assert.equal(client.run('GET', 'k'), '$-1\r\n')
+        assert.equal(run(script, { ca: 2, sb: 5 }), '*1\r\n:5\r\n')
+        assert.equal(run(script, {}, true), '*1\r\n$-1\r\n')
+        assert.equal(client.run('GET', 'k'), '$1\r\n2\r\n')
+        const endless = "while redis.call('publish', 'a', '') == 0 do end return redis.pcall('nosuch')"
+        assert.deepEqual(wantedChannels(Buffer.from(run(endless, {}))), ['ca'])
+        assert.match(run(endless, { ca: 1 }), /^\*1\r\n-ERR Unknown/)
+        assert.match(run(endless, { ca: 0 }), /^-ERR .*nothing was changed/)
+        assert.equal(client.run('EVAL', "return redis.call('publish', 'a', '')", 0), ':0\r\n')
       }
-      const script =
-        "redis.call('incr', 'k') if redis.call('publish', 'a', '') > 1 then return redis.call('spublish', 'b', '') end"
-      assert.deepEqual(wantedChannels(Buffer.from(run(script, {}))), ['ca'])
-      assert.deepEqual(wantedChannels(Buffer.from(run(script, { ca: 2 }))), ['sb'])
-      assert.equal(client.run('GET', 'k'), '$-1\r\n')
-      assert.equal(run(script, { ca: 2, sb: 5 }), '*1\r\n:5\r\n')
-      assert.equal(run(script, {}, true), '*1\r\n$-1\r\n')
-      assert.equal(client.run('GET', 'k'), '$1\r\n2\r\n')
-      const endless = "while redis.call('publish', 'a', '') == 0 do end return redis.pcall('nosuch')"
-      assert.deepEqual(wantedChannels(Buffer.from(run(endless, {}))), ['ca'])
-      assert.match(run(endless, { ca: 1 }), /^\*1\r\n-ERR Unknown/)
-      assert.match(run(endless, { ca: 0 }), /^-ERR .*nothing that it did was kept/)
-      assert.equal(client.run('EVAL', "return redis.call('publish', 'a', '')", 0), ':0\r\n')
-    }
-  })
+    }),
+  )
 
   test('before it each run began alike', () => {
     const client = older()

@@ -1,115 +1,141 @@
 /** What a script returned as a reply, the way Redis converts it. */
 
 import { toInt64 } from '../../lua/format.ts'
-import type { Machine } from '../../lua/machine.ts'
+import { type Machine, REAL_TEXT_COST } from '../../lua/machine.ts'
 import { LuaTable } from '../../lua/table.ts'
 import type { LuaValue } from '../../lua/values.ts'
 import { limits } from '../../protocol/limits.ts'
-import { arrayReply, bulkReply, integerReply, mapReply, NULL_REPLY, setReply } from '../../protocol/reply.ts'
-import { CommandAborted } from '../state/abort.ts'
-import { errorBytes, exhausted, onOneLine } from './errors.ts'
+import { onOneLine } from './errors.ts'
 import { doubleText } from './number-text.ts'
 
 /** Tables inside each other; Redis answers deeper ones with an error in their place. */
 const DEPTH_MAX = 200
-const TOO_DEEP = Buffer.from('-ERR reached lua stack limit\r\n')
-const ONE = integerReply(1)
-const TRUE = Buffer.from('#t\r\n')
-const FALSE = Buffer.from('#f\r\n')
+const TOO_DEEP = '-ERR reached lua stack limit\r\n'
+const NULL = '$-1\r\n'
 
 /** What one value counts for besides its bytes. */
 const VALUE_STEPS = 6
+/** In units of the cost meter: writing one piece into the reply. */
+const PIECE_COST = 100
 
-/** Converts the value of one script; throws CommandAborted when the reply would be too large. */
+export class ReplyTooLarge extends Error {
+  constructor() {
+    super(`the script's reply is larger than ${limits.scriptReplyBytes} bytes`)
+  }
+}
+
+/** Converts the value of one script. The pieces are collected first and copied once, into a buffer of the right size. */
 export class ValueWriter {
   readonly #machine: Machine
   readonly #engineLevel: number
   readonly #protocol: 2 | 3
-  readonly #sha: string
+  readonly #pieces: string[] = []
+  #length = 0
+  /** Headers of arrays, maps and sets do not count toward the limit. */
   #left: number = limits.scriptReplyBytes
 
-  constructor(machine: Machine, engineLevel: number, protocol: 2 | 3, sha: string) {
+  constructor(machine: Machine, engineLevel: number, protocol: 2 | 3) {
     this.#machine = machine
     this.#engineLevel = engineLevel
     this.#protocol = protocol
-    this.#sha = sha
   }
 
-  reply(value: LuaValue, depth = 0): Buffer {
-    this.#machine.spend(VALUE_STEPS)
-    if (typeof value === 'string') return this.#counted(bulkReply(Buffer.from(value, 'latin1')))
-    if (typeof value === 'number') return this.#counted(integerReply(toInt64(value)))
-    if (typeof value === 'boolean') return this.#boolean(value)
-    if (!(value instanceof LuaTable)) return this.#counted(NULL_REPLY)
-    if (depth >= DEPTH_MAX) return this.#counted(TOO_DEEP)
-    return this.#marked(value, depth) ?? this.#array(value, depth)
-  }
-
-  #counted(reply: Buffer): Buffer {
-    this.#left -= reply.length
-    if (this.#left < 0) {
-      const problem = `the script's reply is larger than ${limits.scriptReplyBytes} bytes`
-      throw new CommandAborted(exhausted(problem, this.#sha))
-    }
+  reply(value: LuaValue): Buffer {
+    this.#value(value, 0)
+    this.#machine.charge(this.#length + this.#pieces.length * PIECE_COST)
+    this.#machine.borrow(this.#length)
+    const reply = Buffer.allocUnsafe(this.#length)
+    let at = 0
+    for (const piece of this.#pieces) at += reply.write(piece, at, 'latin1')
     return reply
   }
 
-  #boolean(value: boolean): Buffer {
-    if (this.#protocol === 3) return this.#counted(value ? TRUE : FALSE)
-    return this.#counted(value ? ONE : NULL_REPLY)
+  #value(value: LuaValue, depth: number): void {
+    this.#machine.spend(VALUE_STEPS)
+    if (typeof value === 'string') this.#bulk(`$${value.length}\r\n`, value)
+    else if (typeof value === 'number') this.#add(`:${toInt64(value)}\r\n`)
+    else if (typeof value === 'boolean') this.#add(this.#boolean(value))
+    else if (!(value instanceof LuaTable)) this.#add(NULL)
+    else if (depth >= DEPTH_MAX) this.#add(TOO_DEEP)
+    else if (!this.#marked(value, depth)) this.#aggregate('*', () => this.#items(value, depth))
   }
 
-  /** Tables with a field that says what they are. */
-  #marked(table: LuaTable, depth: number): Buffer | null {
-    if (table.fieldCount === 0) return null
+  /** Always true, so that #marked() can return it. */
+  #add(piece: string): true {
+    this.#left -= piece.length
+    if (this.#left < 0) throw new ReplyTooLarge()
+    this.#machine.addPart(this.#pieces, piece)
+    this.#length += piece.length
+    return true
+  }
+
+  #bulk(header: string, text: string): true {
+    return this.#add(header) && this.#add(text) && this.#add('\r\n')
+  }
+
+  #boolean(value: boolean): string {
+    if (this.#protocol === 3) return value ? '#t\r\n' : '#f\r\n'
+    return value ? ':1\r\n' : NULL
+  }
+
+  /** Writes a table with a field that says what it is; false if it has none. */
+  #marked(table: LuaTable, depth: number): boolean {
+    if (table.fieldCount === 0) return false
+    this.#machine.charge(PIECE_COST)
     const error = textOf(table.get('err'))
-    if (error !== null) return this.#counted(errorBytes(error))
+    if (error !== null) return this.#bulk('-', onOneLine(this.#machine, error))
     const status = textOf(table.get('ok'))
-    if (status !== null) return this.#counted(Buffer.from(`+${onOneLine(status)}\r\n`, 'latin1'))
+    if (status !== null) return this.#bulk('+', onOneLine(this.#machine, status))
     const double = table.get('double')
-    if (typeof double === 'number')
-      return this.#counted(Buffer.from(`,${doubleText(double, this.#engineLevel)}\r\n`))
+    if (typeof double === 'number') {
+      this.#machine.charge(REAL_TEXT_COST)
+      return this.#bulk(',', doubleText(double, this.#engineLevel))
+    }
     const map = table.get('map')
-    if (map instanceof LuaTable) return this.#joined(mapReply, this.#fields(map, depth, true))
+    if (map instanceof LuaTable) return this.#aggregate('%', () => this.#fields(map, depth, true))
     const set = table.get('set')
-    if (set instanceof LuaTable) return this.#joined(setReply, this.#fields(set, depth, false))
+    if (set instanceof LuaTable) return this.#aggregate('~', () => this.#fields(set, depth, false))
     const big = textOf(table.get('big_number'))
-    if (big !== null) return this.#counted(Buffer.from(`(${onOneLine(big)}\r\n`, 'latin1'))
+    if (big !== null) return this.#bulk('(', onOneLine(this.#machine, big))
     return this.#verbatim(table.get('verbatim_string'))
   }
 
-  #verbatim(inner: LuaValue): Buffer | null {
-    if (!(inner instanceof LuaTable)) return null
+  #verbatim(inner: LuaValue): boolean {
+    if (!(inner instanceof LuaTable)) return false
     const [text, format] = [textOf(inner.get('string')), textOf(inner.get('format'))]
-    if (text === null || format === null) return null
-    const encoding = format.slice(0, 3).padEnd(3)
-    return this.#counted(Buffer.from(`=${text.length + 4}\r\n${encoding}:${text}\r\n`, 'latin1'))
+    if (text === null || format === null) return false
+    return this.#bulk(`=${text.length + 4}\r\n${format.slice(0, 3).padEnd(3)}:`, text)
   }
 
-  #fields(table: LuaTable, depth: number, hasValues: boolean): Buffer[] {
-    const items: Buffer[] = []
-    let key: LuaValue
-    for (let field = this.#machine.next(table, undefined); field; field = this.#machine.next(table, key)) {
-      key = field[0]
-      items.push(this.reply(key, depth + 1))
-      if (hasValues) items.push(this.reply(field[1], depth + 1))
+  /** `write` adds the elements and returns their number, which the header needs. */
+  #aggregate(type: string, write: () => number): true {
+    const at = this.#pieces.length
+    const start = this.#length
+    this.#add('')
+    const header = `${type}${write()}\r\n`
+    this.#machine.work(this.#length - start)
+    this.#pieces[at] = header
+    this.#length += header.length
+    return true
+  }
+
+  #fields(table: LuaTable, depth: number, hasValues: boolean): number {
+    const machine = this.#machine
+    let count = 0
+    for (let field = machine.next(table, undefined); field; field = machine.next(table, field[0])) {
+      this.#value(field[0], depth + 1)
+      if (hasValues) this.#value(field[1], depth + 1)
+      count++
     }
-    return items
-  }
-
-  /** Items as one reply: they are copied, at each level of nesting again. */
-  #joined(join: (items: Buffer[]) => Buffer, items: Buffer[]): Buffer {
-    this.#machine.work(items.reduce((sum, item) => sum + item.length, 0))
-    return join(items)
+    return count
   }
 
   /** The values up to the first nil. */
-  #array(table: LuaTable, depth: number): Buffer {
-    const items: Buffer[] = []
-    for (let i = 1; ; i++) {
-      const value = table.get(i)
-      if (value === undefined) return this.#joined(arrayReply, items)
-      items.push(this.reply(value, depth + 1))
+  #items(table: LuaTable, depth: number): number {
+    for (let count = 0; ; count++) {
+      const value = this.#machine.rawGet(table, count + 1)
+      if (value === undefined) return count
+      this.#value(value, depth + 1)
     }
   }
 }

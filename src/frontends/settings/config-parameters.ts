@@ -139,7 +139,11 @@ const parameters: readonly ConfigParameter[] = [
       setting: (door) => door.logLevel.level,
     },
   },
-  fixed('lua-time-limit', '0', 'scripts end by their steps, not by time (docs/scripts.md)'),
+  fixed(
+    'lua-time-limit',
+    '0',
+    'scripts are limited by their computed cost, not by the clock (docs/scripts.md)',
+  ),
   number(
     'maxclients',
     { from: 1, to: 1_000_000 },

@@ -1,6 +1,6 @@
 /** '~pattern', '%R~pattern', '%W~pattern': keys that a selector opens, and for what. */
 import { type ByteString, fromByteString } from '../../../lib/bytes.ts'
-import { globMatches } from '../../commands/glob.ts'
+import { globMatches, type MatchMeter } from '../../commands/glob.ts'
 
 export class KeyPattern {
   readonly pattern: ByteString
@@ -37,8 +37,8 @@ export class KeyPattern {
   }
 
   /** Whether `key` may be used so; `flags` are those of keysWithFlags(). */
-  opens(key: Buffer, flags: readonly string[]): boolean {
-    return this.#isFor(flags) && globMatches(this.#bytes, key)
+  opens(key: Buffer, flags: readonly string[], meter: MatchMeter | null = null): boolean {
+    return this.#isFor(flags) && globMatches(this.#bytes, key, meter)
   }
 
   /** The same for every key that begins with `prefix`; a pattern with a class in it is not looked at. */

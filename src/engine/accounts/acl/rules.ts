@@ -5,6 +5,7 @@
 import type { ByteString } from '../../../lib/bytes.ts'
 import type { CommandSpec } from '../../../protocol/commands.ts'
 import { limits } from '../../../protocol/limits.ts'
+import type { MatchMeter } from '../../commands/glob.ts'
 import type { FindKind } from './command-rules.ts'
 import type { Denial } from './denial.ts'
 import { Selector } from './selector.ts'
@@ -75,11 +76,11 @@ export class AclRules {
     return this.#size > limits.aclBytes
   }
 
-  /** Null: the command may run. `args` are without its name. */
-  refusal(spec: CommandSpec, args: readonly Buffer[]): Denial | null {
+  /** Null: the command may run. `args` are without its name. Scripts pass their `meter`. */
+  refusal(spec: CommandSpec, args: readonly Buffer[], meter: MatchMeter | null = null): Denial | null {
     let worst: Denial | null = null
     for (const selector of this.selectors) {
-      const denial = selector.refusal(spec, args)
+      const denial = selector.refusal(spec, args, meter)
       if (denial === null) return null
       if (worst === null || isWorse(denial, worst)) worst = denial
     }

@@ -4,11 +4,16 @@
  */
 import { type ByteString, fromByteString, toByteString } from '../../../lib/bytes.ts'
 import type { CommandSpec } from '../../../protocol/commands.ts'
-import { globMatches } from '../../commands/glob.ts'
+import { globMatches, type MatchMeter } from '../../commands/glob.ts'
 import { keysWithFlags } from '../../commands/key-uses.ts'
 import { CommandRules, type FindKind, SYNTAX } from './command-rules.ts'
 import type { Denial } from './denial.ts'
 import { KeyPattern } from './key-pattern.ts'
+
+/** In units of the cost meter: consulting a selector, for each argument, and for each argument and key pattern. */
+const SELECTOR_COST = 300
+const ARGUMENT_COST = 150
+const PATTERN_COST = 40
 
 interface Parts {
   readonly commands: CommandRules
@@ -98,18 +103,19 @@ export class Selector {
   }
 
   /** Null: the command may run. `args` are without its name. */
-  refusal(spec: CommandSpec, args: readonly Buffer[]): Denial | null {
+  refusal(spec: CommandSpec, args: readonly Buffer[], meter: MatchMeter | null = null): Denial | null {
     const { commands, keys, channels } = this.#parts
+    meter?.charge(SELECTOR_COST + args.length * (ARGUMENT_COST + (keys?.length ?? 0) * PATTERN_COST))
     if (!commands.allow(spec, args)) return { what: 'command', name: spec.name, place: -1 }
     if (keys !== null) {
       for (const { key, flags } of keysWithFlags(spec, args)) {
-        if (!keys.some((pattern) => pattern.opens(key, flags))) return denial('key', key, args)
+        if (!keys.some((pattern) => pattern.opens(key, flags, meter))) return denial('key', key, args)
       }
     }
     if (channels !== null) {
       const isPattern = spec.name === 'psubscribe'
       for (const channel of channelsOf(spec, args)) {
-        if (!channels.some((allowed) => isHeard(allowed, channel, isPattern))) {
+        if (!channels.some((allowed) => isHeard(allowed, channel, isPattern, meter))) {
           return denial('channel', channel, args)
         }
       }
@@ -184,6 +190,12 @@ function channelsOf({ name }: CommandSpec, args: readonly Buffer[]): readonly Bu
 }
 
 /** A pattern must be allowed as it stands: others could match more. */
-function isHeard(allowed: ByteString, channel: Buffer, isPattern: boolean): boolean {
-  return isPattern ? allowed === toByteString(channel) : globMatches(fromByteString(allowed), channel)
+function isHeard(
+  allowed: ByteString,
+  channel: Buffer,
+  isPattern: boolean,
+  meter: MatchMeter | null,
+): boolean {
+  meter?.charge(ARGUMENT_COST + allowed.length)
+  return isPattern ? allowed === toByteString(channel) : globMatches(fromByteString(allowed), channel, meter)
 }
