@@ -47,6 +47,24 @@ for (const version of ['', '7.4']) {
 
     after(() => redis?.stop())
 
+    test('to BYLEX ranges over members whose scores differ', async () => {
+      const random = new SeededRandom(5)
+      const client = new EngineClient()
+      const letter = (): string => 'abcdef'.charAt(random.below(6))
+      const bound = (): string => ['-', '+', `[${letter()}`, `[${letter()}`, `(${letter()}`][random.below(5)] as string
+      const same = async (...words: Word[]): Promise<void> => {
+        assert.equal(asSent(client.run(...words), 2), await redis.client.text(...words), words.join(' '))
+      }
+      await same('ZADD', 'z', 1, 'a', 2, 'b', 3, 'c', 4, 'd')
+      await same('ZREMRANGEBYLEX', 'z', '[d', '+')
+      for (let round = 0; round < 300; round++) {
+        await same('ZADD', 'z', random.below(3), letter(), random.below(3), letter())
+        for (const name of ['ZRANGEBYLEX', 'ZREVRANGEBYLEX', 'ZLEXCOUNT', 'ZREMRANGEBYLEX']) {
+          await same(name, 'z', bound(), bound())
+        }
+      }
+    })
+
     for (const [seed, protocol, ids, limits] of [
       [61, 2, new CollectionIds(), []],
       [62, 3, new CollectionIds(), []],
