@@ -2,7 +2,7 @@
  * `npm run test:programs [-- NAME…] [-- --redis]`: the programs that people run on Redis' queues and locks, each
  * in its documented uses, on a cluster of three nodes; with --redis on redis-server, where all of them must pass
  * as well. It installs what is missing. `-- failover [--jobs N] [--kills N]`: BullMQ while leaders are killed; `--
- * large [--jobs N]`: its operations on a whole queue. Ends with status 1 when something failed, 2 when something
+ * large [--jobs N]`: the queue libraries' operations on a whole queue. Ends with status 1 when something failed, 2 when something
  * is not installed.
  */
 import { spawnSync } from 'node:child_process'
@@ -13,7 +13,7 @@ import { withCluster } from './processes/cluster.ts'
 import { runFailover } from './programs/failover.ts'
 import {
   findUserProgram,
-  nodeScript,
+  LARGE_PROGRAMS,
   runUserProgram,
   USER_PROGRAMS,
   type UserProgram,
@@ -37,18 +37,15 @@ process.exitCode = await main()
 
 async function main(): Promise<number> {
   const names = positionals.filter((name) => name !== LARGE && name !== FAILOVER)
-  const programs = positionals.length === 0 ? USER_PROGRAMS : names.map(findUserProgram)
-  if (!areInstalled(positionals.length > names.length ? [...programs, findUserProgram('bullmq')] : programs))
+  const named = [...names.map(findUserProgram), ...(positionals.includes(LARGE) ? LARGE_PROGRAMS : [])]
+  const programs = positionals.length === 0 ? USER_PROGRAMS : named
+  if (!areInstalled(positionals.includes(FAILOVER) ? [...programs, findUserProgram('bullmq')] : programs))
     return 2
+  if (values.jobs !== undefined) process.env.JOBS = values.jobs
   const failed: string[] = []
   for (const { name, command, args } of programs) {
     console.log(`--- ${name}`)
     if (!(await onServer((port) => runUserProgram({ command, args }, port, see)))) failed.push(name)
-  }
-  if (positionals.includes(LARGE)) {
-    process.env.JOBS = values.jobs ?? '20000'
-    if (!(await onServer((port) => runUserProgram(nodeScript('bullmq-large.mjs'), port, see))))
-      failed.push(LARGE)
   }
   if (positionals.includes(FAILOVER)) await failover(Number(values.jobs ?? 100_000), Number(values.kills))
   console.log(failed.length === 0 ? 'All passed' : `FAILED: ${failed.join(', ')}`)

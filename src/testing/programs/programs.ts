@@ -12,7 +12,7 @@ const FOLDER = `${ROOT}src/testing/programs/`
 /** Where scripts/install-test-packages.mjs puts them. */
 const PACKAGES = `${ROOT}.tmp/programs/node_modules/`
 const PYTHON = `${ROOT}.tmp/queues/bin/python`
-const LIMIT_MS = 300_000
+const LIMIT_MS = 1_200_000
 
 export interface UserProgram {
   readonly name: string
@@ -29,6 +29,14 @@ export const USER_PROGRAMS: readonly UserProgram[] = [
   { name: 'sidekiq', needs: '/usr/bin/sidekiq', command: 'ruby', args: [`${FOLDER}sidekiq_uses.rb`] },
 ]
 
+/** The operations of the queue libraries on a whole queue. The environment variable JOBS gives its size. */
+export const LARGE_PROGRAMS: readonly UserProgram[] = [
+  { ...nodeProgram('bullmq'), name: 'bullmq-large', ...nodeScript('bullmq-large.mjs') },
+  { ...nodeProgram('bull'), name: 'bull-large', ...nodeScript('bull-large.mjs') },
+  { name: 'python-large', needs: PYTHON, command: PYTHON, args: [`${FOLDER}python_large.py`] },
+  { name: 'sidekiq-large', needs: '/usr/bin/sidekiq', command: 'ruby', args: [`${FOLDER}sidekiq_large.rb`] },
+]
+
 export interface ProgramRun {
   readonly hasPassed: boolean
   /** Of both streams, in the order of arrival. */
@@ -42,7 +50,7 @@ export function skipWithoutProgram({ name, needs }: UserProgram): string | false
 }
 
 export function findUserProgram(name: string): UserProgram {
-  const found = USER_PROGRAMS.find((program) => program.name === name)
+  const found = [...USER_PROGRAMS, ...LARGE_PROGRAMS].find((program) => program.name === name)
   if (found === undefined) throw new Error(`There is no program ${name}`)
   return found
 }
