@@ -132,6 +132,7 @@ export interface NodeStatus {
 export interface Position {
   /** Of the applied state. */
   readonly revision: number
+  readonly engineLevel: number
   readonly appliedIndex: number
   readonly term: number
   /** How long ago this node led, in milliseconds: 0 while it leads, Infinity when it never did. */

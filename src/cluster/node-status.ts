@@ -77,6 +77,7 @@ export function formingStatus(identity: NodeIdentity, reasons: readonly string[]
 export function positionOf(node: string, engine: Engine, replica: Replica | null): Position {
   return {
     revision: engine.revision,
+    engineLevel: engine.engineLevel,
     appliedIndex: replica?.applier.index ?? 0,
     term: replica?.core.term ?? 0,
     node,

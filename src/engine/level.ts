@@ -55,3 +55,5 @@ export const COST_METER_LEVEL = 10
 export const MIXED_LEX_LEVEL = 10
 /** From this level on a schema change that validates rows is pending until it commits or rolls back as a whole. */
 export const ATOMIC_SCHEMA_LEVEL = 10
+/** From this level on replicas compute RETURNING and the SELECTs of a transaction, and store answers for repeats. */
+export const RESULTS_LEVEL = 10

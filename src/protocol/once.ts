@@ -21,19 +21,27 @@ export interface Once {
   readonly command: DecodedCommand
 }
 
-export function encodeOnce({ key, fingerprint }: KvIdempotency, command: Command): Buffer[] {
-  const writer = new ByteWriter()
-  writer.bytes(key)
-  writer.bytes(fingerprint)
-  return [writer.finish(), encodeCommand(command.spec.code, command.database, command.args)]
+export function encodeOnce(idempotency: KvIdempotency, command: Command): Buffer[] {
+  return [encodeIdempotency(idempotency), encodeCommand(command.spec.code, command.database, command.args)]
 }
 
 /** Views of the bytes of `args`. */
 export function decodeOnce([head, inner]: readonly Buffer[]): Once {
-  const reader = new ByteReader(head as Buffer)
+  return { idempotency: decodeIdempotency(head as Buffer), command: decodeCommand(inner as Buffer, 0) }
+}
+
+export function encodeIdempotency({ key, fingerprint }: KvIdempotency): Buffer {
+  const writer = new ByteWriter()
+  writer.bytes(key)
+  writer.bytes(fingerprint)
+  return writer.finish()
+}
+
+export function decodeIdempotency(bytes: Buffer): KvIdempotency {
+  const reader = new ByteReader(bytes)
   const idempotency = { key: reader.bytes(), fingerprint: reader.bytes() }
   reader.end()
-  return { idempotency, command: decodeCommand(inner as Buffer, 0) }
+  return idempotency
 }
 
 export function encodeOnceReply(isReplay: boolean, reply: Buffer): Buffer {

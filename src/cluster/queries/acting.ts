@@ -56,7 +56,8 @@ export function findTargets(
   steps.next()
 }
 
-function nameIn({ statement, literals }: ParsedStatement): string {
+/** The user that EXECUTE AS USER names; '' for any other statement. */
+export function nameIn({ statement, literals }: ParsedStatement): string {
   const name = statement.kind === 'execute as' ? literals[statement.user] : undefined
   return name?.kind === 'text' ? name.text : ''
 }

@@ -7,9 +7,10 @@ import { SqlFailure } from '../../sql/errors/failure.ts'
 import { parse } from '../../sql/text/parse.ts'
 import type { ParsedStatement } from '../../sql/text/syntax.ts'
 import type { ExecuteOptions } from '../execute.ts'
+import { errorOf } from './effect.ts'
 import type { QueryHost } from './host.ts'
 import type { SqlAnswer, SqlExecutor, SqlRequest, StatementError } from './request.ts'
-import { type Done, errorOf, RequestRun } from './request-run.ts'
+import { type Done, RequestRun } from './request-run.ts'
 import { makeRunners, type Runners } from './runners.ts'
 
 /** How long a request may wait for a cluster that has just formed, or was upgraded, to know SQL. */
@@ -59,7 +60,16 @@ export class SqlDesk implements SqlExecutor {
 }
 
 function refused(error: StatementError): SqlAnswer {
-  return { results: [], users: [], error, failed: 0, statements: 0, isReplay: false, workMs: 0 }
+  return {
+    results: [],
+    users: [],
+    error,
+    effect: 'none',
+    failed: 0,
+    statements: 0,
+    isReplay: false,
+    workMs: 0,
+  }
 }
 
 /** The statements of a request; throws SqlFailure. */

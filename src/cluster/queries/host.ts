@@ -54,13 +54,20 @@ export interface StatementCall {
   readonly isRootOpen: boolean
   /** The request came over TLS. */
   readonly isSecure: boolean
-  /** Of this statement alone. */
-  readonly idempotency: KvIdempotency | null
+  /** The stored answer of this statement or its transaction; null without an idempotency key. */
+  readonly record: WriteRecord | null
   /** Told of the time that this node worked on the statement after the call itself. */
   readonly worked: (ms: number) => void
-  /** Told when the cluster gives the answer that an earlier request with the same key got. */
-  readonly replayed: () => void
   readonly rows: SqlRequest['rows']
+}
+
+/** What a write needs of its StepRecord. */
+export interface WriteRecord {
+  readonly idempotency: KvIdempotency
+  /** To be set once the write has looked its key up at apply. */
+  isChecked: boolean
+  /** The outcome of the earlier request that stored `reply`. */
+  replay(reply: Buffer): StepOutcome
 }
 
 /** again: the schema has changed since it was planned; it did nothing. */
@@ -82,8 +89,10 @@ export type RunTransaction = (
   done: (outcome: TransactionOutcome) => void,
 ) => void
 
-export type TransactionOutcome =
+/** Of a statement, or of a whole transaction. */
+export type StepOutcome =
   | { readonly kind: 'results'; readonly results: readonly StatementResult[] }
   /** `statement`: which of them failed, from 0. */
   | { readonly kind: 'error'; readonly error: StatementError; readonly statement?: number }
-  | { readonly kind: 'again' }
+
+export type TransactionOutcome = StepOutcome | { readonly kind: 'again' }

@@ -83,6 +83,8 @@ export interface SqlAnswer {
   readonly users: readonly string[]
   /** Null when all were executed. */
   readonly error: StatementError | null
+  /** What the request left behind. After a success it is `applied`, or `none` if nothing was changed. */
+  readonly effect: Effect
   /** Which statement failed, from 0. */
   readonly failed: number
   /** Statements of the text; 0 when it could not be read. */

@@ -120,6 +120,8 @@ export class EffectsStage {
   /** Which command of a transaction runs, and whether a script does. */
   place = 0
   isScripted = false
+  /** Counts the published messages, whether or not anybody listens. It is never reset. */
+  published = 0
   /** Null stands for a change that a later one has replaced. */
   #changes: (StagedChange | null)[] = NO_CHANGES
   /** Most commands change one key: the first change and its list are used again by every command. */
@@ -195,6 +197,7 @@ export class EffectsStage {
   }
 
   message(channel: Buffer, payload: Buffer, sharded: boolean): void {
+    this.published++
     if (!this.isOn) return
     this.#isEmpty = false
     const { place, isScripted } = this

@@ -1,5 +1,5 @@
 /** Commands of HTTP and of idempotency keys, by the names that the program has for them. */
 import { kv, kvLeased, kvPut, kvRead, kvRefused } from './kv.ts'
-import { once, onceRefused } from './once.ts'
+import { once, onceRefused, remember } from './once.ts'
 
-export const kvCommands = { kv, kvPut, kvLeased, kvRead, kvRefused, once, onceRefused }
+export const kvCommands = { kv, kvPut, kvLeased, kvRead, kvRefused, once, onceRefused, remember }

@@ -1,17 +1,22 @@
 /** A command that takes effect once (protocol/once.ts): its first reply is remembered, and repeats get it. */
 
 import type { KvIdempotency } from '../../protocol/kv.ts'
-import { decodeOnce, encodeOnceReply } from '../../protocol/once.ts'
-import { errorCodeReply, isErrorReply } from '../../protocol/reply.ts'
+import { decodeIdempotency, decodeOnce, encodeOnceReply } from '../../protocol/once.ts'
+import { errorCodeReply, isErrorReply, OK_REPLY } from '../../protocol/reply.ts'
 import { internalCommand } from '../commands/command.ts'
 import type { CommandContext } from '../context.ts'
+import { RESULTS_LEVEL } from '../level.ts'
+import { CommandAborted } from '../state/abort.ts'
 
 const REUSED = errorCodeReply('IDEMPOTENCY_REUSED')
 /** What a repeat gets in the place of a reply that was too large to be kept. */
 const NOT_KEPT = errorCodeReply('REPLY_NOT_KEPT')
 const DISK_FULL = errorCodeReply('DISK_FULL')
 
-/** An error that changed nothing is not remembered: a repeat may fare better. */
+/**
+ * An error that changed nothing is not remembered, because a repeat may fare better, and its reply is not wrapped. With
+ * an empty key nothing is ever remembered: the caller only learns from the wrapping whether a failed script has written.
+ */
 export const once = internalCommand(13, 'internal|once', {
   work: 'others',
   syntax: 'idempotency:string command:string',
@@ -19,23 +24,49 @@ export const once = internalCommand(13, 'internal|once', {
   summary: 'Runs a command that takes effect once.',
   execute: (context, args) => {
     const { idempotency, command } = decodeOnce(args)
-    const repeated = replyToRepeat(context, idempotency)
+    const hasKey = idempotency.key.length > 0 || context.engineLevel < RESULTS_LEVEL
+    const repeated = hasKey ? replyToRepeat(context, idempotency) : null
     if (repeated !== null) return repeated
     const { staged } = context
+    const changes = changesOf(context)
     const reply = context.runInner(command)
-    if (isErrorReply(reply) && context.staged === staged) return reply
-    context.idempotency.remember(context, idempotency, reply, NOT_KEPT)
+    if (isErrorReply(reply) && changesOf(context) === changes) {
+      if (context.staged === staged) return reply
+      // The failed script was added to the cache. That is undone too, so that the error has no effect at all.
+      throw new CommandAborted(reply)
+    }
+    if (hasKey) context.idempotency.remember(context, idempotency, reply, NOT_KEPT)
     return encodeOnceReply(false, reply)
   },
 })
 
-/** Stands for `once` where that is refused for want of space (R6): only a repeat gets a reply. Never logged. */
+/** Stores a reply that the gateway made, unless the key has one. `short` replaces a reply for which there is no room. */
+export const remember = internalCommand(16, 'internal|remember', {
+  syntax: 'idempotency:string reply:string short:string',
+  does: 'write',
+  level: RESULTS_LEVEL,
+  summary: 'Stores the answer for repeats of a request.',
+  execute: (context, [key, reply, shortReply]) => {
+    const idempotency = decodeIdempotency(key as Buffer)
+    const repeated = replyToRepeat(context, idempotency)
+    if (repeated !== null) return repeated
+    context.idempotency.remember(context, idempotency, reply as Buffer, shortReply as Buffer)
+    return encodeOnceReply(false, OK_REPLY)
+  },
+})
+
+/** Stands for `once` where that is refused for want of space (R6): only a repeat gets a reply. It also serves as a lookup. Never logged. */
 export const onceRefused = internalCommand(14, 'internal|oncerefused', {
   syntax: 'idempotency:string command:string',
   does: 'read',
   summary: 'Answers the repeat of a command that takes effect once.',
-  execute: (context, args) => replyToRepeat(context, decodeOnce(args).idempotency) ?? DISK_FULL,
+  execute: (context, [key]) => replyToRepeat(context, decodeIdempotency(key as Buffer)) ?? DISK_FULL,
 })
+
+/** Grows when the command changes something. Below version 10, caching a script counts too, and publishing does not. */
+function changesOf(context: CommandContext): number {
+  return context.engineLevel < RESULTS_LEVEL ? context.staged : context.revision + context.effects.published
+}
 
 /** Null: nothing came with this key before. */
 function replyToRepeat(context: CommandContext, idempotency: KvIdempotency): Buffer | null {

@@ -1,9 +1,10 @@
 /**
- * RETURNING, and SELECT in a transaction: the rows that the last program changed or read, for the node that asked for
- * them. No part of the replicated state: replies hold counts, and only who asked makes rows of them.
+ * Hands the rows of RETURNING, and of SELECT in a transaction, from apply to the request on the gateway node. They are
+ * not replicated state: a reply holds rows only when they are small enough to be stored.
  */
 
 import type { ByteString } from '../../lib/bytes.ts'
+import type { ResultRows } from '../../sql/program/results-reply.ts'
 
 /** As it is stored; of a deleted one as it was. */
 export interface ReturnedRow {
@@ -11,10 +12,16 @@ export interface ReturnedRow {
   readonly bytes: Buffer
 }
 
+export type Returned =
+  /** The stored rows of each statement, when the gateway computes the results. */
+  | { readonly kind: 'stored'; readonly rows: readonly (readonly ReturnedRow[])[] }
+  /** The result of each result query. */
+  | { readonly kind: 'computed'; readonly results: readonly ResultRows[] }
+
 export class ReturnedRows {
   #lastNumber = 0
   #program = 0
-  #rows: readonly (readonly ReturnedRow[])[] | null = null
+  #rows: Returned | null = null
 
   /** Tells the programs of this node that want rows apart. */
   nextNumber(): number {
@@ -23,16 +30,13 @@ export class ReturnedRows {
   }
 
   /** `program`: its number. */
-  keep(program: number, rows: readonly (readonly ReturnedRow[])[]): void {
+  keep(program: number, rows: Returned): void {
     this.#program = program
     this.#rows = rows
   }
 
-  /**
-   * Of each statement of the program whose reply this is, once; null when they are gone: it was answered before, or
-   * where this node has not executed it.
-   */
-  take(program: number): readonly (readonly ReturnedRow[])[] | null {
+  /** Returns the rows once. Null: they are gone, for example because a snapshot brought the reply. */
+  take(program: number): Returned | null {
     const rows = this.#program === program ? this.#rows : null
     this.#rows = null
     return rows

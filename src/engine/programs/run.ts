@@ -9,13 +9,15 @@ import type { Frame } from '../../sql/expression/expression.ts'
 import { decodeHead, decodeInputs } from '../../sql/program/codec.ts'
 import { type Changed, doneReply, failedReply } from '../../sql/program/outcome.ts'
 import type { Inputs } from '../../sql/program/program.ts'
+import { encodeResultsReply } from '../../sql/program/results-reply.ts'
 import type { CommandContext } from '../context.ts'
 import { CommandAborted } from '../state/abort.ts'
 import { Budget, chargeStatement } from './budget.ts'
 import { type CompiledProgram, compiledProgram } from './compiled.ts'
 import { EntryMoment } from './entry-moment.ts'
 import { insertRows } from './insert.ts'
-import type { ReturnedRow } from './returned-rows.ts'
+import { Results } from './results.ts'
+import type { Returned, ReturnedRow } from './returned-rows.ts'
 import type { ChangedRow, Effect } from './table-rows.ts'
 import { ProgramTables } from './targets.ts'
 import { updateRows } from './update.ts'
@@ -27,12 +29,19 @@ export function runPrograms(context: CommandContext, args: readonly Buffer[]): B
   const moment = new EntryMoment(context, head, budget)
   const done: Changed[] = []
   const returned: (readonly ReturnedRow[])[] = []
+  const results = new Results(context.meter, moment)
   for (let at = 1; at < args.length; at += 2) {
     try {
       chargeStatement(context.meter, args[at] as Buffer, args[at + 1] as Buffer)
       const inputs = decodeInputs(args[at + 1] as Buffer)
       const frame = { values: inputs.values, moment }
-      const effect = runStatement(tables, compiledProgram(args[at] as Buffer), inputs, frame)
+      const program = compiledProgram(args[at] as Buffer)
+      const effect = runStatement(tables, program, inputs, frame)
+      const query = head.results?.queries[done.length] ?? null
+      if (query !== null) {
+        const { table, version } = program.kind === 'insert' ? program : program.target
+        results.add(query, tables.open(table, version), effect.returned)
+      }
       done.push(changedOf(effect.changed))
       returned.push(effect.returned)
     } catch (thrown) {
@@ -42,8 +51,21 @@ export function runPrograms(context: CommandContext, args: readonly Buffer[]): B
     }
   }
   if (done.some(({ count }) => count > 0)) context.touch()
-  if (head.rowsFor !== 0 && context.isOwn) context.returned.keep(head.rowsFor, returned)
-  const reply = doneReply(done)
+  if (head.rowsFor !== 0 && context.isOwn) {
+    const rows: Returned =
+      head.results === undefined
+        ? { kind: 'stored', rows: returned }
+        : { kind: 'computed', results: results.all }
+    context.returned.keep(head.rowsFor, rows)
+  }
+  const reply =
+    head.results === undefined
+      ? doneReply(done)
+      : encodeResultsReply({
+          counts: done.map(({ count }) => count),
+          memo: head.results.memo,
+          results: results.all,
+        })
   if (!head.isKept) throw new CommandAborted(reply)
   return reply
 }

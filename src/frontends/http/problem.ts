@@ -25,8 +25,11 @@ export interface Problem {
   readonly code: ErrorCode
   /** What went wrong this time, when there is more to say than the title. */
   readonly detail?: string
-  /** `none`: certainly not applied. `unknown`: it may or may not have been applied. `applied`: it was. */
-  readonly effect: 'none' | 'unknown' | 'applied'
+  /**
+   * `none`: certainly not applied. `unknown`: it may or may not have been applied. `applied`: it was. `partial`: a script
+   * failed after it had written, and those writes stay.
+   */
+  readonly effect: 'none' | 'unknown' | 'applied' | 'partial'
   /** Sending it again may help and cannot apply it twice. */
   readonly retryable: boolean
   readonly [extension: string]: unknown

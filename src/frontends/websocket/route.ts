@@ -15,7 +15,8 @@ export function socketRoute(app: FastifyInstance): void {
       code: 'INVALID_INPUT',
       message,
       hint: 'GET /v1/live tells the same as server-sent events',
-    }
+      effect: 'none',
+    } as const
     reply.header('upgrade', 'websocket').header('connection', 'upgrade')
     sendFailure(reply, { status: 426, isRetryable: false, error }, 0)
   })

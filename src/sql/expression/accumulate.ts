@@ -11,7 +11,7 @@ import { printValue } from '../types/print.ts'
 import type { SqlType } from '../types/sql-type.ts'
 import type { Tuple, Value } from '../types/value.ts'
 import { compilePlaced } from './compile.ts'
-import type { Evaluate, Frame } from './expression.ts'
+import type { Evaluate, Expression, Frame } from './expression.ts'
 
 /** An accumulator and its collector. */
 const OWN_BYTES = 128
@@ -30,13 +30,16 @@ interface Compiled {
 }
 
 /** Compiles once; then one call makes the accumulator of each group. */
-export function accumulators(aggregate: Aggregate): () => Accumulator {
+export function accumulators(
+  aggregate: Aggregate,
+  compile: (expression: Expression) => Evaluate = compilePlaced,
+): () => Accumulator {
   const { args, filter, order, isDistinct } = aggregate
   const [first, second] = args
   const compiled: Compiled = {
-    first: first === undefined ? NOTHING : compilePlaced(first),
-    second: second === undefined ? NOTHING : compilePlaced(second),
-    filter: filter === null ? null : compilePlaced(filter),
+    first: first === undefined ? NOTHING : compile(first),
+    second: second === undefined ? NOTHING : compile(second),
+    filter: filter === null ? null : compile(filter),
     takesNulls: first === undefined || aggregate.aggregate.takesNulls,
   }
   const collectors = aggregate.aggregate.collectors(aggregate)
@@ -44,9 +47,7 @@ export function accumulators(aggregate: Aggregate): () => Accumulator {
   if (order.length > 0 && aggregate.aggregate.dependsOnOrder) {
     const ordered = {
       ...compiled,
-      keys: aggregate.aggregate.isOrderedSet
-        ? null
-        : order.map(({ expression }) => compilePlaced(expression)),
+      keys: aggregate.aggregate.isOrderedSet ? null : order.map(({ expression }) => compile(expression)),
       order: rowOrder(order),
     }
     return () => new OrderedAccumulator(ordered, make())

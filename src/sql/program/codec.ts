@@ -4,6 +4,8 @@
  *   0           u8 format, u8 1: its changes stay, u32 by what the node that asks knows the rows that it wants,
  *               u64 wall time of NOW() in ms, and the user who acts; 0 = no rows, and the time of the entry. Format 2,
  *               for tables whose rows have owners: behind it who owns those that it reaches
+ *               Format 3, from cluster version 10 on: the owner or '', then the results section: the memo, and for
+ *               each statement an optional result query
  *   1, 3, 5 …   the template of a statement
  *   2, 4, 6 …   its inputs
  *
@@ -22,6 +24,7 @@ import type { Assignment, ConflictRule, Inputs, InsertedRow, Program, Target, Te
 
 const FORMAT = 1
 const OWNED_FORMAT = 2
+const RESULTS_FORMAT = 3
 const KINDS = ['insert', 'update', 'delete', 'select'] as const
 
 export interface ProgramHead {
@@ -34,16 +37,31 @@ export interface ProgramHead {
   readonly user: string
   /** '' when it reaches rows of everybody only. */
   readonly owner: string
+  /** With it the replicas compute the results, and the reply has the form of results-reply.ts. */
+  readonly results?: ResultsSection | undefined
+}
+
+export interface ResultsSection {
+  /** Opaque to replicas, which copy it into the reply. */
+  readonly memo: Buffer
+  /** For each statement its encoded result query (result-query.ts), or null. */
+  readonly queries: readonly (Buffer | null)[]
 }
 
 export function encodeHead(head: ProgramHead): Buffer {
   const writer = new ByteWriter()
-  writer.u8(head.owner === '' ? FORMAT : OWNED_FORMAT)
+  const { owner, results } = head
+  const format = results !== undefined ? RESULTS_FORMAT : owner === '' ? FORMAT : OWNED_FORMAT
+  writer.u8(format)
   writer.u8(head.isKept ? 1 : 0)
   writer.u32(head.rowsFor)
   writer.u64(head.nowMs)
   writer.text(head.user)
-  if (head.owner !== '') writer.text(head.owner)
+  if (format !== FORMAT) writer.text(owner)
+  if (results !== undefined) {
+    writer.bytes(results.memo)
+    writer.list(results.queries, (query) => writeOptional(writer, query, (bytes) => writer.bytes(bytes)))
+  }
   return writer.finish()
 }
 
@@ -55,14 +73,19 @@ export function encodeProgram({ template, inputs }: Program): readonly Buffer[] 
 export function decodeHead(bytes: Buffer): ProgramHead {
   const reader = new ByteReader(bytes)
   const format = reader.u8()
-  assert(format === FORMAT || format === OWNED_FORMAT, () => `Program has format ${format}`)
+  assert(format >= FORMAT && format <= RESULTS_FORMAT, () => `Program has format ${format}`)
   return {
     isKept: reader.u8() === 1,
     rowsFor: reader.u32(),
     nowMs: reader.u64(),
     user: reader.text(),
-    owner: format === OWNED_FORMAT ? reader.text() : '',
+    owner: format === FORMAT ? '' : reader.text(),
+    results: format === RESULTS_FORMAT ? readResults(reader) : undefined,
   }
+}
+
+function readResults(reader: ByteReader): ResultsSection {
+  return { memo: reader.bytes(), queries: reader.list(() => readOptional(reader, () => reader.bytes())) }
 }
 
 /** Plans keep their templates: they are encoded once. */
@@ -189,19 +212,19 @@ function readCondition(reader: ByteReader): Expression | null {
   return readOptional(reader, () => readExpression(reader))
 }
 
-function writeValues(writer: ByteWriter, values: readonly Value[]): void {
+export function writeValues(writer: ByteWriter, values: readonly Value[]): void {
   writer.list(values, (value) => writeValue(writer, value))
 }
 
-function readValues(reader: ByteReader): Value[] {
+export function readValues(reader: ByteReader): Value[] {
   return reader.list(() => readValue(reader))
 }
 
-function writeOptional<T>(writer: ByteWriter, item: T | null, write: (item: T) => void): void {
+export function writeOptional<T>(writer: ByteWriter, item: T | null, write: (item: T) => void): void {
   writer.u8(item === null ? 0 : 1)
   if (item !== null) write(item)
 }
 
-function readOptional<T>(reader: ByteReader, read: () => T): T | null {
+export function readOptional<T>(reader: ByteReader, read: () => T): T | null {
   return reader.u8() === 0 ? null : read()
 }

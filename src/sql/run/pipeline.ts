@@ -14,37 +14,40 @@ import { rowOrder } from './row-order.ts'
 import { Sort, type SortOptions } from './sort.ts'
 import { Top } from './top.ts'
 
+/** What a plan does with the rows of its source. */
+export type PipelinePlan = Omit<SelectPlan, 'columns' | 'source' | 'taken' | 'isVolatile'>
+
 /** A plan with its expressions compiled, once for all executions. */
 export class Pipeline {
-  readonly #plan: SelectPlan
+  readonly #plan: PipelinePlan
   readonly #where: Evaluate | null
   readonly #grouped: Grouped | null
   readonly #having: Evaluate | null
   readonly #items: readonly Evaluate[]
   readonly #sort: SortOptions | null
 
-  constructor(plan: SelectPlan) {
+  constructor(plan: PipelinePlan, compile: (expression: Expression) => Evaluate = compilePlaced) {
     const { items, order, where, grouping, isSortedLast } = plan
     this.#plan = plan
-    this.#where = where === null ? null : compilePlaced(where)
+    this.#where = where === null ? null : compile(where)
     this.#grouped =
       grouping === null
         ? null
         : {
-            keys: grouping.keys.map(compilePlaced),
-            makers: grouping.aggregates.map(accumulators),
-            first: grouping.isFirst ? compilePlaced(must(grouping.aggregates[0]?.args[0], 'argument')) : null,
+            keys: grouping.keys.map(compile),
+            makers: grouping.aggregates.map((aggregate) => accumulators(aggregate, compile)),
+            first: grouping.isFirst ? compile(must(grouping.aggregates[0]?.args[0], 'argument')) : null,
             grows: grouping.aggregates.some(
               ({ isDistinct, aggregate }) => isDistinct || aggregate.dependsOnOrder,
             ),
           }
-    this.#having = grouping === null || grouping.having === null ? null : compilePlaced(grouping.having)
-    this.#items = items.map(compilePlaced)
+    this.#having = grouping === null || grouping.having === null ? null : compile(grouping.having)
+    this.#items = items.map(compile)
     this.#sort =
       order.length === 0
         ? null
         : {
-            keys: order.map(({ expression }) => compilePlaced(expression)),
+            keys: order.map(({ expression }) => compile(expression)),
             order: rowOrder(order),
             values: isSortedLast
               ? items.map(

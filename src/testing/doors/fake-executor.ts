@@ -246,9 +246,9 @@ export class FakeExecutor implements Executor {
   }
 
   position(): Position {
-    const { name, leader, term, appliedIndex, revision } = this.status()
+    const { name, leader, term, appliedIndex, revision, engineLevel } = this.status()
     const sinceLedMs = leader === name ? 0 : this.sinceLedMs
-    return { node: name, leader, term, appliedIndex, revision, sinceLedMs }
+    return { node: name, leader, term, appliedIndex, revision, engineLevel, sinceLedMs }
   }
 
   openSnapshot(options: SnapshotOptions, done: SnapshotDone): void {

@@ -1,5 +1,6 @@
 /** SQL for tests of the doors: what a request asked for, and answers that the test writes. */
 import type { ExecuteOptions } from '../../cluster/execute.ts'
+import { effectOfError } from '../../cluster/queries/effect.ts'
 import type {
   ResultColumn,
   RowSink,
@@ -25,11 +26,12 @@ export class FakeSql implements SqlExecutor {
     if (respond === null) return
     setImmediate(() => {
       const answer = respond(request)
-      const { results = [] } = answer
+      const { results = [], error = null } = answer
       done({
         results,
         users: results.map(() => 'root'),
-        error: null,
+        error,
+        effect: error === null ? 'none' : effectOfError(error),
         isReplay: false,
         workMs: 0,
         failed: 0,

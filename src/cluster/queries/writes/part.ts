@@ -2,14 +2,15 @@
 
 import type { ReturnedRow } from '../../../engine/programs/returned-rows.ts'
 import type { SqlFailure } from '../../../sql/errors/failure.ts'
-import type { Changed } from '../../../sql/program/outcome.ts'
+import type { Frame } from '../../../sql/expression/expression.ts'
 import type { PlannedRow } from '../../../sql/program/plan.ts'
 import type { Inputs, Template } from '../../../sql/program/program.ts'
+import type { PipelinePlan } from '../../../sql/run/pipeline.ts'
 import type { Value } from '../../../sql/types/value.ts'
 import type { QueryHost, StatementOutcome } from '../host.ts'
 import type { Reads } from '../reads/reads.ts'
 import type { SelectPlans } from '../reads/select.ts'
-import type { StatementError } from '../request.ts'
+import type { ResultColumn, StatementError } from '../request.ts'
 
 /** What parts work with. */
 export interface Tools {
@@ -33,19 +34,28 @@ export interface Finder {
   follow(done: FinderDone): void
 }
 
+/** RETURNING, or a SELECT. */
+export interface Output {
+  readonly columns: readonly ResultColumn[]
+  readonly plan: PipelinePlan
+  readonly frame: Frame
+}
+
 export interface Step {
   readonly template: Template
   /** Of the template's expressions. */
   readonly values: readonly Value[]
   /** The rest of its inputs, or who finds it. */
   readonly inputs: Omit<Inputs, 'values'> | Finder
-  readonly wantsRows: boolean
+  /** Null: the statement returns no rows. */
+  readonly output: Output | null
   /** Those that stand in the statement. */
   readonly rows: readonly PlannedRow[]
 }
 
 export interface Applied {
-  readonly changed: Changed
+  /** The number of changed rows. */
+  readonly count: number
   /** Null when nobody wants them, or they are gone. */
   readonly rows: readonly ReturnedRow[] | null
 }
@@ -53,7 +63,7 @@ export interface Applied {
 export interface Part {
   /** Null: it needs nothing of the program. */
   readonly step: Step | null
-  /** Once the program is applied. Throws SqlFailure. */
+  /** Makes the result on the gateway: from the stored rows, unless the replicas compute it. Throws SqlFailure. */
   readonly answer: (applied: Applied | null, done: (outcome: StatementOutcome) => void) => void
 }
 

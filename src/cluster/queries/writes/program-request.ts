@@ -4,15 +4,17 @@
  */
 
 import { SqlFailure } from '../../../sql/errors/failure.ts'
+import type { ResultsSection } from '../../../sql/program/codec.ts'
 import type { Inputs, Program } from '../../../sql/program/program.ts'
 import type { StatementCall } from '../host.ts'
 import type { StatementError } from '../request.ts'
 import type { OriginMoment } from './origin-moment.ts'
 import { type Finder, type FinderDone, failed, isFinder, type Step, type Tools } from './part.ts'
-import { type AppliedPrograms, sendPrograms } from './send.ts'
+import { type AppliedPrograms, type Replayed, sendPrograms } from './send.ts'
 
 export type RequestOutcome =
   | AppliedPrograms
+  | Replayed
   /** The schema is another one by now. */
   | { readonly kind: 'again' }
   /** `statement`: of which step, where that is known. */
@@ -24,6 +26,7 @@ export interface RequestOptions {
   readonly moment: OriginMoment
   /** Its changes stay; else it is executed and leaves nothing, as ROLLBACK wants it. */
   readonly isKept: boolean
+  readonly results: ResultsSection | undefined
 }
 
 type Look = (finder: Finder, done: FinderDone) => void
@@ -69,7 +72,7 @@ export class ProgramRequest {
   }
 
   #send(): void {
-    const { tools, call, moment, isKept } = this.#options
+    const { tools, call, moment, isKept, results } = this.#options
     const programs = this.#steps.map(
       ({ template, values }, i): Program => ({
         template,
@@ -78,7 +81,8 @@ export class ProgramRequest {
     )
     const sent = {
       programs,
-      wantsRows: this.#steps.some(({ wantsRows }) => wantsRows),
+      wantsRows: this.#steps.some(({ output }) => output !== null),
+      results,
       // Q7: what was found has the time of its search.
       nowMs: this.#steps.some(({ inputs }) => isFinder(inputs)) ? moment.nowMs : 0,
       isKept,

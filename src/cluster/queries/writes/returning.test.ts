@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { SqlNode } from '../../../testing/queries/sql-node.ts'
 
-test('RETURNING of many rows leaves other work its turns', async () => {
+test('RETURNING that the gateway computes leaves other work its turns', async () => {
   const node = new SqlNode()
   await node.rows('CREATE TABLE t (id INT PRIMARY KEY)')
   const values = Array.from({ length: 2000 }, (_none, id) => `(${id})`).join()
@@ -15,7 +15,9 @@ test('RETURNING of many rows leaves other work its turns', async () => {
     if (!isDone) setImmediate(count)
   }
   setImmediate(count)
-  const { results } = await node.answer("DELETE FROM t RETURNING id, LENGTH(MD5(REPEAT('x', 10000 + id)))")
+  const { results } = await node.answer(
+    "DELETE FROM t RETURNING QUOTE_IDENT(id::TEXT), LENGTH(MD5(REPEAT('x', 10000 + id)))",
+  )
   isDone = true
   const [result] = results
   assert.ok(result?.kind === 'changed' && result.returned?.count === 2000)

@@ -1,4 +1,7 @@
-/** What RETURNING gives of the rows that a statement has changed, in turns with the other work of the node. */
+/**
+ * Evaluates RETURNING on the gateway, in time slices, after the write has been committed. This is needed only below
+ * cluster version 10, and for functions that replicas may not run (Q2).
+ */
 
 import type { ReturnedRow } from '../../../engine/programs/returned-rows.ts'
 import type { Slice } from '../../../lib/slice.ts'

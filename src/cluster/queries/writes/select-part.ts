@@ -1,6 +1,6 @@
 /**
  * SELECT in a transaction: its rows are found and judged where the transaction is applied, so that it sees what the
- * statements before it did; the node that was asked makes its answer of them.
+ * statements before it did.
  */
 
 import type { ReturnedRow } from '../../../engine/programs/returned-rows.ts'
@@ -16,13 +16,15 @@ import type { Tuple } from '../../../sql/types/value.ts'
 import type { StatementCall } from '../host.ts'
 import { executeSelect } from '../reads/select.ts'
 import { type PreparedSelect, SelectRun } from '../reads/select-run.ts'
+import { OriginMoment } from './origin-moment.ts'
 import type { Part, Tools } from './part.ts'
 import { Search } from './search.ts'
 
 export function selectPart(tools: Tools, prepared: PreparedSelect, call: StatementCall, given: Frame): Part {
   const { host, reads } = tools
   const { source, where, taken } = prepared.plan
-  const frame = { values: valuesOf(taken, given), moment: given.moment }
+  const values = valuesOf(taken, given)
+  const frame = { values, moment: source.kind === 'table' ? given.moment : momentWithIds(tools, call) }
   const run = new SelectRun(call, prepared, frame, reads.memory.open())
   if (source.kind !== 'table') {
     return { step: null, answer: (_applied, done) => executeSelect(host, reads, run, done) }
@@ -38,7 +40,7 @@ export function selectPart(tools: Tools, prepared: PreparedSelect, call: Stateme
         access.keys === null
           ? new Search(tools, call, access, frame, true)
           : { rows: [], keys: keysOf(access, frame), found: null },
-      wantsRows: true,
+      output: { columns: prepared.plan.columns, plan: prepared.plan, frame },
       rows: [],
     },
     answer: (applied, done) => {
@@ -51,6 +53,13 @@ export function selectPart(tools: Tools, prepared: PreparedSelect, call: Stateme
       )
     },
   }
+}
+
+/** NOW() is among the values already, so it stays that of the transaction. */
+function momentWithIds({ host, reads }: Tools, { actor }: StatementCall): OriginMoment {
+  const moment = new OriginMoment(host, actor.user, reads.ids)
+  moment.beginRows()
+  return moment
 }
 
 function* storedRows(table: TableDefinition, owner: string, rows: readonly ReturnedRow[]): Iterable<Tuple> {

@@ -2,21 +2,26 @@
 
 import { onceCommand } from '../../../engine/kv/once-command.ts'
 import { programCommands } from '../../../engine/programs/commands.ts'
-import type { ReturnedRow } from '../../../engine/programs/returned-rows.ts'
+import type { Returned } from '../../../engine/programs/returned-rows.ts'
 import { errorCodeOf } from '../../../protocol/kv-reply.ts'
 import { decodeOnceReply } from '../../../protocol/once.ts'
+import { errorCodeReply } from '../../../protocol/reply.ts'
 import { SqlFailure } from '../../../sql/errors/failure.ts'
-import { encodeHead, encodeProgram } from '../../../sql/program/codec.ts'
-import { type Changed, readOutcome } from '../../../sql/program/outcome.ts'
+import { encodeHead, encodeProgram, type ResultsSection } from '../../../sql/program/codec.ts'
+import { readOutcome } from '../../../sql/program/outcome.ts'
 import type { Program, Template } from '../../../sql/program/program.ts'
+import { decodeResultsReply } from '../../../sql/program/results-reply.ts'
 import { type Catalogue, isOwned } from '../../../sql/schema/definition.ts'
 import { actorOf } from '../actor.ts'
-import type { QueryHost, StatementCall } from '../host.ts'
+import type { QueryHost, StatementCall, StepOutcome } from '../host.ts'
 import type { StatementError } from '../request.ts'
+
+const NOT_KEPT = errorCodeReply('REPLY_NOT_KEPT')
 
 export interface SentPrograms {
   readonly programs: readonly Program[]
   readonly wantsRows: boolean
+  readonly results: ResultsSection | undefined
   /** Wall time of NOW(); 0 = that of the entry. */
   readonly nowMs: number
   readonly isKept: boolean
@@ -24,13 +29,21 @@ export interface SentPrograms {
 
 export interface AppliedPrograms {
   readonly kind: 'done'
-  readonly changed: readonly Changed[]
-  /** Rows of each statement; null when nobody wants them, or they are gone. */
-  readonly returned: readonly (readonly ReturnedRow[])[] | null
+  /** The number of rows that each statement changed. */
+  readonly counts: readonly number[]
+  /** Null when nobody wants rows, or they are gone. */
+  readonly returned: Returned | null
+}
+
+/** An earlier request with the same idempotency key has stored this answer. */
+export interface Replayed {
+  readonly kind: 'replayed'
+  readonly outcome: StepOutcome
 }
 
 export type ProgramsOutcome =
   | AppliedPrograms
+  | Replayed
   | { readonly kind: 'plan' }
   | { readonly kind: 'search' }
   | { readonly kind: 'error'; readonly error: StatementError; readonly statement: number }
@@ -47,8 +60,8 @@ function reachesOwned(template: Template, catalogue: Catalogue): boolean {
 
 export function sendPrograms(
   { engine, execute }: QueryHost,
-  { actor, catalogue, options, idempotency, replayed }: StatementCall,
-  { programs, wantsRows, nowMs, isKept }: SentPrograms,
+  { actor, catalogue, options, record }: StatementCall,
+  { programs, wantsRows, results, nowMs, isKept }: SentPrograms,
   done: (outcome: ProgramsOutcome) => void,
 ): void {
   // What it changes was found under rights that the account may not have any more. From here on its warrant tells.
@@ -56,7 +69,7 @@ export function sendPrograms(
   const rowsFor = wantsRows ? engine.returned.nextNumber() : 0
   const isOwners = programs.some(({ template }) => reachesOwned(template, catalogue))
   const owner = isOwners ? actor.owner : ''
-  const args = [encodeHead({ isKept, rowsFor, nowMs, user: actor.user, owner })]
+  const args = [encodeHead({ isKept, rowsFor, nowMs, user: actor.user, owner, results })]
   for (const [statement, program] of programs.entries()) {
     try {
       args.push(...encodeProgram(program))
@@ -73,25 +86,34 @@ export function sendPrograms(
     args,
   }
   // What is rolled back can be done again.
-  const isOnce = idempotency !== null && isKept
-  execute(isOnce ? onceCommand(idempotency, command) : command, options, (result) => {
-    const { error } = result
-    const { isReplay, reply } = isOnce
-      ? decodeOnceReply(result.reply)
-      : { isReplay: false, reply: result.reply }
-    if (isReplay) replayed()
-    if (error !== null)
+  const once = isKept ? record : null
+  execute(once === null ? command : onceCommand(once.idempotency, command), options, ({ error, reply }) => {
+    if (error !== null) {
       return done({ kind: 'error', error: { kind: 'cluster', code: error, detail: '' }, statement: 0 })
-    const outcome = readOutcome(reply)
-    if (outcome === null) return done({ kind: 'error', error: refusalOf(reply), statement: 0 })
-    if (outcome.kind === 'failed') {
-      const { failure, statement } = outcome
-      return done({ kind: 'error', error: { kind: 'sql', failure }, statement })
     }
-    if (outcome.kind !== 'done') return done(outcome)
     const returned = wantsRows ? engine.returned.take(rowsFor) : null
-    done({ kind: 'done', changed: outcome.statements, returned })
+    if (once === null) return done(outcomeOf(reply, returned))
+    once.isChecked = true
+    const inner = decodeOnceReply(reply)
+    if (inner.isReplay || reply.equals(NOT_KEPT))
+      done({ kind: 'replayed', outcome: once.replay(inner.reply) })
+    else done(outcomeOf(inner.reply, returned))
   })
+}
+
+function outcomeOf(reply: Buffer, returned: Returned | null): ProgramsOutcome {
+  const computed = decodeResultsReply(reply)
+  if (computed !== null) {
+    const { counts, results } = computed
+    return { kind: 'done', counts, returned: returned ?? (results && { kind: 'computed', results }) }
+  }
+  const outcome = readOutcome(reply)
+  if (outcome === null) return { kind: 'error', error: refusalOf(reply), statement: 0 }
+  if (outcome.kind === 'failed') {
+    return { kind: 'error', error: { kind: 'sql', failure: outcome.failure }, statement: outcome.statement }
+  }
+  if (outcome.kind !== 'done') return outcome
+  return { kind: 'done', counts: outcome.statements.map(({ count }) => count), returned }
 }
 
 /** The cluster's own answers to a command, as that disks are full. */

@@ -47,9 +47,9 @@ function isTooMuch(error: StatementError): boolean {
   return error.kind === 'sql' && error.failure.form.isOfStatement === true
 }
 
-function refusalOf({ template, table, returning }: WritePlan, { idempotency }: StatementCall): string {
+function refusalOf({ template, table, returning }: WritePlan, { record }: StatementCall): string {
   if (returning.length > 0) return 'RETURNING'
-  if (idempotency !== null) return 'an idempotency key'
+  if (record !== null) return 'an idempotency key'
   const movesKeys =
     template.kind === 'update' && template.assignments.some(({ column }) => table.primaryKey.includes(column))
   return movesKeys ? 'a change of the primary key' : ''
@@ -126,7 +126,7 @@ class SteppedChange {
   #change(keys: readonly ByteString[], isLast: boolean): void {
     const { template, values } = this.#step
     const programs = [{ template, inputs: { values, rows: [], keys, found: null } }]
-    const sent = { programs, wantsRows: false, nowMs: this.#moment.nowMs, isKept: true }
+    const sent = { programs, wantsRows: false, results: undefined, nowMs: this.#moment.nowMs, isKept: true }
     sendPrograms(this.#tools.host, this.#call, sent, (outcome) => {
       if (outcome.kind === 'error') {
         if (!isTooMuch(outcome.error) || keys.length === 1) return this.#fail(outcome.error, true)
@@ -135,7 +135,7 @@ class SteppedChange {
       }
       if (outcome.kind !== 'done') return this.#changed()
       this.#steps++
-      this.#count += outcome.changed[0]?.count ?? 0
+      this.#count += outcome.counts[0] ?? 0
       this.#from = `${keys.at(-1)}\0`
       // Rows that come meanwhile are not waited for.
       if (isLast) this.#end()
@@ -164,6 +164,6 @@ class SteppedChange {
     }
     const why = error.kind === 'sql' ? error.failure.message : `${error.code} ${error.detail}`.trim()
     const failure = new SqlFailure('STEPS_ENDED', [`${this.#count}`, `${this.#steps}`, why])
-    this.#done({ kind: 'error', error: { kind: 'sql', failure } })
+    this.#done({ kind: 'error', error: { kind: 'sql', failure, effect: 'partial' } })
   }
 }

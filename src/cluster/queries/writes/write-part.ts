@@ -9,6 +9,7 @@ import type { PlanContext } from '../../../sql/plan/relation.ts'
 import { evaluateAll, keysOf, type WritePlan } from '../../../sql/program/plan.ts'
 import { planDelete, planUpdate } from '../../../sql/program/plan-change.ts'
 import { planInsert } from '../../../sql/program/plan-insert.ts'
+import { projection } from '../../../sql/program/result-query.ts'
 import type { StatementSyntax } from '../../../sql/text/syntax.ts'
 import type { QueryHost, StatementCall } from '../host.ts'
 import { PlanCache, type Planned } from '../plan-cache.ts'
@@ -46,13 +47,19 @@ export function writePart(
 ): Part {
   const given = { values: inputs.values, moment }
   const wantsRows = plan.returning.length > 0
-  const step = { template: plan.template, wantsRows, rows: plan.rows }
+  const output = wantsRows
+    ? {
+        columns: plan.returning.map(({ shown }) => shown),
+        plan: projection(plan.returning.map(({ expression }) => expression)),
+        frame: given,
+      }
+    : null
+  const step = { template: plan.template, output, rows: plan.rows }
   return {
     step: { ...step, ...inputsOf(tools, plan, call, inputs, moment) },
     answer: (applied, done) => {
-      const { changed, rows } = must(applied, 'what a statement did')
+      const { count, rows } = must(applied, 'what a statement did')
       const { verb } = plan
-      const { count } = changed
       if (!wantsRows)
         return done({ kind: 'result', result: { kind: 'changed', verb, count, returned: null } })
       if (rows === null) throw new SqlFailure('ROWS_GONE', [`${count}`])

@@ -260,12 +260,12 @@ test('R13: under an idempotency key a statement takes effect once', async () => 
   await ask('CREATE TABLE pets (id INT PRIMARY KEY)', 'e')
   const [first, repeat] = [await ask(anew, 'd'), await ask(anew, 'd')]
   assert.doesNotMatch(String(first), /error|earlier/)
-  assert.match(String(repeat), /earlier request.*insert 1/)
-  assert.match(String(await ask('CREATE TABLE pets (id INT PRIMARY KEY)', 'e')), /earlier request/)
+  assert.deepEqual(repeat, first)
+  assert.match(String(await ask('CREATE TABLE pets (id INT PRIMARY KEY)', 'e')), /created/)
   assert.deepEqual(await node.rows('SELECT id FROM pets'), [[1]])
   // The second comes while the first is under way.
   const together = await Promise.all([ask('DROP TABLE pets', 'f'), ask('DROP TABLE pets', 'f')])
-  assert.match(String(together), /dropped.*earlier request/)
+  assert.match(String(together), /dropped.*dropped/)
   const begun = { key: Buffer.from('g#b0'), fingerprint: Buffer.from('TRUNCATE TABLE people') }
   await new Promise((resolve) =>
     executor.execute(kvCommand(0, kvRequest({ idempotency: begun })), optionsOf(), resolve),
@@ -273,14 +273,12 @@ test('R13: under an idempotency key a statement takes effect once', async () => 
   assert.match(String(await ask('TRUNCATE TABLE people', 'g')), /UNKNOWN_OUTCOME/)
   assert.deepEqual(await ask(`${text} RETURNING age`, 'c'), [[1, [[33]]]])
   assert.deepEqual(await ask(`${text} RETURNING age`, 'c'), [
-    'error: it was applied and changed 1 row(s); the rows of its answer are gone',
+    [1, [[33]]],
   ])
   const transaction = `BEGIN; ${text}; INSERT INTO people VALUES (2, 'Bob', 1); SELECT COUNT(*) FROM people; COMMIT`
-  assert.deepEqual((await ask(transaction, 'e')).length, 5)
-  assert.deepEqual(
-    (await ask(transaction, 'e')).at(-1),
-    'error: it was applied and changed 2 row(s); the rows of its answer are gone',
-  )
+  const committed = await ask(transaction, 'e')
+  assert.equal(committed.length, 5)
+  assert.deepEqual(await ask(transaction, 'e'), committed)
   await node.rows('DELETE FROM people WHERE id = 2')
   const failing = "INSERT INTO people VALUES (1, 'x', 1)"
   assert.match(String(await ask(failing, 'd')), /already exists/)

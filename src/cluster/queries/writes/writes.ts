@@ -1,21 +1,42 @@
 /** Runs INSERT, UPDATE, DELETE and transactions for clients of this node. */
 
+import { RESULTS_LEVEL } from '../../../engine/level.ts'
 import { must } from '../../../lib/assert.ts'
+import { limits } from '../../../protocol/limits.ts'
 import { SqlFailure } from '../../../sql/errors/failure.ts'
+import type { ResultsSection } from '../../../sql/program/codec.ts'
 import { failureOfRow, type WritePlan } from '../../../sql/program/plan.ts'
+import { encodeResultQuery } from '../../../sql/program/result-query.ts'
+import { NO_MEMO } from '../../../sql/program/results-reply.ts'
+import { errorOf } from '../effect.ts'
 import type { QueryHost, RunStatement, RunTransaction, StatementCall, TransactionOutcome } from '../host.ts'
+import { encodeMemo, type MemoEntry } from '../memo.ts'
 import type { PlanCache } from '../plan-cache.ts'
 import type { Reads } from '../reads/reads.ts'
 import type { SelectPlans } from '../reads/select.ts'
 import type { StatementError, StatementResult } from '../request.ts'
-import { Answers } from './answers.ts'
+import { memoEntryOf } from '../stored-answer.ts'
+import { type MakeResult, makeResults } from './answers.ts'
+import { deliverResult } from './computed-result.ts'
 import { explainRunner } from './explain.ts'
 import { OriginMoment } from './origin-moment.ts'
 import type { Part, Step, Tools } from './part.ts'
 import { ProgramRequest } from './program-request.ts'
 import { selectPart } from './select-part.ts'
+import type { AppliedPrograms } from './send.ts'
 import { changeInSteps } from './steps.ts'
 import { writePart, writePlans } from './write-part.ts'
+
+type Planned = Part | StatementResult
+
+interface Execution {
+  readonly call: StatementCall
+  readonly moment: OriginMoment
+  /** False: it ends with ROLLBACK. */
+  readonly isKept: boolean
+  /** The results of BEGIN and of the transaction's end; null for a single statement. */
+  readonly messages: readonly [StatementResult, StatementResult] | null
+}
 
 export class Writes {
   readonly #tools: Tools
@@ -33,7 +54,7 @@ export class Writes {
     const moment = new OriginMoment(this.#tools.host, call.actor.user)
     const planned = this.#plans.get(call)
     const part = writePart(this.#tools, planned, call, moment)
-    this.#execute([part], call, moment, true, (outcome) => {
+    this.#execute([part], { call, moment, isKept: true, messages: null }, (outcome) => {
       if (outcome.kind === 'error') {
         const step = must(part.step, 'step of a change')
         return changeInSteps(this.#tools, call, planned.plan, step, moment, outcome.error, done)
@@ -52,13 +73,12 @@ export class Writes {
     // Asked once: a status is made of all that a node knows.
     this.#bootId ||= this.#tools.host.status().bootId
     const id = `${this.#bootId}-${++this.#transactions}`
-    const results = (inner: readonly StatementResult[]): readonly StatementResult[] => [
+    const messages = [
       told(`Transaction started (${id})`),
-      ...(isKept ? inner : inner.map(takenBack)),
       told(`Transaction ${isKept ? 'committed' : 'rolled back'} (${id})`),
-    ]
+    ] as const
     const [first] = calls
-    if (first === undefined) return done({ kind: 'results', results: results([]) })
+    if (first === undefined) return done({ kind: 'results', results: messages })
     const moment = new OriginMoment(this.#tools.host, first.actor.user)
     const written = new Set<number>()
     const parts = calls.map((call) => {
@@ -69,9 +89,24 @@ export class Writes {
         throw error instanceof SqlFailure ? error.placedAt(call.parsed.statement.at) : error
       }
     })
-    this.#execute(parts, first, moment, isKept, (outcome) =>
-      done(outcome.kind === 'results' ? { kind: 'results', results: results(outcome.results) } : outcome),
+    moment.beginRows()
+    // A SELECT that reads no table runs first, so that its failure prevents the commit.
+    const early = parts.filter(({ step }) => step === null)
+    const makers = early.map(
+      (part): MakeResult =>
+        (take) =>
+          part.answer(null, take),
     )
+    makeResults(makers, 0, (outcome) => {
+      if (outcome.kind === 'again') return done(outcome)
+      if (outcome.kind === 'error')
+        return done({ ...outcome, statement: parts.indexOf(early[outcome.statement ?? 0] as Part) })
+      const results = outcome.results.values()
+      const planned = parts.map((part) =>
+        part.step === null ? (results.next().value as StatementResult) : part,
+      )
+      this.#execute(planned, { call: first, moment, isKept, messages }, done)
+    })
   }
 
   /** `written`: tables that the statements before it change. */
@@ -94,28 +129,97 @@ export class Writes {
     return selectPart(this.#tools, plan, call, { values: inputs.values, moment })
   }
 
+  /** `parts`: for each statement what is to be sent, or the result that it has already. */
   #execute(
-    parts: readonly Part[],
-    call: StatementCall,
-    moment: OriginMoment,
-    isKept: boolean,
+    parts: readonly Planned[],
+    execution: Execution,
     done: (outcome: TransactionOutcome) => void,
   ): void {
+    const { call, moment, isKept, messages } = execution
     moment.beginRows()
-    const steps = parts.flatMap(({ step }) => (step === null ? [] : [step]))
-    if (steps.length === 0) return new Answers(parts, [], isKept, done).begin()
-    const options = { tools: this.#tools, call, moment, isKept }
-    new ProgramRequest(options, steps, (outcome) => {
+    const steps = parts.flatMap((part) => ('step' in part && part.step !== null ? [part.step] : []))
+    const answer = (applied: AppliedPrograms): void => {
+      const changed = isKept ? applied.counts.reduce((sum, count) => sum + count, 0) : 0
+      makeResults(this.#makers(parts, call, applied), changed, (outcome) => {
+        if (outcome.kind !== 'results' || messages === null) return done(outcome)
+        const inner = isKept ? outcome.results : outcome.results.map(takenBack)
+        done({ kind: 'results', results: [messages[0], ...inner, messages[1]] })
+      })
+    }
+    if (steps.length === 0) return answer({ kind: 'done', counts: [], returned: null })
+    let results: ResultsSection | undefined
+    try {
+      results = this.#resultsSection(parts, steps, execution)
+    } catch (error) {
+      return done({ kind: 'error', error: errorOf(this.#tools.host, error) })
+    }
+    new ProgramRequest({ tools: this.#tools, call, moment, isKept, results }, steps, (outcome) => {
       if (outcome.kind === 'error') {
         const step = steps[outcome.statement ?? 0]
-        const statement = parts.findIndex((part) => part.step === step)
-        return done({ kind: 'error', error: errorOfRow(outcome.error, step), statement })
-      }
-      if (outcome.kind !== 'done') return done(outcome)
-      const applied = outcome.changed.map((changed, i) => ({ changed, rows: outcome.returned?.[i] ?? null }))
-      new Answers(parts, applied, isKept, done).begin()
+        const statement = parts.findIndex((part) => 'step' in part && part.step === step)
+        done({ kind: 'error', error: errorOfRow(outcome.error, step), statement })
+      } else if (outcome.kind === 'done') answer(outcome)
+      else done(outcome.kind === 'replayed' ? outcome.outcome : outcome)
     }).begin()
   }
+
+  /** Undefined: the replicas only count the rows, and the gateway computes any results. Throws SqlFailure. */
+  #resultsSection(
+    parts: readonly Planned[],
+    steps: readonly Step[],
+    { call, isKept, messages }: Execution,
+  ): ResultsSection | undefined {
+    if (messages === null && steps[0]?.output === null) return undefined
+    if (this.#tools.host.engine.engineLevel < RESULTS_LEVEL) return undefined
+    const queries: (Buffer | null)[] = []
+    for (const { output } of steps) {
+      const query = output && encodeResultQuery(output.plan, output.columns.length, output.frame)
+      if (output !== null && query === null) return undefined
+      queries.push(query)
+    }
+    const isStored = call.record !== null && isKept
+    return {
+      queries,
+      memo: isStored ? memoFor(messages === null ? parts : [messages[0], ...parts, messages[1]]) : NO_MEMO,
+    }
+  }
+
+  #makers(
+    parts: readonly Planned[],
+    call: StatementCall,
+    { counts, returned }: AppliedPrograms,
+  ): MakeResult[] {
+    const computed = returned?.kind === 'computed' ? returned.results.values() : null
+    let at = 0
+    return parts.map((part): MakeResult => {
+      if (!('step' in part)) return (take) => take({ kind: 'result', result: part })
+      const { template, output } = must(part.step, 'step of a statement')
+      const stored = returned?.kind === 'stored' ? returned.rows[at] : null
+      const count = counts[at++] as number
+      if (output === null || computed === null)
+        return (take) => part.answer({ count, rows: stored ?? null }, take)
+      const rows = must(computed.next().value ?? null, 'result of a statement')
+      const result = { kind: template.kind, columns: output.columns, count, rows }
+      return (take) => deliverResult(this.#tools.reads, call, result, take)
+    })
+  }
+}
+
+/** Empty when it is too large to be stored. */
+function memoFor(parts: readonly Planned[]): Buffer {
+  const entries: MemoEntry[] = []
+  for (const part of parts) {
+    if ('step' in part) {
+      if (part.step?.output != null)
+        entries.push({ kind: 'rows', columns: part.step.output.columns, rows: null })
+      continue
+    }
+    const entry = memoEntryOf(part)
+    if (entry === null) return NO_MEMO
+    entries.push(entry)
+  }
+  const memo = encodeMemo(entries)
+  return memo.length > limits.keptReplyBytes ? NO_MEMO : memo
 }
 
 /** What ROLLBACK leaves of a result: nobody is to count its rows as changed. */
@@ -128,7 +232,7 @@ function takenBack(result: StatementResult): StatementResult {
 
 function errorOfRow(error: StatementError, step: Step | undefined): StatementError {
   if (error.kind !== 'sql' || step === undefined) return error
-  return { kind: 'sql', failure: failureOfRow(error.failure, step.rows) }
+  return { ...error, failure: failureOfRow(error.failure, step.rows) }
 }
 
 function told(message: string): StatementResult {

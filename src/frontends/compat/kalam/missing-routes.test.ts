@@ -13,7 +13,7 @@ describe('routes of KalamDB that nothing serves', () => {
   const envelope = (what: string): RegExp =>
     new RegExp(
       `^404 \\{"status":"error","results":\\[\\],"took":0,` +
-        `"error":\\{"code":"UNSUPPORTED","message":"${what} not supported","hint":"[^"]+"\\}\\}$`,
+        `"error":\\{"code":"UNSUPPORTED","message":"${what} not supported","hint":"[^"]+","effect":"none"\\}\\}$`,
     )
 
   test('say what is not there, and what serves instead', async () => {

@@ -27,7 +27,7 @@ export function missingRoutes(app: FastifyInstance): void {
       // Whoever has no password yet is to see the reason as well.
       config: { isLogin: true, refuse },
       handler: (_request, reply) => {
-        const error = { code: 'UNSUPPORTED', message: `${what} not supported`, hint }
+        const error = { code: 'UNSUPPORTED', message: `${what} not supported`, hint, effect: 'none' } as const
         sendFailure(reply, { status: 404, isRetryable: false, error }, 0)
       },
     })

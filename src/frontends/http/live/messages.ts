@@ -55,7 +55,7 @@ export function changeBody(change: LiveChange): Buffer {
 }
 
 export function errorMessage(name: string, code: string, message: string): string {
-  return `{"type":"error",${name},"code":"${code}","message":${JSON.stringify(message)}}`
+  return `{"type":"error",${name},"code":"${code}","message":${JSON.stringify(message)},"effect":"none"}`
 }
 
 function controlJson(number: number, hasMore: boolean, status: string, seq: number | null): string {

@@ -4,20 +4,22 @@ import type { SqlAnswer } from '../../../cluster/queries/request.ts'
 import { limits } from '../../../protocol/limits.ts'
 import type { Answers } from '../answers/answers.ts'
 import { NO_ROOM } from '../call.ts'
-import { type Failure, failureOf } from './failures.ts'
+import { type Failure, failureOf, statementFailure } from './failures.ts'
 
 export class AnswerRoom {
   readonly #answers: Answers
   readonly #response: ServerResponse
   /** What has taken effect already may take so much more than there is. */
   readonly #overdraft: number
+  readonly #text: string
   #bytes = 0
   #isFull = false
 
   constructor(answers: Answers, response: ServerResponse, text: string) {
     this.#answers = answers
     this.#response = response
-    this.#overdraft = /\breturning\b/i.test(text) ? limits.kvReplyBytes : 0
+    this.#text = text
+    this.#overdraft = /\b(returning|begin|start)\b/i.test(text) ? limits.kvReplyBytes : 0
   }
 
   /** The answer is to hold so many bytes more. False: it cannot be given any more, and nothing of it is kept. */
@@ -28,9 +30,15 @@ export class AnswerRoom {
   }
 
   /** Null: the answer is whole. */
-  failure({ results }: SqlAnswer): Failure | null {
-    if (!this.#isFull) return null
-    const isApplied = results.some(({ kind }) => kind !== 'rows')
-    return failureOf(isApplied ? 'REPLY_NOT_KEPT' : 'OVERLOADED', NO_ROOM)
+  failure({ effect, failed }: SqlAnswer): Failure | null {
+    if (!this.#isFull || effect === 'unknown') return null
+    if (effect !== 'partial')
+      return failureOf(effect === 'applied' ? 'REPLY_NOT_KEPT' : 'OVERLOADED', NO_ROOM)
+    return statementFailure(
+      { kind: 'cluster', code: 'OVERLOADED', detail: NO_ROOM },
+      failed,
+      this.#text,
+      effect,
+    )
   }
 }

@@ -26,8 +26,17 @@ const result = object(
 )
 const problem: Schema = {
   ...object(
-    { code: text, message: text, details: text, hint: text, sqlstate: text, line: count, column: count },
-    ['code', 'message'],
+    {
+      code: text,
+      message: text,
+      details: text,
+      hint: text,
+      sqlstate: text,
+      line: count,
+      column: count,
+      effect: { enum: ['none', 'unknown', 'applied', 'partial'] },
+    },
+    ['code', 'message', 'effect'],
   ),
   type: ['object', 'null'],
 }

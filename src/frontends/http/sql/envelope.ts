@@ -2,7 +2,7 @@
  * The envelope that KalamDB answers SQL in (POST /v1/api/sql), to the field, as compact JSON: scripts look for
  * '"status":"success"'. Rows were encoded as they came; the text around them is made here.
  */
-import type { SqlAnswer, StatementResult } from '../../../cluster/queries/request.ts'
+import type { Effect, SqlAnswer, StatementResult } from '../../../cluster/queries/request.ts'
 import type { JsonRows } from './json-rows.ts'
 
 type Verb = Extract<StatementResult, { kind: 'changed' }>['verb']
@@ -22,6 +22,8 @@ export interface EnvelopeError {
   /** Where in the text it was noticed, from 1 on; columns are characters. */
   readonly line?: number | undefined
   readonly column?: number | undefined
+  /** What the whole request left behind. */
+  readonly effect: Effect
 }
 
 /** Milliseconds to three decimals. */

@@ -2,7 +2,7 @@
  * The codes and statuses that KalamDB's clients know for what can go wrong with a request. What has no code there keeps
  * ours; an unknown outcome never looks like a refusal that invites another try (R16).
  */
-import type { StatementError } from '../../../cluster/queries/request.ts'
+import type { Effect, StatementError } from '../../../cluster/queries/request.ts'
 import { type ErrorCode, errorMeaning, errors } from '../../../protocol/errors.ts'
 import type { SqlErrorName, SqlFailure } from '../../../sql/errors/failure.ts'
 import { placeOf } from '../../../sql/text/place.ts'
@@ -50,7 +50,7 @@ const INVALID_STATES: ReadonlySet<string> = new Set(['42601', '0A000', '54000', 
 
 /** What this node, or the cluster, refused or lost. */
 export function failureOf(code: ErrorCode, detail = ''): Failure {
-  const { http, retryable } = errors[code]
+  const { http, retryable, effect } = errors[code]
   const meaning = errorMeaning(code)
   // What the cluster refused may come with the text of its reply.
   const hasMore = detail !== '' && !detail.includes(meaning)
@@ -58,7 +58,7 @@ export function failureOf(code: ErrorCode, detail = ''): Failure {
   return {
     status: code === 'UNSUPPORTED_TYPE' ? 400 : http,
     isRetryable: retryable,
-    error: { code: CODES[code] ?? code, message },
+    error: { code: CODES[code] ?? code, message, effect },
   }
 }
 
@@ -70,22 +70,31 @@ export function refusalFailure({ code, detail, auth }: Refusal): Failure {
   return { ...failure, status, error: { ...failure.error, code: auth } }
 }
 
-/** `failed`: which statement, from 0; `text` is the whole request's. */
-export function statementFailure(error: StatementError, failed: number, text: string): Failure {
+/** `failed`: which statement, from 0; `text` and `effect` are those of the whole request. */
+export function statementFailure(
+  error: StatementError,
+  failed: number,
+  text: string,
+  effect: Effect,
+): Failure {
   const prefix = `Statement ${failed + 1} failed: `
-  if (error.kind === 'sql') return sqlFailure(error.failure, prefix, text)
-  const failure = failureOf(error.code, error.detail)
-  const message = `${prefix}${failure.error.message}`
-  return { ...failure, error: { ...failure.error, message, details: text } }
+  if (error.kind === 'sql') return sqlFailure(error.failure, prefix, text, effect)
+  const { status, isRetryable, error: own } = failureOf(error.code, error.detail)
+  return {
+    status,
+    // Without an idempotency key, a retry would run the committed statements again.
+    isRetryable: isRetryable && effect === 'none',
+    error: { code: own.code, message: `${prefix}${own.message}`, details: text, effect },
+  }
 }
 
 /** What was refused before the first statement began. */
 export function requestFailure(failure: SqlFailure, text: string): Failure {
   const isBroken = failure.code === 'UNTERMINATED'
-  return sqlFailure(failure, isBroken ? 'Failed to parse SQL batch: ' : '', text)
+  return sqlFailure(failure, isBroken ? 'Failed to parse SQL batch: ' : '', text, 'none')
 }
 
-function sqlFailure(failure: SqlFailure, prefix: string, text: string): Failure {
+function sqlFailure(failure: SqlFailure, prefix: string, text: string, effect: Effect): Failure {
   const { message, hint, form, at } = failure
   const isDenied = form.state === DENIED_STATE
   const place = at < 0 ? null : placeOf(text, at)
@@ -100,6 +109,7 @@ function sqlFailure(failure: SqlFailure, prefix: string, text: string): Failure 
       sqlstate: form.state,
       line: place?.line,
       column: place?.column,
+      effect,
     },
   }
 }

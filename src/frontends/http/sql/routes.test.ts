@@ -218,7 +218,7 @@ describe('POST /v1/api/sql', () => {
     assert.equal(
       await ask({ sql: 'A;\nB C' }),
       '400 {"status":"error","results":[],"took":0,"error":{"code":"SQL_EXECUTION_ERROR",' +
-        '"message":"Statement 2 failed: Namespace \'a\\"b\' not found","details":"A;\\nB C","sqlstate":"3F000","line":2,"column":3}}',
+        '"message":"Statement 2 failed: Namespace \'a\\"b\' not found","details":"A;\\nB C","sqlstate":"3F000","line":2,"column":3,"effect":"none"}}',
     )
   })
 
@@ -264,7 +264,7 @@ describe('POST /v1/api/sql', () => {
     sql.respond = () => ({ statements: 0 })
     assert.equal(
       await ask({ sql: '' }),
-      '400 {"status":"error","results":[],"took":0,"error":{"code":"EMPTY_SQL","message":"No SQL statements provided"}}',
+      '400 {"status":"error","results":[],"took":0,"error":{"code":"EMPTY_SQL","message":"No SQL statements provided","effect":"none"}}',
     )
   })
 

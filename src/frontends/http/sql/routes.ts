@@ -55,14 +55,14 @@ async function query(call: Call): Promise<void> {
   sendPieces(door.httpReplies, reply, gathered(successPieces(answer, tookMs())))
 }
 
-export function failureIn({ error, failed, statements }: SqlAnswer, text: string): Failure | null {
+export function failureIn({ error, effect, failed, statements }: SqlAnswer, text: string): Failure | null {
   if (error !== null) {
     const isUnread = error.kind === 'sql' && statements === 0
-    return isUnread ? requestFailure(error.failure, text) : statementFailure(error, failed, text)
+    return isUnread ? requestFailure(error.failure, text) : statementFailure(error, failed, text, effect)
   }
   if (statements > 0) return null
   const message = 'No SQL statements provided'
-  return { status: 400, isRetryable: false, error: { code: 'EMPTY_SQL', message } }
+  return { status: 400, isRetryable: false, error: { code: 'EMPTY_SQL', message, effect } }
 }
 
 function keepRequestId(call: Call): void {

@@ -1,6 +1,7 @@
 /** POST /v1/command: one Redis command as a JSON array, its reply as JSON. */
 import { checkCommand } from '../../../engine/commands/check-command.ts'
 import { onceCommand } from '../../../engine/kv/once-command.ts'
+import { RESULTS_LEVEL } from '../../../engine/level.ts'
 import { exactNumber, type Json, JsonNumber } from '../../../lib/exact-json.ts'
 import type { Command } from '../../../protocol/commands.ts'
 import { errorCodeOf } from '../../../protocol/kv-reply.ts'
@@ -11,7 +12,7 @@ import type { LocalCommand } from '../../client.ts'
 import { peerOf } from '../../connection/ends.ts'
 import type { CommandEntry } from '../../registry/commands.ts'
 import { type Call, errorText } from '../call.ts'
-import { badRequest, ProblemError } from '../problem.ts'
+import { badRequest, type Problem, ProblemError } from '../problem.ts'
 import { sendJson } from './answer.ts'
 import { databaseOf, idempotencyOf, readingOf } from './ask.ts'
 import { CommandClient } from './command-client.ts'
@@ -58,20 +59,26 @@ interface Wanted {
 /** What may have done something before it answers an error, and must not be run twice. */
 const ONCE = /^(?:(?:eval|evalsha)(?:_ro)?|kvorum)$/i
 
-const SCRIPT = /^eval(?:sha)?$/i
+const SCRIPT = /^eval(?:sha)?$/
+const NO_KEY = { key: Buffer.alloc(0), fingerprint: Buffer.alloc(0) }
+
+interface Ran {
+  readonly reply: Buffer
+  /** If the reply is an error: what the command left behind, where the error's code does not say it. */
+  readonly effect?: Problem['effect']
+}
 
 export async function command(call: Call): Promise<void> {
   const { given, plain } = wordsOf(call)
   const isOnce = given === plain || ONCE.test(given[0]?.toString('latin1') ?? '')
-  let reply = await run(call, isOnce ? plain : given)
+  let ran = await run(call, isOnce ? plain : given)
   // One that refused its arguments did nothing (ONCE names the others), and may like whole numbers as plain digits.
-  const isRefused = isErrorReply(reply) && errorCodeOf(errorText(reply)) === null
-  if (isRefused && !isOnce) reply = await run(call, plain)
+  const isRefused = isErrorReply(ran.reply) && errorCodeOf(errorText(ran.reply)) === null
+  if (isRefused && !isOnce) ran = await run(call, plain)
+  const { reply, effect } = ran
   if (!isErrorReply(reply)) return sendJson(call, replyJson(reply))
   const text = errorText(reply)
-  // R16: what a script has changed before its error stays.
-  const mayHaveWritten = SCRIPT.test(given[0]?.toString('latin1') ?? '') && !text.startsWith('NOSCRIPT')
-  const extra = mayHaveWritten ? { effect: 'unknown', retryable: false } : {}
+  const extra = effect === undefined ? {} : { effect, retryable: false }
   throw new ProblemError(errorCodeOf(text) ?? 'COMMAND_FAILED', text, extra)
 }
 
@@ -89,7 +96,7 @@ function wholeText(word: Json): string | null {
   return Number.isSafeInteger(value) ? String(value) : null
 }
 
-async function run(call: Call, given: readonly Buffer[]): Promise<Buffer> {
+async function run(call: Call, given: readonly Buffer[]): Promise<Ran> {
   const { entry, args } = find(call, given)
   const { door } = call
   const command = { spec: entry.spec, database: databaseOf(call), args }
@@ -97,25 +104,33 @@ async function run(call: Call, given: readonly Buffer[]): Promise<Buffer> {
   const refusal = checkCommand(command) ?? door.gate.refusalOf(asker, entry.spec, args)
   if (refusal !== null) {
     entry.stats.rejected++
-    return refusal
+    return { reply: refusal }
   }
   door.stats.commands++
   const { local } = entry
-  return local === null ? execute(call, command) : runHere(call, { ...entry, local }, command)
+  return local === null
+    ? execute(call, command)
+    : { reply: await runHere(call, { ...entry, local }, command) }
 }
 
 /** With an Idempotency-Key it takes effect once, and repeats get its reply. */
-async function execute(call: Call, command: Command): Promise<Buffer> {
-  const idempotency = isForWrites(call) && command.spec.kind === 'read' ? null : idempotencyOf(call)
+async function execute(call: Call, command: Command): Promise<Ran> {
+  const given = isForWrites(call) && command.spec.kind === 'read' ? null : idempotencyOf(call)
+  // R16: what a script has written before its error stays, and `once` reports whether it has written.
+  const isScript = SCRIPT.test(command.spec.name)
+  const canTell = isScript && call.door.executor.position().engineLevel >= RESULTS_LEVEL
+  const idempotency = given ?? (canTell ? NO_KEY : null)
   const reading = readingOf(call)
   if (idempotency === null) {
     const values = command.spec.kind === 'read' ? command.args.length : 0
-    return (await call.execute(command, reading, values)).reply
+    const { reply, error } = await call.execute(command, reading, values)
+    return isScript && error === null ? { reply, effect: 'unknown' } : { reply }
   }
   const outer = await call.execute(onceCommand(idempotency, command), reading)
   const { isReplay, reply } = decodeOnceReply(outer.reply)
   if (isReplay) call.reply.header('idempotency-replayed', 'true')
-  return reply
+  if (isErrorReply(outer.reply)) return { reply }
+  return { reply, effect: canTell ? 'partial' : 'unknown' }
 }
 
 /** ?once */

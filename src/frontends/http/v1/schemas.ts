@@ -53,7 +53,7 @@ export const schemas = {
       detail: text,
       code: { enum: Object.keys(errors) },
       effect: {
-        enum: ['none', 'unknown', 'applied'],
+        enum: ['none', 'unknown', 'applied', 'partial'],
         description: 'Whether the request took effect.',
       },
       retryable: {

@@ -1,0 +1,94 @@
+/**
+ * The reply to a write plan that has a results section (codec.ts). Replicas store it for repeats of the request, so the
+ * encoding is permanent. It is an array of one bulk string:
+ *
+ *   list   for each statement the number of changed rows: u8, or 255 and u32
+ *   bytes  the memo of the request
+ *   u8 1   followed by the rows of each result query; u8 0 when they are too large to be stored
+ */
+
+import { ByteReader } from '../../lib/byte-reader.ts'
+import { ByteWriter } from '../../lib/byte-writer.ts'
+import { limits } from '../../protocol/limits.ts'
+import { arrayReply, bulkReply } from '../../protocol/reply.ts'
+import { readValue, writeValue } from '../types/codec.ts'
+import type { Value } from '../types/value.ts'
+import { readOptional, writeOptional } from './codec.ts'
+
+export type ResultRows = readonly (readonly Value[])[]
+
+export interface ResultsReply {
+  readonly counts: readonly number[]
+  readonly memo: Buffer
+  /** One for each result query. Null, with an empty memo, when the reply would be too large to be stored. */
+  readonly results: readonly ResultRows[] | null
+}
+
+export const NO_MEMO: Buffer = Buffer.alloc(0)
+
+const HEAD = '*1\r\n$'
+const LONG_COUNT = 255
+
+/** Leaves the rows and the memo out if the reply would be too large to be stored. */
+export function encodeResultsReply(reply: ResultsReply): Buffer {
+  return wholeResultsReply(reply) ?? encode({ counts: reply.counts, memo: NO_MEMO, results: null })
+}
+
+/** Null: it would be too large to be stored. */
+export function wholeResultsReply(reply: ResultsReply): Buffer | null {
+  if (leastBytes(reply.results?.flat() ?? []) + reply.memo.length > limits.keptReplyBytes) return null
+  const bytes = encode(reply)
+  return bytes.length <= limits.keptReplyBytes ? bytes : null
+}
+
+function encode({ counts, memo, results }: ResultsReply): Buffer {
+  const writer = new ByteWriter()
+  writer.list(counts, (count) => {
+    writer.u8(Math.min(count, LONG_COUNT))
+    if (count >= LONG_COUNT) writer.u32(count)
+  })
+  writer.bytes(memo)
+  writeOptional(writer, results, (all) => writer.list(all, (rows) => writeRows(writer, rows)))
+  return arrayReply([bulkReply(writer.finish())])
+}
+
+/** Returns null for any other kind of reply. */
+export function decodeResultsReply(reply: Buffer): ResultsReply | null {
+  if (reply.toString('latin1', 0, HEAD.length) !== HEAD) return null
+  const reader = new ByteReader(reply.subarray(reply.indexOf('\n', HEAD.length) + 1, -2))
+  return {
+    counts: reader.list(() => {
+      const count = reader.u8()
+      return count === LONG_COUNT ? reader.u32() : count
+    }),
+    memo: reader.bytes(),
+    results: readOptional(reader, () => reader.list(() => readRows(reader))),
+  }
+}
+
+/** A lower bound on the encoded size of the rows. It stops counting above the size that can be stored. */
+export function leastBytes(rows: ResultRows): number {
+  let bytes = 0
+  for (const row of rows) {
+    for (const value of row) bytes += 1 + lengthOf(value)
+    if (bytes > limits.keptReplyBytes) break
+  }
+  return bytes
+}
+
+/** The characters, bytes or numbers in a value; 0 for types of a fixed size. */
+export function lengthOf(value: Value): number {
+  return typeof value === 'string' || ArrayBuffer.isView(value) ? value.length : 0
+}
+
+export function writeRows(writer: ByteWriter, rows: ResultRows): void {
+  writer.u32(rows[0]?.length ?? 0)
+  writer.list(rows, (row) => {
+    for (const value of row) writeValue(writer, value)
+  })
+}
+
+export function readRows(reader: ByteReader): ResultRows {
+  const length = reader.u32()
+  return reader.list(() => Array.from({ length }, () => readValue(reader)))
+}
