@@ -37,6 +37,13 @@ export const exitMeanings: Readonly<Record<keyof typeof exitCodes, string>> = {
   interrupted: 'Interrupted by Ctrl-C.',
 }
 
+/** What a failed request left behind, unless that is nothing. */
+export const OUTCOME_TEXTS = {
+  unknown: 'it may or may not have been applied',
+  applied: 'it was applied',
+  partial: 'the changes made before the error are committed',
+} as const
+
 /** A failure with its exit status and, where there is one, what to do about it. */
 export class CliError extends Error {
   override readonly name = 'CliError'
@@ -67,6 +74,7 @@ export function exitCodeOf(error: unknown): number {
 /** Of a request over HTTP. One try that may have been applied outweighs whatever the last one was told. */
 function requestExitCode({ code, outcome }: KvorumError): number {
   if (outcome === 'unknown' || code === 'TIMEOUT') return exitCodes.unknownOutcome
+  if (outcome !== 'none') return exitCodes.failed
   if (code === 'UNREACHABLE') return exitCodes.unreachable
   return (errors as Readonly<Record<string, ErrorRow>>)[code]?.exit ?? exitCodes.failed
 }
@@ -94,8 +102,8 @@ function codeOf(error: unknown, status: number): string {
 
 function messageOf(error: unknown): string {
   if (error instanceof ReplyError) return error.message.replace(/^ERR /, '')
-  if (error instanceof KvorumError && error.outcome === 'unknown')
-    return `${error.message}; it may or may not have been applied`
+  if (error instanceof KvorumError && error.outcome !== 'none')
+    return `${error.message}; ${OUTCOME_TEXTS[error.outcome]}`
   return error instanceof Error ? error.message : String(error)
 }
 

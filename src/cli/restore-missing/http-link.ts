@@ -2,6 +2,7 @@
 import { Agent, type IncomingMessage, request as requestPlain } from 'node:http'
 import { request as requestSecure, Agent as SecureAgent } from 'node:https'
 import { CliError, exitCodes } from '../exit.ts'
+import { statesNoEffect } from '../sql/answer.ts'
 import { type SqlServer, sqlServers } from '../sql/servers.ts'
 import type { TargetOptions } from '../target.ts'
 import { type Answered, Persistence, Unanswered } from './persistence.ts'
@@ -9,7 +10,6 @@ import { type Answered, Persistence, Unanswered } from './persistence.ts'
 const ANSWER_MS = 70_000
 /** Not now, as while disks are nearly full, or nobody knows whether it was done. */
 const AGAIN = new Set([408, 429, 502, 503, 504, 507])
-const UNKNOWN = 504
 const REASON_LENGTH = 300
 const FORBIDDEN = new Set([401, 403])
 
@@ -56,7 +56,7 @@ export class HttpLink {
     const { status, text } = answer
     if (AGAIN.has(status)) {
       if (this.#at === at) this.#at++
-      throw new Unanswered(`${server.url.host}: ${reasonIn(text)}`, status === UNKNOWN)
+      throw new Unanswered(`${server.url.host}: ${reasonIn(text)}`, !statesNoEffect(text))
     }
     if (FORBIDDEN.has(status)) throw new CliError(exitCodes.forbidden, `${server.url.host} wants a password`)
     try {

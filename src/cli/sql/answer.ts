@@ -1,4 +1,6 @@
 /** What /v1/api/sql answers, as far as the command line reads it, and the exit status that it means. */
+import type { Outcome } from '../../client/link/error.ts'
+import { onlyReads } from '../../client/sql/query.ts'
 import type { Json } from '../../lib/exact-json.ts'
 import { exitCodes } from '../exit.ts'
 
@@ -22,6 +24,8 @@ export interface AnswerError {
   readonly hint?: string
   readonly line?: number
   readonly column?: number
+  /** Older nodes leave it out. */
+  readonly effect?: Outcome
 }
 
 export interface Answer {
@@ -31,9 +35,26 @@ export interface Answer {
   readonly error?: AnswerError | null
 }
 
-/** Of one that failed, as for every other command. */
-export function exitStatusOf(status: number, { error }: Answer): number {
+/** What a failed request left behind. If the answer does not say, that is unknown for anything but a read. */
+export function outcomeOf(error: AnswerError | null | undefined, sql: string): Outcome {
+  return error?.effect ?? (onlyReads(sql) ? 'none' : 'unknown')
+}
+
+/** Of a request that failed, as for every other command. */
+export function exitStatusOf(status: number, outcome: Outcome): number {
+  if (outcome === 'unknown' && status !== 401) return exitCodes.unknownOutcome
   if (status === 401 || status === 403) return exitCodes.forbidden
-  if (status === 429 || status === 503 || status === 507) return exitCodes.noQuorum
-  return error?.code === 'UNKNOWN_OUTCOME' ? exitCodes.unknownOutcome : exitCodes.failed
+  // This status promises that nothing was applied.
+  const isRefused = outcome === 'none' && (status === 429 || status === 503 || status === 507)
+  return isRefused ? exitCodes.noQuorum : exitCodes.failed
+}
+
+/** Whether the body of a failed HTTP request, a problem or a SQL envelope, states that nothing was applied. */
+export function statesNoEffect(text: string): boolean {
+  try {
+    const { effect, error } = JSON.parse(text) as { effect?: Outcome; error?: AnswerError }
+    return (effect ?? error?.effect) === 'none'
+  } catch {
+    return false
+  }
 }

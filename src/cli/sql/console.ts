@@ -2,7 +2,7 @@
 import { createReadStream } from 'node:fs'
 import { readFailure } from '../../lib/text-file.ts'
 import { CliError, exitCodes } from '../exit.ts'
-import { exitStatusOf } from './answer.ts'
+import { exitStatusOf, outcomeOf } from './answer.ts'
 import { type MetaHost, type MetaOutcome, runMeta } from './meta-commands.ts'
 import type { Output } from './output.ts'
 import type { Progress } from './progress.ts'
@@ -86,7 +86,8 @@ export class SqlConsole implements MetaHost {
 
   async #run(piece: Piece, before = '', columns: readonly string[] = []): Promise<number> {
     const asked = await this.#progress.during(before, this.session.ask(piece.text))
-    if (!this.output.show(asked, piece, columns)) return exitStatusOf(asked.status, asked.answer)
+    if (!this.output.show(asked, piece, columns))
+      return exitStatusOf(asked.status, outcomeOf(asked.answer.error, piece.text))
     await this.onDone(piece.text)
     return exitCodes.ok
   }

@@ -107,7 +107,7 @@ export async function followedBy(session: SqlSession, text: string): Promise<Fol
     return { sql, options: { ...options, batch_size: Math.min(batch_size, BATCH_ROWS_MAX) } }
   }
   const { code = '', message = 'no live query' } = answer.error ?? {}
-  throw new CliError(exitStatusOf(status, answer), `${code}: ${visibleText(message)}`)
+  throw new CliError(exitStatusOf(status, 'none'), `${code}: ${visibleText(message)}`)
 }
 
 /** As it came. */

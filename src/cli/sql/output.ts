@@ -1,7 +1,7 @@
 /** What an answer looks like: a table for people, CSV or the answer itself for programs. Errors go to stderr. */
 
-import { note, print } from '../exit.ts'
-import type { AnswerColumn, AnswerError, AnswerResult } from './answer.ts'
+import { note, OUTCOME_TEXTS, print } from '../exit.ts'
+import { type AnswerColumn, type AnswerError, type AnswerResult, outcomeOf } from './answer.ts'
 import { cellText, isNumeric } from './cells.ts'
 import type { Format } from './formats.ts'
 import { formatGrid } from './grid.ts'
@@ -83,7 +83,8 @@ function csvField(text: string | null): string {
 }
 
 /** With the line that it is about, and a mark below the place. */
-function describeError({ code, message, hint, line, column }: AnswerError, piece: Piece): string {
+function describeError(error: AnswerError, piece: Piece): string {
+  const { code, message, hint, line, column } = error
   const lines = [`ERROR ${code}: ${visibleText(message)}`]
   const source = line === undefined ? undefined : piece.text.split(/\r\n|\r|\n/)[line - 1]
   if (line !== undefined && column !== undefined && source !== undefined) {
@@ -92,6 +93,8 @@ function describeError({ code, message, hint, line, column }: AnswerError, piece
     lines.push(`${head}${before}${after}`, `${' '.repeat(head.length + textWidth(before))}^`)
   }
   if (hint !== undefined) lines.push(`HINT: ${visibleText(hint)}`)
+  const outcome = outcomeOf(error, piece.text)
+  if (outcome !== 'none') lines.push(`OUTCOME: ${OUTCOME_TEXTS[outcome]}`)
   return lines.join('\n')
 }
 

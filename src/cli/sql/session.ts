@@ -7,7 +7,7 @@ import { request as requestSecure, Agent as SecureAgent } from 'node:https'
 import { text as textOf } from 'node:stream/consumers'
 import { readJson } from '../../lib/exact-json.ts'
 import { CliError, exitCodes } from '../exit.ts'
-import type { Answer } from './answer.ts'
+import { type Answer, outcomeOf } from './answer.ts'
 import type { SqlServer } from './servers.ts'
 
 const SWITCHED = /^Namespace switched to '(.+)'$/
@@ -66,7 +66,7 @@ export class SqlSession {
   /** Throws CliError when there is no answer. */
   async ask(sql: string): Promise<Asked> {
     const received = await this.#askAny('/v1/api/sql', JSON.stringify({ sql, namespace_id: this.namespace }))
-    const answer = this.#answerIn(received)
+    const answer = this.#answerIn(received, sql)
     for (const { message = '' } of answer.results) {
       this.namespace = SWITCHED.exec(message)?.[1] ?? this.namespace
     }
@@ -127,13 +127,17 @@ export class SqlSession {
     this.#running?.destroy()
   }
 
-  #answerIn({ text, status }: Received): Answer {
+  #answerIn({ text, status }: Received, sql: string): Answer {
     try {
-      return readJson(text) as unknown as Answer
+      const answer = readJson(text) as unknown as Answer
+      if (Array.isArray(answer.results)) return answer
     } catch {
-      const problem = `${this.host} answered ${status} and no SQL: is it a Kvorum HTTP port?`
-      throw new CliError(exitCodes.failed, problem)
+      // It is reported below, like JSON of another form.
     }
+    const problem = `${this.host} answered ${status} and no SQL: is it a Kvorum HTTP port?`
+    // A proxy may have passed the request on.
+    if (outcomeOf(null, sql) === 'none') throw new CliError(exitCodes.failed, problem)
+    throw new CliError(exitCodes.unknownOutcome, `${problem} The request may or may not have been applied`)
   }
 
   /** The first node that takes the request answers; without a body it is a GET. */

@@ -9,6 +9,7 @@ import { setTimeout as pause } from 'node:timers/promises'
 import { whyNot } from '../../client/socket.ts'
 import { limits } from '../../protocol/limits.ts'
 import { CliError, exitCodes } from '../exit.ts'
+import { statesNoEffect } from '../sql/answer.ts'
 import { type SqlServer, sqlServers } from '../sql/servers.ts'
 import type { TargetOptions } from '../target.ts'
 import type { Surroundings } from './task.ts'
@@ -150,7 +151,7 @@ export class ClusterLink {
     const { code, reason } = status < 400 ? { code: '', reason: '' } : refusalIn(text)
     const isLost = code === 'REPLY_NOT_KEPT'
     if (LATER.has(status) || UNKNOWN.has(status) || (status === 500 && code.startsWith('INTERNAL'))) {
-      return { reason: `${host}: ${reason}`, mayHaveTaken: !LATER.has(status), wasReached: true }
+      return { reason: `${host}: ${reason}`, mayHaveTaken: !statesNoEffect(text), wasReached: true }
     }
     if (FORBIDDEN.has(status))
       throw new CliError(exitCodes.forbidden, reason, status === 403 ? remedyOf(request) : '')

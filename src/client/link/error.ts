@@ -4,8 +4,8 @@
 
 /**
  * What became of a call that failed. `none`: it was not applied, and never will be. `unknown`: it may have been, or
- * may still be, once. `applied`: it was, but its answer is lost. `partial`: of several statements of SQL those before
- * the failed one may have taken effect.
+ * may still be, once. `applied`: it was, but its answer is lost. `partial`: some of its changes are committed,
+ * such as those of the SQL statements before the failed one, or what a script wrote before its error.
  */
 export type Outcome = 'none' | 'unknown' | 'applied' | 'partial'
 
@@ -56,7 +56,7 @@ interface Refusal {
   readonly detail?: string
   readonly effect?: Outcome
   readonly retryable?: boolean
-  readonly error?: { readonly code: string; readonly message: string }
+  readonly error?: { readonly code: string; readonly message: string; readonly effect?: Outcome }
 }
 
 /** Of an answer whose status is no success. */
@@ -69,21 +69,13 @@ export async function refusalOf(response: Response): Promise<KvorumError> {
     const facts = { outcome: body.effect ?? 'unknown', retryable: isPassing || body.retryable === true }
     return new KvorumError(body.code, message, { ...facts, details: { ...body } })
   }
-  // A proxy does not know what became of a request that it had passed on.
-  const outcome = status >= 500 ? 'unknown' : 'none'
+  // Only the node knows what became of a request. A proxy may have passed it on, and older nodes do not say.
   if (typeof body?.error?.code !== 'string') {
     const message = `${response.url} answered ${status}, and not as a node of Kvorum does`
-    return new KvorumError('BAD_ANSWER', message, { outcome, retryable: isPassing })
+    return new KvorumError('BAD_ANSWER', message, { outcome: 'unknown', retryable: isPassing })
   }
-  const { code, message } = body.error
-  const facts = { outcome: sqlOutcome(status, code, message), retryable: isPassing }
-  return new KvorumError(code, message, { ...facts, details: body.error })
-}
-
-function sqlOutcome(status: number, code: string, message: string): Outcome {
-  if (code === 'REPLY_NOT_KEPT') return 'applied'
-  if (status === 500 || status === 504) return 'unknown'
-  return /^Statement (?!1 )\d+ failed/.test(message) ? 'partial' : 'none'
+  const { code, message, effect = 'unknown' } = body.error
+  return new KvorumError(code, message, { outcome: effect, retryable: isPassing, details: body.error })
 }
 
 /** Node.js and Bun tell when no connection came about. Browsers do not, and Deno may have tried another one before. */

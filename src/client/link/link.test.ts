@@ -106,12 +106,15 @@ describe('a write', () => {
     assert.equal(sent.length, 2)
   })
 
-  test('R16: of several statements says that those before the failed one have run', async () => {
-    const failed = (number: number) =>
-      json(400, { error: { code: 'X', message: `Statement ${number} failed: no` } })
-    const { client } = clientOf([failed(1), failed(12)])
+  test('R16: has the outcome that the node states, and an unknown one when nobody states it', async () => {
+    const failed = (effect?: string) =>
+      json(400, { error: { code: 'X', message: 'Statement 2 failed', effect } })
+    const { client } = clientOf([failed('none'), failed('partial'), failed(), json(403, 'a proxy'), failed()])
     assert.deepEqual(await failureOf(client.query('a; b')), ['X', 'none', false])
     assert.deepEqual(await failureOf(client.query('a; b')), ['X', 'partial', false])
+    assert.deepEqual(await failureOf(client.query('a; b')), ['X', 'unknown', false])
+    assert.deepEqual(await failureOf(client.set('k', 'v')), ['BAD_ANSWER', 'unknown', false])
+    assert.deepEqual(await failureOf(client.query('SELECT 1')), ['X', 'none', false])
   })
 })
 

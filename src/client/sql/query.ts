@@ -33,13 +33,18 @@ const ONLY_READS = /^\s*(select|show|describe)\b[^;]*;?\s*$/i
 /** A change that is made in several steps takes no idempotency key. */
 const IN_STEPS = /(^|;)\s*set\s+wide_statements\b/i
 
+/** False when in doubt. */
+export function onlyReads(text: string): boolean {
+  return ONLY_READS.test(text)
+}
+
 export async function query<Row>(link: Link, given: Query, options: QueryOptions = {}): Promise<Rows<Row>> {
   const { text, params } = partsOf(given)
   const members = JSON.stringify({ sql: text, namespace_id: options.namespace }).slice(0, -1)
   const request = {
     path: `/v1/api/sql?${queryOf({ consistency: options.consistency })}`,
     body: `${members},"params":${params}}`,
-    kind: ONLY_READS.test(text) ? 'read' : IN_STEPS.test(text) ? 'risky' : 'once',
+    kind: onlyReads(text) ? 'read' : IN_STEPS.test(text) ? 'risky' : 'once',
     timeoutMs: TIMEOUT_MS,
   } as const
   const { results } = await link.ask<{ results: readonly ResultJson[] }>(request, options)

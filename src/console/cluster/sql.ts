@@ -1,9 +1,8 @@
 /** Statements and their results as the node tells them: every result, and every cell with all its digits. */
 import { toHex } from '../../client/link/bytes.ts'
-import { KvorumError, type Outcome } from '../../client/link/error.ts'
 import { Link } from '../../client/link/link.ts'
 import { type Column, type ColumnJson, columnsOf, rowOf } from '../../client/sql/cells.ts'
-import { isRead, onlyReads, statementsOf } from '../text/statements.ts'
+import { onlyReads, statementsOf } from '../text/statements.ts'
 import { changing, linkTo } from './api.ts'
 
 /** As long as nodes let a request run, unless they are told otherwise. */
@@ -43,8 +42,7 @@ interface AnswerJson {
 export async function runSql(sql: string, signal?: AbortSignal): Promise<Answer> {
   const kind = onlyReads(sql) ? 'read' : 'once'
   const request = { path: '/v1/api/sql', body: JSON.stringify({ sql }), kind, timeoutMs: TIMEOUT_MS } as const
-  const ask = (): Promise<AnswerJson> =>
-    link.ask<AnswerJson>(request, { signal }).catch((error) => Promise.reject(weighed(error, sql)))
+  const ask = (): Promise<AnswerJson> => link.ask<AnswerJson>(request, { signal })
   const { took, results } = await (kind === 'read' ? ask() : changing(ask))
   return {
     tookMs: took,
@@ -55,21 +53,6 @@ export async function runSql(sql: string, signal?: AbortSignal): Promise<Answer>
       message,
     })),
   }
-}
-
-/** Of the statements before one that failed, those that read and those of its transaction have left nothing. */
-function weighed(error: unknown, sql: string): unknown {
-  if (!(error instanceof KvorumError) || error.outcome !== 'partial') return error
-  const before = statementsOf(sql).slice(0, Number(/\d+/.exec(error.message)) - 1)
-  const last = before.findLastIndex(([verb = '']) => /^(begin|start|commit|end|rollback|abort)$/.test(verb))
-  const isOpen = /^(begin|start)$/.test(before[last]?.[0] ?? '')
-  const retold = (outcome: Outcome, more: string) =>
-    new KvorumError(error.code, error.message + more, { ...error, outcome })
-  const rolledBack = isOpen ? '. Its transaction was rolled back.' : ''
-  if ((isOpen ? before.slice(0, last) : before).every(isRead)) return retold('none', rolledBack)
-  // Most rights are judged before the first statement runs, but not all, and the answer does not tell which.
-  if (error.code === 'PERMISSION_DENIED') return retold('unknown', '. The statements before it may have run.')
-  return retold('partial', rolledBack)
 }
 
 /** Null stands for NULL. Moments are in UTC. */

@@ -67,7 +67,7 @@ function isQuoted(word: string): boolean {
   return /^[en]?'|^["$]/i.test(word)
 }
 
-export function isRead(words: readonly string[]): boolean {
+function isRead(words: readonly string[]): boolean {
   return /^(select|values|table|show|describe|desc|use)$/.test(words[0] ?? '') || isPlan(words)
 }
 

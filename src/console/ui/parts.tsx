@@ -10,7 +10,7 @@ const OUTCOMES = {
   none: '',
   unknown: 'It may or may not have taken effect: look before you repeat it.',
   applied: 'It has taken effect all the same.',
-  partial: 'The statements before that one have run.',
+  partial: 'Changes made before the error have been committed.',
 }
 
 export interface Parent {

@@ -49,7 +49,12 @@ test('R16: the error of a script states whether it has written', async () => {
       assert.equal((await post('/v1/command', ['EVAL', script, 0], headers)).effect, effect, script)
     }
   }
-  assert.deepEqual(await post('/v1/command', ['GET', 'c']), { http: 200, isReplay: false, type: 'string', result: '6' })
+  assert.deepEqual(await post('/v1/command', ['GET', 'c']), {
+    http: 200,
+    isReplay: false,
+    type: 'string',
+    result: '6',
+  })
 })
 
 test('R13: a client whose first reply is lost gets the rows of RETURNING', async (t) => {

@@ -1,6 +1,8 @@
 /** Redis' commands over HTTP, where they can be made to take effect once: one by itself, or many in a script. */
+
 import { isUtf8 } from 'node:buffer'
 import { CliError, exitCodes } from '../../exit.ts'
+import { statesNoEffect } from '../../sql/answer.ts'
 import { type ClusterLink, type HttpAnswer, refusalIn, UnknownOutcome } from '../cluster-link.ts'
 import type { Sent } from '../loader.ts'
 import { type ConflictRule, DATABASES } from '../options.ts'
@@ -117,7 +119,7 @@ export class KeyCommands {
     }
     const answer = await this.#link.post(`/v1/command?db=${database}`, words, 'once')
     // Only its answer tells how far it came, and what it did before an error of its own stays.
-    if (answer.isLost || (answer.status !== 200 && answer.text.includes('@user_script'))) {
+    if (answer.isLost || (answer.status !== 200 && !statesNoEffect(answer.text))) {
       throw new UnknownOutcome(refusalIn(answer.text).reason)
     }
     // It was not begun, or was too much work: then nothing of it is kept.

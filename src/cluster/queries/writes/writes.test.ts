@@ -272,9 +272,7 @@ test('R13: under an idempotency key a statement takes effect once', async () => 
   )
   assert.match(String(await ask('TRUNCATE TABLE people', 'g')), /UNKNOWN_OUTCOME/)
   assert.deepEqual(await ask(`${text} RETURNING age`, 'c'), [[1, [[33]]]])
-  assert.deepEqual(await ask(`${text} RETURNING age`, 'c'), [
-    [1, [[33]]],
-  ])
+  assert.deepEqual(await ask(`${text} RETURNING age`, 'c'), [[1, [[33]]]])
   const transaction = `BEGIN; ${text}; INSERT INTO people VALUES (2, 'Bob', 1); SELECT COUNT(*) FROM people; COMMIT`
   const committed = await ask(transaction, 'e')
   assert.equal(committed.length, 5)
