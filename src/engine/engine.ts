@@ -25,6 +25,7 @@ import { LongRead } from './keyspace/collections/long-read.ts'
 import { encodeDueKey, expiryRangeUntil, parseExpiryRow } from './keyspace/expiry-index.ts'
 import type { KeyRange } from './keyspace/keys.ts'
 import type { WallTime } from './keyspace/wall-time.ts'
+import { errorAtLevel } from './legacy-errors.ts'
 import { ACCOUNTS_LEVEL, COLLECTIONS_LEVEL, CREATIONS_LEVEL, ENGINE_LEVEL, SQL_LEVEL } from './level.ts'
 import { revisionAnew } from './new-beginning.ts'
 import type { ReturnedRows } from './programs/returned-rows.ts'
@@ -356,7 +357,7 @@ export class KvEngine implements Engine {
       const error = context.rows.miss ?? thrown
       context.rollBack()
       context.scripts.forgetCalls()
-      if (error instanceof CommandAborted) return error.reply
+      if (error instanceof CommandAborted) return errorAtLevel(this.engineLevel, error.reply)
       if (error instanceof CostLimitExceeded) return costLimitReply(error.resource)
       const { keys, plan } = context.rows.toFetch(this.declaredKeys(command))
       this.#missedKeys = keys

@@ -9,6 +9,7 @@ import { PROGRAM_CODES } from './commands/command-keys.ts'
 import { commandRow, INTERNAL_CODE_MAX, internalCommands } from './commands/command-table.ts'
 import { addsData, grows, writesRecords } from './commands/growth.ts'
 import type { CommandContext } from './context.ts'
+import { errorAtLevel } from './legacy-errors.ts'
 import { ORDERS_LEVEL } from './level.ts'
 import { CommandAborted } from './state/abort.ts'
 
@@ -45,7 +46,8 @@ export function execute(context: CommandContext, row: CommandRow, args: readonly
     !isErrorReply(reply) || context.staged === staged || row.group === 'scripting',
     () => `Failed ${row.name} left changes behind`,
   )
-  return reply
+  // What runs other commands passes on their errors, which are converted already, or those that a script made up.
+  return row.work === 'others' ? reply : errorAtLevel(context.engineLevel, reply)
 }
 
 /**

@@ -2,6 +2,7 @@
  * The one table of errors (R16): what went wrong, whether the operation may have taken effect, whether trying again
  * can help, and how each door says so. Clients retry by RESP prefix: an error whose effect is unknown never begins
  * with a prefix that invites a retry (LOADING, READONLY, MASTERDOWN, CLUSTERDOWN, TRYAGAIN, NOREPLICAS).
+ * A text that the engine returns is replicated state and changes only with the cluster version (legacy-errors.ts).
  */
 
 export interface ErrorRow {
@@ -210,7 +211,7 @@ export const errors = {
   LEASE_GONE: {
     effect: 'none',
     retryable: false,
-    resp: 'ERR the lease has ended, or is not one of this user',
+    resp: 'ERR the lease has ended or belongs to another user',
     http: 404,
     exit: 3,
   },
@@ -224,7 +225,7 @@ export const errors = {
   IDEMPOTENCY_REUSED: {
     effect: 'none',
     retryable: false,
-    resp: 'ERR this idempotency key came with another request before',
+    resp: 'ERR this idempotency key was already used for a different request',
     http: 422,
     exit: 2,
   },

@@ -14,6 +14,7 @@ import { ByteReader } from '../lib/byte-reader.ts'
 import { ByteWriter } from '../lib/byte-writer.ts'
 import { readU64 } from '../lib/bytes.ts'
 import { type ErrorCode, errors } from './errors.ts'
+import { legacyText } from './legacy-errors.ts'
 import { bulkReply, isErrorReply } from './reply.ts'
 
 /** A hash, set, sorted set, list or stream: what it holds is told by its own commands alone. */
@@ -192,14 +193,16 @@ function decodeCollection(bytes: Buffer): KvCollection {
   return { type: bytes.toString('latin1', 8), members: readU64(bytes, 0) }
 }
 
+/** Each text of the error table, also in the wording of an older cluster version; the longest first. */
+const BEGINNINGS = Object.entries(errors)
+  .flatMap(([code, { resp }]) =>
+    [resp, legacyText(resp)].map((start) => ({ code: code as ErrorCode, start })),
+  )
+  .sort((a, b) => b.start.length - a.start.length)
+
 /** The row of the error table that an error line (without '-') was made from; the longest that it begins with. */
 export function errorCodeOf(text: string): ErrorCode | null {
   // Redis has several texts for it.
   if (text.startsWith('NOPERM ')) return 'FORBIDDEN'
-  let best: ErrorCode | null = null
-  for (const [code, { resp }] of Object.entries(errors)) {
-    if (!text.startsWith(resp)) continue
-    if (best === null || resp.length > errors[best].resp.length) best = code as ErrorCode
-  }
-  return best
+  return BEGINNINGS.find(({ start }) => text.startsWith(start))?.code ?? null
 }

@@ -154,7 +154,7 @@ describe('an import of rows', () => {
       '3: column price: "1,5" is no DOUBLE',
       '4: column price: "1.234" may be 1.234 or 1234',
       '5: column day: "01/02/2024" is no DATE',
-      "6: CHECK constraint violation: a row of 'items' breaks 'items_price_check'",
+      "6: CHECK constraint violation: a row of 'items' violates 'items_price_check'",
       '7: column id is NOT NULL, and has no value',
     ])
     assert.deepEqual(await items(), [[1, 'none', null, null]])

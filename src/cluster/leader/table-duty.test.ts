@@ -106,7 +106,7 @@ test('a row that breaks a new constraint ends its judgement, and is named', () =
   const checks = [{ ...must(stricter.checks[0], 'check'), state: 'checking' as const }]
   sql.replace(table.id, { ...table, version: table.version + 1, checks })
   leader.run(() => currentTable(leader, table).checks[0]?.state === 'failed')
-  assert.match(currentTable(leader, table).checks[0]?.problem ?? '', /the row of 't' with id = 2 breaks/)
+  assert.match(currentTable(leader, table).checks[0]?.problem ?? '', /the row of 't' with id = 2 violates/)
 })
 
 test('rows of a dropped index go', () => {
@@ -175,7 +175,10 @@ test('an index over the rows of many users fills, holds for each of them, and go
   const checks = [{ ...must(stricter.checks[0], 'check'), state: 'checking' as const }]
   sql.replace(table.id, { ...bare, version: bare.version + 1, checks })
   leader.run(() => currentTable(leader, table).checks[0]?.state === 'failed')
-  assert.equal(currentTable(leader, table).checks[0]?.problem, 'a row of one user breaks it')
+  assert.equal(
+    currentTable(leader, table).checks[0]?.problem,
+    'a row of one of the users violates the constraint',
+  )
 })
 
 /** Makes an ALTER TABLE the pending change of `table`. */
@@ -243,7 +246,7 @@ test('expensive rows are validated in short batches that skip no row, while othe
   beginChange(leader, small, 'ALTER TABLE small ADD CHECK (id > 0)')
   assert.deepEqual(finishChanges(leader), ['failed', 'completed'])
   const [slow, quick] = sql.engine.tables.cold.jobs
-  assert.match(slow?.message ?? '', /id = 39 breaks/)
+  assert.match(slow?.message ?? '', /id = 39 violates/)
   assert.ok(must(quick, 'job').finishedMs < must(slow, 'job').finishedMs)
 })
 

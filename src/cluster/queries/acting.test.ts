@@ -115,7 +115,7 @@ test('what it may not be is refused before anything is done', async () => {
     "EXECUTE AS USER 'alice' (ALTER USER alice SET PASSWORD 'y')": /takes|not supported/,
     "EXECUTE AS USER 'alice\x011' (SELECT 1)": /no control characters/,
     "EXECUTE AS USER 'sys' (SELECT 1)": /not authorized/,
-    "BEGIN; EXECUTE AS USER 'alice' (DELETE FROM notes); COMMIT": /not possible between BEGIN and COMMIT/,
+    "BEGIN; EXECUTE AS USER 'alice' (DELETE FROM notes); COMMIT": /cannot run inside a transaction block/,
   }
   for (const [text, pattern] of Object.entries(refused)) {
     assert.match(String(await as('sam', text)), pattern, text)

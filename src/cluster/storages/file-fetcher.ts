@@ -160,7 +160,7 @@ export class FileFetcher {
   /** From the first byte on, with the first of the sources that are left. */
   #restart(receiving: Receiving): void {
     if (this.#first.sources.length === 0) {
-      return this.#close(receiving, codedError('UNAVAILABLE', `nobody gives ${receiving.path}`))
+      return this.#close(receiving, codedError('UNAVAILABLE', `no node can provide ${receiving.path}`))
     }
     receiving.isWriting = true
     receiving.out.truncate(0, (error) => {

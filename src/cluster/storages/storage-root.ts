@@ -83,7 +83,7 @@ export class StorageRoot {
       done(
         codedError(
           'ENOSPC',
-          `too little room for ${bytes} bytes below ${path}: ${report.freeBytes} are free`,
+          `not enough disk space for ${bytes} bytes in ${path}: ${report.freeBytes} bytes are free`,
         ),
       )
     })
@@ -159,7 +159,7 @@ export class StorageRoot {
         )
       } else if (error !== null) done(error, '')
       else if (real !== `${this.#realPath}${below}`) {
-        done(codedError('LINK', `${path} is a link that leads out of the storage: to ${real}`), '')
+        done(codedError('LINK', `${path} is a link to ${real}, which is outside the storage`), '')
       } else if (depth < parts.length) this.#enter(parts, depth + 1, done)
       else done(null, path)
     })

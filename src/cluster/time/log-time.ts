@@ -17,6 +17,7 @@ import type { ClockFrame, ClockTold } from './clock-frames.ts'
 import { LogClock } from './log-clock.ts'
 import { MemberClocks } from './member-clocks.ts'
 import {
+  DAY_MS,
   judgeOffset,
   nearestMedian,
   OUTAGE_DAYS,
@@ -192,10 +193,9 @@ export class LogTime {
         ? 'a clock shows a time before the last write'
         : `it is longer than ${OUTAGE_DAYS} days and --confirm-outage-until does not cover it`
     logger.warn(
-      `The outage is not counted, because ${reason}: time resumes at the last write, and TTLs are extended`,
+      `The outage is not counted, because ${reason}. Time resumes at the last write, which extends TTLs`,
       {
-        lastWrite: new Date(atMs - offsetMs).toISOString(),
-        earliestClock: new Date(atMs + ignoredMs - offsetMs).toISOString(),
+        daysSinceLastWrite: Number((ignoredMs / DAY_MS).toFixed(3)),
       },
     )
     return atMs

@@ -9,8 +9,8 @@ import { assert } from '../../lib/assert.ts'
 /** A clock this far off is called wrong. */
 export const WRONG_MS = 1_000
 const SECOND_MS = 1_000
-const DAY_MS = 86_400_000
-/** An idle leader stamps an entry at least this often: the last stamp is all that a stopped cluster knows of the time. */
+export const DAY_MS = 86_400_000
+/** An idle leader stamps an entry at least this often: a stopped cluster remembers only its last stamp. */
 export const STAMP_MS = 3_600_000
 /** An outage of all nodes counts up to this length without confirmation. A longer one may be a wrong clock. */
 export const OUTAGE_DAYS = 366

@@ -21,7 +21,7 @@ export const WRONG_TYPE = errorCodeReply('WRONG_TYPE')
 /** What the command would tell is too much for one reply. */
 export const REPLY_TOO_LARGE = errorCodeReply(
   'TOO_LARGE',
-  `the reply exceeds ${limits.multipleReplyBytes} bytes`,
+  `the reply exceeds ${limits.multipleReplyBytes} bytes; request fewer keys or elements`,
 )
 
 const DATABASE_OUT_OF_RANGE = errorReply('ERR DB index is out of range')

@@ -25,7 +25,7 @@ import { putUnderLeases } from './kv-leases.ts'
 
 const TOO_LARGE = errorCodeReply(
   'TOO_LARGE',
-  `one command replies with, or writes anew, at most ${limits.kvReplyBytes} bytes of values`,
+  `one request may return or rewrite at most ${limits.kvReplyBytes} bytes of values; split it into smaller requests`,
 )
 const REUSED = errorCodeReply('IDEMPOTENCY_REUSED')
 /** What a replay finds in the place of a reply that was too large to be kept; an error, so it is never marked. */

@@ -5,6 +5,7 @@ import { decodeIdempotency, decodeOnce, encodeOnceReply } from '../../protocol/o
 import { errorCodeReply, isErrorReply, OK_REPLY } from '../../protocol/reply.ts'
 import { internalCommand } from '../commands/command.ts'
 import type { CommandContext } from '../context.ts'
+import { errorAtLevel } from '../legacy-errors.ts'
 import { RESULTS_LEVEL } from '../level.ts'
 import { CommandAborted } from '../state/abort.ts'
 
@@ -72,6 +73,6 @@ function changesOf(context: CommandContext): number {
 function replyToRepeat(context: CommandContext, idempotency: KvIdempotency): Buffer | null {
   const known = context.idempotency.recall(context, idempotency)
   if (known.kind === 'fresh') return null
-  if (known.kind === 'conflict') return REUSED
+  if (known.kind === 'conflict') return errorAtLevel(context.engineLevel, REUSED)
   return known.reply.equals(NOT_KEPT) ? NOT_KEPT : encodeOnceReply(true, known.reply)
 }

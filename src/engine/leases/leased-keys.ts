@@ -12,7 +12,7 @@ const KEYS = `${bigEndian32(0)}\x0c`
 const REVISION_SIZE = 8
 const TOO_MANY = errorCodeReply(
   'TOO_LARGE',
-  `a lease has at most ${limits.leaseKeys} keys, of ${limits.leaseKeyBytes} bytes together`,
+  `a lease may have at most ${limits.leaseKeys} keys, whose names total at most ${limits.leaseKeyBytes} bytes; use another lease`,
 )
 
 export interface LeasedKey {

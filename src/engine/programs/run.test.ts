@@ -124,7 +124,7 @@ test('Q8: a program that would change too many rows changes none, and says how m
   const text = `UPDATE people SET age = 1; UPDATE people SET age = 2`
   assert.match(
     String(result(sql.run(text))),
-    new RegExp(`would change ${2 * half} rows, and one may change 5000`),
+    new RegExp(`would change ${2 * half} rows; the maximum is 5000`),
   )
   assert.equal(sql.rows(table)[0]?.[2], 7)
 })
@@ -220,7 +220,7 @@ test('Q8: a program that would make too much is refused before it has made all o
   const rows = Array.from({ length: 1000 }, (_none, id) => `(${id}, 'x')`)
   assert.deepEqual(result(sql.run(`INSERT INTO people (id, name) VALUES ${rows.join()}`)), [1000])
   const cases = [
-    ['UPDATE people SET name = REPEAT(name, 100000)', /would write \d{8} bytes, and one may write 16777216/],
+    ['UPDATE people SET name = REPEAT(name, 100000)', /would write \d{8} bytes; the maximum is 16777216/],
     ['UPDATE people SET age = LENGTH(REPEAT(name, 1000000))', /more than 150000000 steps \(limit sqlSteps\)/],
     [
       `UPDATE people SET age = 7 + 0 * ${differences(40_000)}`,
@@ -269,7 +269,7 @@ test('Q8: large rows are not all fetched before it is known that they are too ma
     cold(`UPDATE t SET n = 1 WHERE k IN (${ids(from, to).join()})`)
   const add = (from: number, to: number, rest: string): unknown =>
     cold(`INSERT INTO t VALUES ${ids(from, to).map((id) => `(${id}, 'new', 1)`)} ${rest}`)
-  const tooMany = /have \d{8} bytes, and may have 67108864/
+  const tooMany = /total \d{8} bytes; the maximum is 67108864/
   assert.match(String(update(0, 100)), tooMany)
   assert.ok(large() < 90, `${large()} rows`)
   assert.deepEqual(update(100, 1100), [1000])

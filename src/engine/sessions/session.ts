@@ -23,7 +23,7 @@ import { UNMADE_REPLY } from './needed-replies.ts'
 /** Stands in the window for a reply that was too large, or one too many, to be kept. */
 const NOT_KEPT_REPLY = errorCodeReply('REPLY_NOT_KEPT')
 
-const NO_ROOM = errorCodeReply('OVERLOADED', 'its reply cannot be kept until it is surely told')
+const NO_ROOM = errorCodeReply('OVERLOADED', 'too many large replies are waiting for delivery; retry shortly')
 
 /** Replies that are saved as one byte: their position here + 1. The order is part of the format. */
 const CONSTANTS = [

@@ -61,7 +61,7 @@ function replaceDefinitions(context: CommandContext, change: SchemaChange): Refu
   for (const id of left) {
     if (tables.changesOf(id) > 0) context.rows.drop(id)
     const table = catalogue.tableById(id)
-    if (table !== null) cold.release(table, context.stampMs)
+    if (table !== null) cold.release(table, context.stampMs, context.engineLevel)
   }
   for (const { id, after } of change.tables) cold.alter(catalogue.tableById(id), after)
   context.touch()

@@ -16,7 +16,7 @@ import { hasChangedSince, watchTokenOf } from './watched-keys.ts'
 
 const TOO_LARGE = errorCodeReply(
   'TOO_LARGE',
-  `the replies of a transaction exceed ${limits.multipleReplyBytes} bytes; it was not executed`,
+  `the replies of a transaction exceed ${limits.multipleReplyBytes} bytes; nothing was changed: read less in one transaction`,
 )
 
 /**

@@ -17,13 +17,13 @@ export const accountErrors = {
     number: 706,
     state: '42501',
     text: "Role {0} is not authorized to use AS USER '{1}'",
-    hint: 'service accounts may act as users and each other, admins as all below them',
+    hint: 'a service account may act as a user or another service account; an admin may act as any lower role',
   },
   SHARED_AS_USER: {
     number: 707,
     state: '42501',
     text: "EXECUTE AS USER is not allowed on SHARED tables (table '{0}')",
-    hint: 'their rows are the same for everybody',
+    hint: 'all users see the same rows in a SHARED table',
   },
   ROLE_TOO_HIGH: { number: 705, state: '42501', text: '{0} cannot {1} System role' },
 } as const satisfies ErrorForms

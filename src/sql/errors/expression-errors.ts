@@ -9,7 +9,7 @@ export const expressionErrors = {
     number: 202,
     state: '42883',
     text: 'operator does not exist: {0}',
-    hint: 'CAST(… AS type) brings both sides to one type',
+    hint: 'use CAST(… AS type) to give both sides the same type',
   },
   TYPES_DIFFER: { number: 203, state: '42804', text: '{0} types {1} cannot be matched' },
   NOT_A_CONDITION: {
@@ -21,7 +21,7 @@ export const expressionErrors = {
     number: 205,
     state: '42803',
     text: 'aggregate function {0} is not allowed here',
-    hint: 'HAVING takes conditions of groups; aggregates cannot be nested',
+    hint: 'use HAVING to filter by an aggregate; aggregates cannot be nested',
   },
   NOT_AN_AGGREGATE: {
     number: 206,
@@ -32,13 +32,13 @@ export const expressionErrors = {
   EXPRESSION_TOO_LARGE: {
     number: 208,
     state: '54001',
-    text: 'an expression repeats more than {0} parts (limit sqlExpressionCopies)',
+    text: 'expanding the expression copies more than {0} subexpressions (limit sqlExpressionCopies)',
   },
   NEEDS_EMBEDDING: {
     number: 209,
     state: '42804',
-    text: '{0} compares embeddings',
-    hint: "CAST('[0.1, 0.2]' AS EMBEDDING(2)) is one",
+    text: '{0} requires arguments of type EMBEDDING',
+    hint: "for example, CAST('[0.1, 0.2]' AS EMBEDDING(2))",
   },
   PATTERN_ENDS_IN_ESCAPE: {
     number: 210,
@@ -49,13 +49,13 @@ export const expressionErrors = {
   PATTERN_TOO_SLOW: {
     number: 212,
     state: '54000',
-    text: 'a LIKE pattern compares each character more than {0} times',
-    hint: 'shorter pieces between % are always fast',
+    text: 'the LIKE pattern is too complex: it needs more than {0} comparisons per character',
+    hint: 'shorten the parts of the pattern between % signs',
   },
   TEXT_TOO_LONG: {
     number: 213,
     state: '54000',
-    text: 'a text of more than {0} characters (limit sqlTextLength)',
+    text: 'the string would be longer than {0} characters (limit sqlTextLength)',
   },
   NEGATIVE_LENGTH: { number: 214, state: '22011', text: 'negative substring length not allowed' },
   INVALID_ARGUMENT: { number: 215, state: '22023', text: '{0}' },
@@ -65,17 +65,21 @@ export const expressionErrors = {
   JSON_TOO_LARGE: {
     number: 219,
     state: '54000',
-    text: 'more than {0} parts of JSON values to compare (limit sqlJsonSteps)',
+    text: 'the JSON comparison needs more than {0} steps (limit sqlJsonSteps)',
   },
   PROGRAM_TOO_LARGE: {
     number: 220,
     state: '54001',
-    text: 'an expression has more than {0} parts, or nests too deeply',
+    text: 'the expression has more than {0} subexpressions or is nested too deeply',
   },
-  LIST_TOO_LONG: { number: 221, state: '54000', text: 'lists of more than {0} values (limit sqlParameters)' },
+  LIST_TOO_LONG: {
+    number: 221,
+    state: '54000',
+    text: 'the lists have more than {0} values (limit sqlParameters)',
+  },
   TEXT_TOO_LONG_FOR: {
     number: 222,
     state: '54000',
-    text: '{0} takes texts of up to {1} characters, not of {2} (limit sqlCallSteps)',
+    text: '{0} accepts strings of at most {1} characters, but got {2} (limit sqlCallSteps)',
   },
 } as const satisfies ErrorForms

@@ -1,4 +1,4 @@
-/** What ends a statement that cannot be executed. Its text is made where it is shown: commands carry numbers. */
+/** The error that ends a statement. Only its number and values are replicated; the gateway makes the text. */
 
 import { must } from '../../lib/assert.ts'
 import { accountErrors } from './account-errors.ts'

@@ -46,7 +46,7 @@ export const queryErrors = {
     number: 505,
     state: '25P01',
     text: '{0} without BEGIN',
-    hint: 'one request holds a transaction: BEGIN; …; COMMIT',
+    hint: 'send the whole transaction in one request: BEGIN; …; COMMIT',
   },
   OPEN_TRANSACTION: {
     number: 506,
@@ -56,7 +56,7 @@ export const queryErrors = {
   QUERIES_TOO_LARGE: {
     number: 508,
     state: '53200',
-    text: 'the queries of this node need more than {0} bytes of memory together (limit queriesBytes)',
+    text: 'the queries running on this node need more than {0} bytes of memory in total (limit queriesBytes)',
     hint: 'try again later',
   },
   UNKNOWN_SOURCE: { number: 509, state: '42P01', text: 'missing FROM-clause entry for table "{0}"' },
@@ -84,8 +84,8 @@ export const queryErrors = {
   STATE_GONE: {
     number: 519,
     state: '53000',
-    text: 'the state that the query was reading could not be kept so long',
-    hint: 'read less at once, or try again when fewer rows are written',
+    text: 'snapshot too old: the data that the query was reading is no longer available',
+    hint: 'narrow the query, or retry it when the write load is lower',
   },
   TOO_MANY_ALIASES: {
     number: 521,
@@ -98,7 +98,11 @@ export const queryErrors = {
     state: '42809',
     text: '{0} is not an ordered-set aggregate, so it cannot have WITHIN GROUP',
   },
-  SHARE_OF_ROW: { number: 523, state: '42803', text: 'the share of {0} must be the same for all rows' },
+  SHARE_OF_ROW: {
+    number: 523,
+    state: '42803',
+    text: 'the fraction argument of {0} must be the same for all rows',
+  },
   ADMIN_ONLY: {
     number: 524,
     state: '42501',
@@ -107,5 +111,9 @@ export const queryErrors = {
   NOT_PERMITTED: { number: 525, state: '42501', text: 'Insufficient privileges to {0}' },
   /** Of what is there and of what is not. */
   TABLE_HIDDEN: { number: 526, state: '42501', text: 'Requested table is not available' },
-  SCHEMA_CHANGES: { number: 507, state: '40001', text: 'the schema keeps changing under the statement' },
+  SCHEMA_CHANGES: {
+    number: 507,
+    state: '40001',
+    text: 'the schema changed repeatedly while the statement was running; retry it',
+  },
 } as const satisfies ErrorForms

@@ -11,19 +11,19 @@ export const textErrors = {
     number: 4,
     state: '42601',
     text: 'unterminated {0}',
-    hint: 'it begins here and has no end',
+    hint: 'it starts here and is never closed',
   },
   MALFORMED: { number: 5, state: '42601', text: '{0}: "{1}"', hint: '{2}' },
   TOO_MANY_TOKENS: {
     number: 6,
     state: '54001',
-    text: 'more than {0} words and signs in one request (limit sqlTokens)',
+    text: 'the request has more than {0} tokens (limit sqlTokens)',
     hint: 'send the rows in several statements',
   },
   TOO_DEEP: {
     number: 7,
     state: '54001',
-    text: 'expressions nest deeper than {0} (limit sqlNesting)',
+    text: 'expressions are nested more than {0} levels deep (limit sqlNesting)',
     hint: 'long chains of OR can be written as IN (…)',
   },
   TOO_MANY_STATEMENTS: {

@@ -10,7 +10,7 @@ export const valueErrors = {
     number: 103,
     state: '22003',
     text: 'numeric field overflow',
-    hint: 'DECIMAL({0}, {1}) holds numbers of at most {2} digits before the point',
+    hint: 'DECIMAL({0}, {1}) allows at most {2} digits before the decimal point',
   },
   DATE_OUT_OF_RANGE: { number: 104, state: '22008', text: 'date/time field value out of range: "{0}"' },
   CANNOT_CAST: { number: 105, state: '42846', text: 'cannot cast type {0} to {1}' },
@@ -18,13 +18,17 @@ export const valueErrors = {
   HAS_FRACTION: {
     number: 108,
     state: '22003',
-    text: '{0} has a fraction, and {1} holds whole numbers',
-    hint: 'CAST(… AS {1}) rounds',
+    text: '{0} has a fractional part, but {1} is an integer type',
+    hint: 'use CAST(… AS {1}) to round it',
   },
-  JSON_TOO_DEEP: { number: 109, state: '54001', text: 'JSON nests deeper than {0} (limit sqlJsonDepth)' },
+  JSON_TOO_DEEP: {
+    number: 109,
+    state: '54001',
+    text: 'JSON is nested more than {0} levels deep (limit sqlJsonDepth)',
+  },
   KEY_TOO_LONG: {
     number: 107,
     state: '54000',
-    text: 'a key of {0} bytes: at most {1} are possible (limit sqlKeyBytes)',
+    text: 'the key is {0} bytes long; the maximum is {1} (limit sqlKeyBytes)',
   },
 } as const satisfies ErrorForms

@@ -30,7 +30,7 @@ test('functions of texts', () => {
     REPLACE('aXbX', 'X', 'yy') => ayybyy
     REPEAT('ab', 3) => ababab
     REPEAT('ab', -1) = '' => true
-    REPEAT('ab', 100000000) => error: a text of more than 16777216 characters (limit sqlTextLength)
+    REPEAT('ab', 100000000) => error: the string would be longer than 16777216 characters (limit sqlTextLength)
     CONCAT('a', NULL, 1) => a1
     CONCAT_WS(',', 'a', NULL, 'b') => a,b
     LEFT('abcdef', 2) => ab

@@ -177,7 +177,7 @@ function initCap(text: string): string {
 
 function characterOf(point: Integer): string {
   if (point <= 0 || point > 0x10ffff || (point >= 0xd800 && point <= 0xdfff)) {
-    throw new SqlFailure('INVALID_ARGUMENT', [`there is no character ${point}`])
+    throw new SqlFailure('INVALID_ARGUMENT', [`${point} is not a valid Unicode code point`])
   }
   return String.fromCodePoint(Number(point))
 }
@@ -228,7 +228,7 @@ function decode(text: string, name: string): Buffer {
   const isValid =
     encoding === 'hex' ? /^(?:[0-9a-f]{2})*$/i.test(digits) : /^[A-Za-z0-9+/]*={0,2}$/.test(digits)
   if (!isValid || (encoding === 'base64' && digits.length % 4 !== 0)) {
-    throw new SqlFailure('INVALID_ARGUMENT', [`the text is no ${encoding}`])
+    throw new SqlFailure('INVALID_ARGUMENT', [`invalid ${encoding} data`])
   }
   return Buffer.from(digits, encoding)
 }

@@ -74,8 +74,8 @@ describe('Q3: encoded keys', () => {
   test('have a greatest size', () => {
     const text: SqlType = { kind: 'text' }
     assert.equal(encodeKey([text], ['x'.repeat(4096)]).length, 4096)
-    assert.throws(() => encodeKey([text], ['x'.repeat(4097)]), /a key of 4097 bytes/)
-    assert.throws(() => encodeIndexColumns([text], ['x'.repeat(4096)]), /at most 4096/)
+    assert.throws(() => encodeKey([text], ['x'.repeat(4097)]), /the key is 4097 bytes long/)
+    assert.throws(() => encodeIndexColumns([text], ['x'.repeat(4096)]), /the maximum is 4096/)
   })
 })
 

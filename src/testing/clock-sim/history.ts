@@ -1,7 +1,7 @@
 /**
  * One history of clocks (R12): a small cluster without other faults lives through failovers, sleeps, cuts, restarts and
- * outages of up to two years, while its wall clocks are set to anything. In between it is asked what is left of lifetimes of
- * milliseconds to years. While nothing runs time costs nothing, so a history of a month takes a fraction of a second.
+ * outages of up to two years, while its wall clocks are set to anything. In between it is asked what is left of TTLs
+ * of milliseconds to years. While nothing runs time costs nothing, so a long history takes a fraction of a second.
  */
 import { AssertionError, must } from '../../lib/assert.ts'
 import { isBug } from '../../lib/coded-error.ts'

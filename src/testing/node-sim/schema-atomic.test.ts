@@ -54,7 +54,7 @@ test('a refused ALTER TABLE keeps the columns and constraints that it would have
   const { run } = setUp()
   assert.throws(
     () => run('ALTER TABLE t DROP COLUMN note, ADD CONSTRAINT pos CHECK (n > 0)'),
-    /id = 1 breaks/,
+    /id = 1 violates/,
   )
   assert.throws(() => run('ALTER TABLE t DROP CONSTRAINT lim, ADD CONSTRAINT lim CHECK (n >= 10)'), /'lim'/)
   assert.throws(
@@ -185,7 +185,7 @@ test('cluster version 9 refuses what it cannot undo, and finishes a validation a
   const { cluster, run, send, beginPaused } = setUp(LEVEL_9)
   const [n1, n2, n3] = cluster.machines as [Machine, Machine, Machine]
   assert.throws(() => run(REPLACE_ALL), /nothing was changed: .* requires cluster version 10/)
-  assert.throws(() => run('ALTER TABLE t ADD CHECK (n > 0)'), /id = 1 breaks/)
+  assert.throws(() => run('ALTER TABLE t ADD CHECK (n > 0)'), /id = 1 violates/)
   const { answer, resume } = beginPaused(t, n1, 'ALTER TABLE app.t ALTER n SET NOT NULL')
   n3.program = ENGINE_LEVEL
   n3.kill()

@@ -36,14 +36,20 @@ test('columns come, go, and are called otherwise, and rows have what they had', 
 
 test('NOT NULL and CHECK count once the rows that are there obey them, else nothing has changed', () => {
   const { run } = withRows()
-  assert.throws(() => run('ALTER TABLE app.t ALTER COLUMN email SET NOT NULL'), /a row is in the way.*email/)
+  assert.throws(
+    () => run('ALTER TABLE app.t ALTER COLUMN email SET NOT NULL'),
+    /an existing row violates.*email/,
+  )
   run('INSERT INTO app.t (id) VALUES (4)')
   run("UPDATE app.t SET email = 'b' WHERE email IS NULL")
   run('ALTER TABLE app.t MODIFY email TEXT NOT NULL')
   assert.throws(() => run('INSERT INTO app.t (id) VALUES (5)'), /email.*cannot be NULL/)
   assert.deepEqual(run("SELECT nullable FROM system.columns WHERE column_name = 'email'"), [[false]])
 
-  assert.throws(() => run('ALTER TABLE app.t ADD CONSTRAINT few CHECK (n < 3)'), /a row is in the way.*few/)
+  assert.throws(
+    () => run('ALTER TABLE app.t ADD CONSTRAINT few CHECK (n < 3)'),
+    /an existing row violates.*few/,
+  )
   run("INSERT INTO app.t VALUES (6, 'c', 100)")
   run('ALTER TABLE app.t ADD CONSTRAINT few CHECK (n < 1000)')
   assert.throws(() => run("INSERT INTO app.t VALUES (7, 'c', 1000)"), /few/)
@@ -62,7 +68,7 @@ test('an index is filled with the rows that are there; a unique one is refused w
   const { cluster, run } = withRows()
   assert.throws(
     () => run('CREATE UNIQUE INDEX mails ON app.t (email)'),
-    /a row is in the way.*already exists/,
+    /an existing row violates.*already exists/,
   )
   assert.deepEqual(run('SHOW INDEXES FROM app.t'), [])
   run("INSERT INTO app.t VALUES (4, 'a', 4)")

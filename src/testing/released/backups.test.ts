@@ -1,6 +1,6 @@
 /**
- * Backups that released versions made are restored whole, with their log archive. The clock is set to an hour after they
- * were made, when their leases are still live.
+ * Backups that released versions made are restored whole, with their log archive. The clock is set to an hour after
+ * they were made, when their leases are still live.
  */
 import assert from 'node:assert/strict'
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'

@@ -13,9 +13,9 @@ import { withCluster } from '../processes/cluster.ts'
 import { type NodeProcess, WRONG_CLOCK_ENTRY } from '../processes/node-process.ts'
 import { until } from '../processes/wait.ts'
 import { heldBy } from './backups.ts'
-import { madeMs, withoutFooters } from './contents.ts'
+import { FAR_MS, madeMs, plain, withoutFooters } from './contents.ts'
 import { LAST_STORED_LEVEL, readMade, unpack } from './files.ts'
-import { renewAndRevoke } from './leases.ts'
+import { leasedKeys, leasesOf, renewAndRevoke } from './leases.ts'
 import { RELEASED } from './program.ts'
 import { comeBack } from './users.ts'
 
@@ -62,18 +62,33 @@ for (let level = FIRST_LEVEL; level <= LAST_STORED_LEVEL; level++) {
   })
 }
 
+for (const [days, flags] of [
+  [8, {}],
+  [400, { 'confirm-outage-until': '2099-12-31' }],
+] as const) {
+  test(`R12: after an outage of ${days} days leases have ended, and absolute expiry times are unchanged`, async () => {
+    const check = async (node: NodeProcess): Promise<void> => {
+      assert.deepEqual(await leasesOf(node), {})
+      await until('the end of the leased keys', async () => (await leasedKeys(node)).length === 0)
+      assert.equal(plain(await node.command('PEXPIRETIME', 'table:to')), FAR_MS)
+    }
+    await withFolder(LEASES_LEVEL, days * DAY_MS, check, flags)
+  })
+}
+
 /** A node on what a released program wrote, on a machine whose clock shows `laterMs` after that. */
 async function withFolder(
   level: number,
   laterMs: number,
   use: (node: NodeProcess, aheadMs: number) => Promise<void>,
+  flags: Readonly<Record<string, string>> = {},
 ): Promise<void> {
   const { files, contents } = await readMade('folder', level)
   const folder = await mkdtemp(join(tmpdir(), 'kvorum-data-folder-'))
   await unpack(files, folder)
   const aheadMs = madeMs(contents) + laterMs - Date.now()
   const place = { host: '127.0.0.1', prefix: ['env', `CLOCK_AHEAD_MS=${aheadMs}`] }
-  const options = { size: 1, dataFolders: [folder], places: [place], entry: WRONG_CLOCK_ENTRY }
+  const options = { size: 1, dataFolders: [folder], places: [place], entry: WRONG_CLOCK_ENTRY, flags }
   try {
     await withCluster(options, (cluster) => use(cluster.node(0), aheadMs))
   } finally {

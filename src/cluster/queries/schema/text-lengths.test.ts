@@ -12,14 +12,14 @@ async function table(): Promise<SqlNode> {
 
 test('a column refuses texts of more characters than it was declared for', async () => {
   const node = await table()
-  const longer = "value too long for column 'short': it takes 3 characters, and 4 were given"
+  const longer = "value too long for column 'short': the maximum is 3 characters, but 4 were given"
   for (const [text, message] of [
     ["INSERT INTO t VALUES (2, 'abc', ''), (3, 'abcd', '')", `${longer} (row 2)`],
     ["INSERT INTO t VALUES (1, 'ok', '') ON CONFLICT (id) DO UPDATE SET short = 'abcd'", longer],
     ["UPDATE t SET short = short || 'd'", longer],
     [
       'UPDATE t SET other = 123',
-      "value too long for column 'other': it takes 2 characters, and 3 were given",
+      "value too long for column 'other': the maximum is 2 characters, but 3 were given",
     ],
   ] as const) {
     await assert.rejects(node.rows(text), { message }, text)
@@ -44,7 +44,7 @@ test('a longer length is set at once; a shorter one is refused while there are r
   await assert.rejects(modify('VARCHAR(2)'), /from VARCHAR\(3\) to VARCHAR\(2\): some values might not fit/)
   await modify('VARCHAR(4)')
   await node.rows("UPDATE t SET short = 'abcd'")
-  await assert.rejects(node.rows("UPDATE t SET short = 'abcde'"), /it takes 4 characters/)
+  await assert.rejects(node.rows("UPDATE t SET short = 'abcde'"), /the maximum is 4 characters/)
   await modify('TEXT')
   await node.rows("UPDATE t SET short = 'abcde'")
   await assert.rejects(modify('VARCHAR(9)'), /from TEXT to VARCHAR\(9\)/)
@@ -53,5 +53,5 @@ test('a longer length is set at once; a shorter one is refused while there are r
   assert.deepEqual(await node.rows('SELECT x FROM t'), [['as long as it likes']])
   await node.rows('DELETE FROM t')
   await modify('VARCHAR(1)')
-  await assert.rejects(node.rows("INSERT INTO t VALUES (1, 'ab')"), /it takes 1 characters/)
+  await assert.rejects(node.rows("INSERT INTO t VALUES (1, 'ab')"), /the maximum is 1 characters/)
 })

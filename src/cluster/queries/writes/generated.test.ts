@@ -18,7 +18,7 @@ test('a column that is always generated takes no given value', async () => {
     'INSERT INTO t (n) VALUES (1) ON CONFLICT (id) DO UPDATE SET id = 5',
   ]) {
     await assert.rejects(node.rows(text), {
-      message: "column 'id' is GENERATED ALWAYS and takes no given value",
+      message: "column 'id' is GENERATED ALWAYS and cannot be given a value",
     })
   }
   await node.rows('INSERT INTO t (n) VALUES (1)')

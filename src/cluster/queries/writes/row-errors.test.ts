@@ -74,8 +74,8 @@ test('an error between BEGIN and COMMIT names the statement that failed', async 
     ['UPDATE items SET price = 1 / (price - 1)', 'division by zero'],
     ["INSERT INTO items VALUES (3, 'pot', 1), (4, 'tea', 1)", /'tea' already exists .* \(row 2\)$/],
     ['DELETE FROM nothing', /^Table 'nothing' not found/],
-    ['SELECT * FROM items WHERE _deleted = true', /^SELECT of deleted rows is not possible/],
-    ['CREATE TABLE t (id INT PRIMARY KEY)', /^CREATE TABLE is not possible/],
+    ['SELECT * FROM items WHERE _deleted = true', /^SELECT of deleted rows cannot run inside/],
+    ['CREATE TABLE t (id INT PRIMARY KEY)', /^CREATE TABLE cannot run inside/],
   ] as const) {
     const [message, , number] = await failure(node, `SELECT 1; BEGIN; ${first}; ${statement}; COMMIT`)
     if (typeof error === 'string') assert.equal(message, error)

@@ -47,7 +47,7 @@ test('a wide statement that fails on its way tells what stays done', async () =>
   const bad = ROWS - 10
   assert.equal(
     await run(node, `${WIDE}UPDATE plain.t SET n = 5 / (id - ${bad})`),
-    `${2 * limits.sqlChangedRows} row(s) were changed in 2 step(s), and stay so; then: division by zero`,
+    `${2 * limits.sqlChangedRows} row(s) were changed and committed in 2 batch(es) before this error: division by zero`,
   )
   assert.deepEqual(await node.rows('SELECT COUNT(*) FROM plain.t WHERE n = 1'), [[100]])
 })

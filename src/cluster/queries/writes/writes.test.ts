@@ -162,7 +162,7 @@ test('a transaction sees what it did, and does all of it or nothing', async () =
   const counting = "BEGIN; DELETE FROM people; INSERT INTO people SELECT COUNT(*), 'n', 1 FROM people; COMMIT"
   assert.match(
     String(await run(node, counting)),
-    /error: Computing rows .* not possible between BEGIN and COMMIT/,
+    /error: Computing rows .* cannot run inside a transaction block/,
   )
   const open = "BEGIN; INSERT INTO people VALUES (3, 'Carol', 1)"
   assert.deepEqual(await run(node, open), [
@@ -201,11 +201,11 @@ test('Q8: who would change too many rows is told how many', async () => {
   const [refused] = await run(node, 'UPDATE people SET age = 1')
   assert.match(
     String(refused),
-    /would change 6000 rows, and one may change 5000 \(limit sqlChangedRows\): nothing was changed/,
+    /would change 6000 rows; the maximum is 5000 \(limit sqlChangedRows\): nothing was changed/,
   )
   assert.match(
     String(await run(node, 'BEGIN; SELECT COUNT(*) FROM people; COMMIT')),
-    /would read 6000 rows, and may read 5000/,
+    /would read 6000 rows; the maximum is 5000/,
   )
   assert.deepEqual(await run(node, 'DELETE FROM people WHERE id < 2000'), ['delete 2000'])
 })
@@ -346,7 +346,7 @@ test('Q1: an expression that replicas could not take apart is refused, however i
     nested = `CASE WHEN (${others}, ${nested}) < (${others}, 5) THEN 1 ELSE 0 END`
   for (const where of [`id = 1 AND ${nested} = 1`, `${nested} = 1`]) {
     const [said] = await run(node, `UPDATE people SET age = 2 WHERE ${where}`)
-    assert.match(String(said), /error: an expression/)
+    assert.match(String(said), /error: (an|the) expression/)
   }
   assert.deepEqual(await names(node), [[1, 'Alice', 1]])
 })

@@ -156,7 +156,7 @@ describe('a flush of a USER table', () => {
     files.flush()
     const { state, message, rows } = must(files.jobs.at(-1) ?? null, 'job')
     assert.deepEqual([state, rows], ['failed', 4 * (USERS.length - 1)])
-    assert.match(message, /^Wrote 24 row\(s\) to 6 file\(s\); those of 1 user\(s\) could not be written/)
+    assert.match(message, /^Wrote 24 row\(s\) to 6 file\(s\); the rows of 1 user\(s\) could not be written/)
     assert.equal(pathsOf(leader, `${TABLE}/bob`).length, 0)
     files.flush()
     assert.equal(files.jobs.at(-1)?.state, 'completed')

@@ -212,7 +212,7 @@ export class OwnersFlush {
     const name = `${job.namespace}.${job.table}`
     if (reason !== '') logger.warn('A table could not be flushed', { table: name, error: reason })
     const summary = `Wrote ${job.rows} row(s) to ${job.files} file(s)`
-    const owners = `${summary}; those of ${this.#failures} user(s) could not be written: the log of ${job.node} has why`
+    const owners = `${summary}; the rows of ${this.#failures} user(s) could not be written: see the log of ${job.node}`
     const message = reason === '' ? owners : reason
     submit({ kind: 'end', job: this.#number, file: job.file, state: 'failed', message }, () => this.#done())
   }

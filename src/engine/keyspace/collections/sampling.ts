@@ -24,7 +24,10 @@ export const COUNT_OUT_OF_RANGE = errorReply(
 )
 
 /** The same few may come again and again: this bounds plain reads, too. */
-const TOO_MANY = errorCodeReply('TOO_LARGE', `more than ${limits.commandEntries} entries drawn in one step`)
+const TOO_MANY = errorCodeReply(
+  'TOO_LARGE',
+  `a negative count may select at most ${limits.commandEntries} elements; repeat the command with a smaller count`,
+)
 
 /** C13: for so many draws, the same few again and again. */
 export function countDraws({ work }: CommandContext, count: number): void {

@@ -2,11 +2,14 @@
  * Storages, jobs, and which folder holds what of which table. Replicated state in memory: whoever plans or shows has it
  * at once. Changes since commit() can be taken back (R2).
  */
+
 import { must } from '../../../lib/assert.ts'
 import type { ByteReader } from '../../../lib/byte-reader.ts'
 import type { ByteWriter } from '../../../lib/byte-writer.ts'
 import { limits } from '../../../protocol/limits.ts'
 import type { TableDefinition } from '../../../sql/schema/definition.ts'
+import { textAtLevel } from '../../legacy-errors.ts'
+import { ENGINE_LEVEL } from '../../level.ts'
 import { ChangedFolders } from './changed-folders.ts'
 import { readArchive, readJob, readStorage, writeArchive, writeJob, writeStorage } from './cold-codec.ts'
 import {
@@ -189,9 +192,10 @@ export class ColdFiles {
    * The table is gone, or has another id now: cancels its jobs, and leaves its files to be removed. A job tells of it:
    * cleanupOf().
    */
-  release({ id: tableId, namespace, name }: TableDefinition, stampMs: number): void {
+  release({ id: tableId, namespace, name }: TableDefinition, stampMs: number, level = ENGINE_LEVEL): void {
+    const message = textAtLevel(level, 'the table was dropped or truncated')
     for (let flush = this.lastFlushOf(tableId); flush !== null; flush = this.lastFlushOf(tableId)) {
-      this.putJob({ ...flush, state: 'cancelled', message: 'the table is gone' }, stampMs)
+      this.putJob({ ...flush, state: 'cancelled', message }, stampMs)
     }
     const change = this.schemaJobOf(tableId)
     if (change !== null)

@@ -1,10 +1,12 @@
 /** Collections as keys: what moves their rows, copies them or removes them, and what none of it costs. */
+
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { EngineClient, type Word } from '../../../testing/engine/engine-client.ts'
 import { script } from '../../../testing/engine/engine-script.ts'
 import { kvDelete, kvGet, kvPut, runKv } from '../../../testing/engine/kv-requests.ts'
 import { bytesIn } from '../../../testing/engine/sent-reply.ts'
+import { ERROR_TEXTS_LEVEL } from '../../legacy-errors.ts'
 import { LEASES_LEVEL } from '../../level.ts'
 
 const FIELDS = Array.from({ length: 2_000 }, (_, i) => [`field ${i}`, 'v'.repeat(i % 400)]).flat()
@@ -205,7 +207,7 @@ for (const [type, makers] of Object.entries(LARGE)) {
 }
 
 test('R7: a hash that is too large for a dump is refused in the words of released programs', () => {
-  const client = new EngineClient()
+  const client = new EngineClient(undefined, undefined, ERROR_TEXTS_LEVEL - 1)
   const long = Buffer.alloc(14 * 1024 * 1024)
   for (const name of 'abcde') {
     client.run('HSET', 'h', name, long)
@@ -213,5 +215,6 @@ test('R7: a hash that is too large for a dump is refused in the words of release
   }
   const refusal = 'the key holds too much for one dump: read it with HSCAN or SSCAN, and write it in parts'
   assert.ok(client.run('DUMP', 'h').includes(refusal))
-  assert.match(client.run('DUMP', 'l'), /too much for one dump: .*LRANGE/)
+  client.engine.raiseLevel(ERROR_TEXTS_LEVEL)
+  assert.match(client.run('DUMP', 'l'), /the dump would exceed .*LRANGE/)
 })

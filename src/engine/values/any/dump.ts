@@ -38,12 +38,11 @@ interface RestoreOptions {
   hint: 'IDLETIME' | 'FREQ' | null
 }
 
-/** Scripts can store this text: of a hash or set it must be that of older programs in the cluster (R7). */
 function tooLarge({ type }: KeyRecord): Buffer {
   const readers = hasOrder(type) ? 'ZSCAN, LRANGE or XRANGE' : 'HSCAN or SSCAN'
   return errorCodeReply(
     'TOO_LARGE',
-    `the key holds too much for one dump: read it with ${readers}, and write it in parts`,
+    `the dump would exceed ${limits.requestBytes} bytes; read the key with ${readers} and write it in parts`,
   )
 }
 

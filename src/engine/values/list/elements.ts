@@ -27,7 +27,7 @@ const BYTES_TOGETHER = 4 * 1024 * 1024
 /** Every row that a command has read stays in memory until it ends. */
 const TOO_MUCH_ALIKE = errorCodeReply(
   'TOO_LARGE',
-  `more than ${limits.multipleReplyBytes} bytes of elements to compare in one step`,
+  `the command would compare more than ${limits.multipleReplyBytes} bytes of list elements; keep long values in keys of their own`,
 )
 
 /** The list at `key`, null when there is none, or the error reply for a key of another type. */

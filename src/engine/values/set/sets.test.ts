@@ -184,7 +184,7 @@ test('R20: names end where keys do, and few members do not make a reply without 
   assert.equal(client.run('SCARD', 'a'), ':1\r\n')
   assert.match(
     client.run('SRANDMEMBER', 'a', '-9223372036854775807'),
-    /^-.*more than 65536 entries drawn in one step/,
+    /^-.*may select at most 65536 elements/,
   )
   assert.match(client.run('SRANDMEMBER', 'a', -5_000), /^-.*the reply exceeds/)
   assert.equal(listed(client.run('SRANDMEMBER', 'a', -3)).length, 3)

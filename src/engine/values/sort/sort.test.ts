@@ -136,7 +136,10 @@ test('C13: a long pattern is no work without end', () => {
   const long = 'x'.repeat(1_000_000)
   for (const option of ['BY', 'GET']) {
     for (const pattern of [`${long}*`, `*->${long}`]) {
-      assert.match(client.run('SORT', 'a', option, pattern, 'STORE', 'b'), /^-.*names that patterns make/)
+      assert.match(
+        client.run('SORT', 'a', option, pattern, 'STORE', 'b'),
+        /^-.*names built from BY and GET patterns/,
+      )
     }
   }
 })

@@ -26,7 +26,7 @@ const TOO_MANY = errorCodeReply(
 )
 const NAMES_TOO_LONG = errorCodeReply(
   'TOO_LARGE',
-  `the names that patterns make have more than ${limits.requestBytes} bytes`,
+  `the key names built from BY and GET patterns exceed ${limits.requestBytes} bytes; use shorter patterns or sort fewer elements`,
 )
 const NOTHING = Buffer.alloc(0)
 

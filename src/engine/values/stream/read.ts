@@ -17,7 +17,7 @@ import { EVERY_ENTRY, entriesReply } from './telling.ts'
 const TOGETHER_MAX = limits.commandEntries
 const TOO_MANY = errorCodeReply(
   'TOO_LARGE',
-  `more than ${TOGETHER_MAX} entries of several streams: give a COUNT, or read one stream at a time`,
+  `XREAD returns at most ${TOGETHER_MAX} entries from several streams; use COUNT, or read one stream at a time`,
 )
 const NOTHING = Buffer.alloc(0)
 

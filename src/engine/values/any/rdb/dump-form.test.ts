@@ -11,7 +11,7 @@ import type { Whole } from '../whole.ts'
 import { DumpVersion, decodeDump, encodeDump, isDump } from './dump-form.ts'
 import { RdbReader } from './rdb-reader.ts'
 
-const TOO_LARGE = /: a dump may hold 65536 names/
+const TOO_LARGE = /: RESTORE accepts at most 65536 elements/
 const BAD_FORMAT = '-ERR Bad data format\r\n'
 
 /** A dump with this body and a right footer. */
@@ -187,7 +187,7 @@ test('cut and changed dumps are read or refused, and nothing else happens', () =
     const client = new EngineClient()
     const reply = client.run('RESTORE', 'k', 0, sealed(...body))
     if (reply === '+OK\r\n') assert.notEqual(client.run('DUMP', 'k'), '')
-    else assert.match(reply, /^-ERR Bad data format|: a dump may hold/)
+    else assert.match(reply, /^-ERR Bad data format|: RESTORE accepts at most/)
   }
 })
 

@@ -9,7 +9,7 @@ export const DUMP_BYTE_PRICE = 8
 const BAD_FORMAT = errorReply('ERR Bad data format')
 const TOO_LARGE = errorCodeReply(
   'TOO_LARGE',
-  `a dump may hold ${limits.commandEntries} names of ${limits.keyBytes} bytes, and ${limits.requestBytes} bytes once unpacked`,
+  `RESTORE accepts at most ${limits.commandEntries} elements, names of ${limits.keyBytes} bytes, and ${limits.requestBytes} bytes after decompression; write the key in parts`,
 )
 
 /** Thrown by whatever reads dumps; RESTORE answers with `reply`. */

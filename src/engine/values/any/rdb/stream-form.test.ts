@@ -136,7 +136,7 @@ test('cut and changed dumps are read or refused, and nothing else happens', () =
     const other = new EngineClient()
     const reply = other.run('RESTORE', 'k', 0, sealed(body))
     if (reply !== '+OK\r\n') {
-      assert.match(reply, /^-ERR Bad data format|: a dump may hold|consumer groups/)
+      assert.match(reply, /^-ERR Bad data format|: RESTORE accepts at most|consumer groups/)
       continue
     }
     taken++
@@ -174,7 +174,7 @@ test('long names that many entries share are refused: here each has its own', ()
   const client = new EngineClient()
   assert.equal(client.run('RESTORE', 'k', 0, dump(1_000)), '+OK\r\n')
   assert.equal(client.run('XLEN', 'k'), ':80\r\n')
-  assert.match(client.run('RESTORE', 'l', 0, dump(1_000_000)), /: a dump may hold/)
+  assert.match(client.run('RESTORE', 'l', 0, dump(1_000_000)), /: RESTORE accepts at most/)
 })
 
 test('C13: fields and deleted entries count, however short they are', () => {
@@ -195,5 +195,5 @@ test('C13: fields and deleted entries count, however short they are', () => {
   }
   const client = new EngineClient()
   assert.equal(client.run('RESTORE', 'k', 0, dump(1)), '+OK\r\n')
-  assert.match(client.run('RESTORE', 'l', 0, dump(6)), /: a dump may hold/)
+  assert.match(client.run('RESTORE', 'l', 0, dump(6)), /: RESTORE accepts at most/)
 })
