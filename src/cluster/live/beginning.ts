@@ -44,9 +44,9 @@ export function beginningOf(
   const { source, table } = query.plan.form
   // How many an owner has nobody knows: most have few.
   if (tableRows <= SMALL_TABLE || (isOwned(table) && lastRows === null)) return null
-  if (source.access.rows < WAY_SHARE * tableRows)
-    return byAccess(query.plan, source, tableRows, lastRows, memory)
-  return lastRows === null ? null : byChanges(query, lastRows, memory)
+  const scan = (): Beginning => byAccess(query.plan, source, tableRows, lastRows, memory)
+  if (source.access.rows < WAY_SHARE * tableRows) return scan()
+  return lastRows === null ? null : byChanges(query, lastRows, memory, isOwned(table) ? SMALL_TABLE : tableRows, scan)
 }
 
 function byAccess(
@@ -98,11 +98,14 @@ function byAccess(
   }
 }
 
-function byChanges(query: LiveQuery, count: number, memory: Memory): Beginning {
+/** After more than `tombstonesMax` tombstones, a `scan` of the rows is cheaper and takes over. */
+function byChanges(query: LiveQuery, count: number, memory: Memory, tombstonesMax: number, scan: () => Beginning): Beginning {
   let rows: LiveRow[] = []
+  let scanned: Beginning | null = null
   return {
     begin: (state, ready) => {
       rows = []
+      scanned = null
       const visit = (place: string, value: Buffer): boolean => {
         const row = rows.length < count ? query.shown(place, value) : null
         if (row !== null) {
@@ -111,10 +114,21 @@ function byChanges(query: LiveQuery, count: number, memory: Memory): Beginning {
         }
         return rows.length < count
       }
-      return new NewestRows(state, query.plan.places, ({ key, value }) => visit(key, value), ready)
+      const newest = new NewestRows(state, query.plan.places, ({ key, value }) => visit(key, value), ready)
+      let work: Work = newest
+      return {
+        step: (slice) => {
+          const outcome = work.step(slice)
+          if (outcome === 'again' && scanned === null && newest.tombstones > tombstonesMax) {
+            scanned = scan()
+            work = scanned.begin(state, ready)
+          }
+          return outcome
+        },
+      }
     },
     get rows() {
-      return rows.toReversed()
+      return scanned?.rows ?? rows.toReversed()
     },
   }
 }

@@ -1,6 +1,7 @@
 /** The rows with which a subscription begins, on their way to its door: in batches, of which the last one says so. */
 
 import type { LiveRow, LiveShape, LiveSink } from './live.ts'
+import { TombstoneSkipper } from './tombstone-skipper.ts'
 
 /** Larger rows come in smaller batches. */
 const BATCH_BYTES = 1024 * 1024
@@ -18,9 +19,12 @@ export interface InitialRowsOptions {
   readonly lastRows: number | null
   /** How many there are, as far as is known before the end. */
   readonly expected: number
+  /** Rows of the table, matching or not; 0 if unknown. */
+  readonly tableRows: number
 }
 
 export class InitialRows {
+  readonly skipper: TombstoneSkipper
   readonly #options: InitialRowsOptions
   #found: Found[] = []
   #bytes = 0
@@ -28,6 +32,7 @@ export class InitialRows {
 
   constructor(options: InitialRowsOptions) {
     this.#options = options
+    this.skipper = new TombstoneSkipper(options.tableRows)
   }
 
   /** In the order of `_seq`; `bytes`: about its size. */

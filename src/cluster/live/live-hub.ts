@@ -18,7 +18,8 @@ import { type LivePlan, LivePlans } from './live-plan.ts'
 import type { LiveMember, LiveQuery } from './live-query.ts'
 import { LiveTable } from './live-table.ts'
 import { liveId } from './statements.ts'
-import { Subscription, type SubscriptionHost } from './subscription.ts'
+import { Subscription } from './subscription.ts'
+import type { SubscriptionHost } from './subscription-host.ts'
 
 /** A turn's share of telling changes, in milliseconds, and how many members are told between looks at the clock. */
 const SLICE_MS = 4

@@ -6,7 +6,7 @@ import { type SqlErrorName, SqlFailure } from '../../sql/errors/failure.ts'
 import { compile } from '../../sql/expression/compile.ts'
 import { comparisonOf, conjunctsOf } from '../../sql/expression/conditions.ts'
 import type { Evaluate, Expression, Frame, Moment } from '../../sql/expression/expression.ts'
-import { isMoment, valuesOf } from '../../sql/expression/hoist.ts'
+import { isMoment, replace, valuesOf } from '../../sql/expression/hoist.ts'
 import type { Inputs } from '../../sql/expression/inputs.ts'
 import { isForSize } from '../../sql/plan/access.ts'
 import type { OutputColumn, SelectPlan, TableSource } from '../../sql/plan/plan.ts'
@@ -36,6 +36,8 @@ export interface LiveForm {
   readonly source: TableSource
   /** Give the values of the shape's columns. */
   readonly items: readonly Evaluate[]
+  /** Ids of the columns that it shows or filters by; null for SELECT *. */
+  readonly usedColumns: ReadonlySet<number> | null
   /** Null: every row. */
   readonly matches: Evaluate | null
   /** Columns that must be what the frame has at `index`, for a row to match. */
@@ -136,6 +138,9 @@ export class LivePlans {
       throw new LiveFailure('UNSUPPORTED', `Table '${table.namespace}.${table.name}' has no primary key`)
     }
     const { shape, items } = withKey(table, plan.columns, plan.items)
+    const expressions = where === null ? items : [...items, where]
+    const { body } = statement.query
+    const hasStar = body.kind === 'select' && body.items.some(({ expression }) => expression.kind === 'star')
     return {
       number: ++this.#lastNumber,
       table,
@@ -143,10 +148,11 @@ export class LivePlans {
       select: { ...plan, columns: shape.columns, items },
       source,
       items: items.map(compile),
+      usedColumns: hasStar ? null : columnsIn(expressions),
       matches: where === null ? null : compile(where),
       equalities: where === null ? [] : conjunctsOf(where).flatMap((one) => equalityOf(one) ?? []),
       taken,
-      isOfMoment: [...items, ...(where === null ? [] : [where])].some(isMoment),
+      isOfMoment: expressions.some(isMoment),
     }
   }
 }
@@ -186,6 +192,16 @@ function withKey(
   const keyAt = table.primaryKey.map(placeOf)
   const seqAt = placeOf(SEQ_COLUMN)
   return { shape: { columns, keyAt: keyAt.length === 0 ? [seqAt] : keyAt, seqAt }, items }
+}
+
+function columnsIn(expressions: readonly Expression[]): ReadonlySet<number> {
+  const ids = new Set<number>()
+  const note = (part: Expression): null => {
+    if (part.kind === 'column') ids.add(part.column)
+    return null
+  }
+  for (const expression of expressions) replace(expression, note)
+  return ids
 }
 
 /** `column = value`, where equal values are the same to a Map. */

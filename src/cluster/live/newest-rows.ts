@@ -24,6 +24,8 @@ export class NewestRows implements Work {
   #rows: Walk | null = null
   #isRead = false
   #isEnded = false
+  /** How many it has passed. */
+  tombstones = 0
 
   /** `visit` gets the rows from the newest one back, and answers false when it wants no more. */
   constructor(state: ReadState, places: TablePlaces, visit: VisitPlaced, ready: () => void) {
@@ -35,7 +37,8 @@ export class NewestRows implements Work {
     }
     const take: VisitPlaced = ({ value }) => {
       const { isDeletion, key } = readChange(value)
-      if (!isDeletion) this.#found.push(places.row(key))
+      if (isDeletion) this.tombstones++
+      else this.#found.push(places.row(key))
       return true
     }
     this.#changes = new RangeRows(this.#state, [{ ...places.changes(0), reverse: true }], take, ready)

@@ -21,33 +21,21 @@ import { sizeOfValues } from '../../sql/run/kept-values.ts'
 import { isOwned } from '../../sql/schema/definition.ts'
 import type { ExecuteOptions } from '../execute.ts'
 import { actorOf } from '../queries/actor.ts'
-import type { QueryHost } from '../queries/host.ts'
 import type { QueryMemory } from '../queries/reads/query-memory.ts'
-import type { Reads } from '../queries/reads/reads.ts'
-import type { Task, Turns } from '../queries/reads/turns.ts'
+import type { Task } from '../queries/reads/turns.ts'
 import { errorOf } from '../queries/schema/runner.ts'
 import { OriginMoment } from '../queries/writes/origin-moment.ts'
 import { type Beginning, beginningOf } from './beginning.ts'
 import { InitialRows } from './initial-rows.ts'
 import type { LiveChange, LiveError, LiveFacts, LiveRequest, LiveSink, LiveSubscription } from './live.ts'
 import { failureOf, isTooLarge, LiveFailure, tooOld } from './live-failure.ts'
-import { type LiveForm, type LivePlan, type LivePlans, textBytesOf } from './live-plan.ts'
+import { textBytesOf } from './live-plan.ts'
 import { type LiveMember, LiveQuery } from './live-query.ts'
+import { canResume, isStale } from './stale-copies.ts'
+import type { SubscriptionHost } from './subscription-host.ts'
 
 /** R15's time: a client that takes nothing for so long is told to come back. */
 const SLOW_MS = 30_000
-
-/** What a subscription has of the hub. */
-export interface SubscriptionHost {
-  readonly host: QueryHost
-  readonly reads: Reads
-  readonly turns: Turns
-  readonly plans: LivePlans
-  readonly doneSeq: number
-  join(plan: LivePlan, member: LiveMember): LiveQuery
-  leave(query: LiveQuery, member: LiveMember): void
-  forget(subscription: Subscription): void
-}
 
 type Step = ReturnType<Task['step']>
 
@@ -189,6 +177,7 @@ export class Subscription implements Task, LiveMember, LiveSubscription {
       const beginning = beginningOf(reader, tableRows, this.#request.lastRows, memory)
       if (beginning !== null) return this.#readBeginning(reader, beginning, memory, done)
     }
+    if (this.#initial?.skipper.isDue === true) return this.#skipTombstones(reader, this.#initial, done)
     const command = {
       spec: internalCommands.changedSince,
       database: 0,
@@ -242,14 +231,13 @@ export class Subscription implements Task, LiveMember, LiveSubscription {
     const plan = this.#hub.plans.get(this.#request, this.#moment, actor)
     this.#moment.beginRows()
     this.#reader = new LiveQuery(plan)
-    if (before !== null && !this.#fits(before.plan.form, plan.form)) throw tooOld()
+    if (before !== null && this.#beginSeq !== null) {
+      const { table, shape } = before.plan.form
+      // All initial batches must have the columns that were announced.
+      const isReshaped = this.#initial !== null && JSON.stringify(shape) !== JSON.stringify(plan.form.shape)
+      if (isReshaped || isStale(plan.form, table)) throw tooOld()
+    }
     return this.#reader
-  }
-
-  /** Can it go on where it is? Not in another table, nor with other columns than those that half of the rows had. */
-  #fits(before: LiveForm, { table, shape }: LiveForm): boolean {
-    if (before.table.id !== table.id) return false
-    return this.#initial === null || JSON.stringify(before.shape) === JSON.stringify(shape)
   }
 
   #take(reader: LiveQuery, changed: ChangedSince | null): Step {
@@ -291,16 +279,14 @@ export class Subscription implements Task, LiveMember, LiveSubscription {
     const { table, shape, matches } = reader.plan.form
     const { tables } = this.#hub.host.engine
     if (from !== null) {
-      const { floorSeq, createdMs } = table
-      // Emptied, and not made, at this `_seq`: whoever comes from there may know rows that went with it.
-      const isEmptied = from === floorSeq && floorSeq > tables.seqAt(createdMs + 1)
-      if (isEmptied || from > lastSeq) throw tooOld()
+      if (from > lastSeq || !canResume(reader.plan.form, tables, from)) throw tooOld()
       this.#beginSeq = from
       return this.#sink.opened(shape, 0, from)
     }
     this.#beginSeq = lastSeq
-    const expected = Math.max(found, matches === null && !isOwned(table) ? tables.rowsOf(table.id) : 0)
-    this.#initial = new InitialRows({ sink: this.#sink, shape, batchRows, lastRows, expected })
+    const tableRows = isOwned(table) ? 0 : tables.rowsOf(table.id)
+    const expected = Math.max(found, matches === null ? tableRows : 0)
+    this.#initial = new InitialRows({ sink: this.#sink, shape, batchRows, lastRows, expected, tableRows })
   }
 
   /**
@@ -311,6 +297,7 @@ export class Subscription implements Task, LiveMember, LiveSubscription {
     const row = isDeletion ? null : reader.shown(place, value)
     if (seq <= (this.#beginSeq ?? 0)) {
       if (row !== null) this.#initial?.add(row, seq, value.length)
+      else if (isDeletion) this.#initial?.skipper.countTombstone()
     } else {
       this.#initial?.finish(this.#beginSeq ?? 0)
       this.#initial = null
@@ -355,6 +342,19 @@ export class Subscription implements Task, LiveMember, LiveSubscription {
           done('again')
         })
       },
+    )
+  }
+
+  #skipTombstones(reader: LiveQuery, initial: InitialRows, done: (next: Step) => void): void {
+    const seqs = [this.#toldSeq, this.#beginSeq ?? 0] as const
+    initial.skipper.scan(this.#hub.reads, this.#patient, reader, seqs, (window) =>
+      this.#try(() => {
+        if (window !== null && this.#isPermitted) {
+          for (const { row, seq, bytes } of window.rows) initial.add(row, seq, bytes)
+          this.#toldSeq = window.upToSeq
+        }
+        done('again')
+      }),
     )
   }
 

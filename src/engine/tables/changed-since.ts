@@ -105,7 +105,8 @@ function execute(context: CommandContext, [bytes]: readonly Buffer[]): Buffer {
   const writer = new ByteWriter()
   writer.u64(tables.lastSeq)
   const forgottenSeq = isStream ? 0 : floorOf(rows.get(places.facts))
-  writer.u64(Math.max(table.floorSeq, forgottenSeq, floorOf(rows.get(BEGINNING))))
+  const { floorSeq } = tables.catalogue.versionsOf(id).find((version) => version.id === id) ?? table
+  writer.u64(Math.max(floorSeq, forgottenSeq, floorOf(rows.get(BEGINNING))))
   writer.u8(found.length === changes.length ? 1 : 0)
   writer.u32(found.length)
   for (const { isDeletion, place, value } of found) {

@@ -164,12 +164,15 @@ export class Tables {
   }
 
   /** Replaces definitions: gives the ids that no table has any more, or why nothing has changed (Q5). */
-  change(change: SchemaChange, nowMs: number, takeId: () => number): readonly number[] | Refusal {
+  change(change: SchemaChange, nowMs: number, takeId: () => number, takesSeq: boolean): readonly number[] | Refusal {
     const rowsOf = (id: number): number => this.rowsOf(id)
     const expiredSeqOf = (table: TableDefinition): number => this.expiredSeq(table, nowMs)
-    const circumstances = { nowMs, lastSeq: this.#lastSeq, rowsOf, expiredSeqOf, takeId }
+    const alterSeq = takesSeq ? this.#lastSeq + 1 : null
+    const circumstances = { nowMs, lastSeq: this.#lastSeq, alterSeq, rowsOf, expiredSeqOf, takeId }
     const changed = this.#schema.changed(change, circumstances)
     if (typeof changed === 'string') return changed
+    for (const { id } of change.tables)
+      this.#lastSeq = Math.max(this.#lastSeq, changed.schema.tableById(id)?.floorSeq ?? 0)
     const hasStream = change.tables.some(({ after }) => after?.kind === 'stream')
     // Its rows are judged by it. A cluster may be restored, or may have begun before 2024, as its clocks say.
     if (hasStream && this.#lastSeq > this.#firstSeqAt(nowMs + AHEAD_MS)) {

@@ -2,9 +2,11 @@
 
 import { SharedMap } from '../../lib/shared-map.ts'
 import { limits } from '../../protocol/limits.ts'
+import { isSameType } from '../expression/coerce.ts'
 import {
   type Catalogue,
   type IndexDefinition,
+  livingColumns,
   type NamedIndex,
   type NamespaceDefinition,
   type TableDefinition,
@@ -24,6 +26,8 @@ import { systemNamespaces } from './system-tables.ts'
 export interface Circumstances {
   readonly nowMs: number
   readonly lastSeq: number
+  /** The `_seq` for a change of a table's name or columns; null before cluster version 10. */
+  readonly alterSeq: number | null
   readonly rowsOf: (id: number) => number
   readonly expiredSeqOf: (table: TableDefinition) => number
   readonly takeId: () => number
@@ -222,18 +226,28 @@ function changeable(spaces: Map<string, Space>): (namespace: string) => Tables |
 function placed(
   { id, after, isEmptied }: TableReplacement,
   old: TableDefinition | null,
-  { nowMs, lastSeq, expiredSeqOf, takeId }: Circumstances,
+  { nowMs, lastSeq, alterSeq, expiredSeqOf, takeId }: Circumstances,
 ): TableDefinition | null {
   if (after === null) return null
   const isNew = old === null || isEmptied
   return {
     ...after,
     id: isNew ? takeId() : id,
-    floorSeq: isNew ? lastSeq : old.floorSeq,
+    floorSeq: isNew ? lastSeq : alterSeq !== null && !looksSame(old, after) ? alterSeq : old.floorSeq,
     expiredSeq: isNew ? 0 : expiredSeqOf(old),
     createdMs: old?.createdMs ?? nowMs,
     updatedMs: nowMs,
   }
+}
+
+/** Whether both have the same name, and the same columns with the same names and types. */
+function looksSame(a: TableDefinition, b: TableDefinition): boolean {
+  const [ours, theirs] = [livingColumns(a), livingColumns(b)]
+  if (a.namespace !== b.namespace || a.name !== b.name || ours.length !== theirs.length) return false
+  return ours.every(({ id, name, type }, at) => {
+    const other = theirs[at]
+    return other?.id === id && other.name === name && isSameType(other.type, type)
+  })
 }
 
 /** Names match in any case; they are ASCII (names.ts). */

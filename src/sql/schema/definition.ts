@@ -105,7 +105,11 @@ export interface TableDefinition {
   readonly indexes: readonly IndexDefinition[]
   readonly checks: readonly CheckDefinition[]
   readonly options: TableOptions
-  /** The last `_seq` when the table was made or emptied: changes up to it are not of these rows. */
+  /**
+   * The last `_seq` when the table was made or emptied: changes up to it are not of these rows. From cluster version 10,
+   * a change of the table's name or columns takes a `_seq` and sets it here, so that live queries can tell which version
+   * a client last saw.
+   */
   readonly floorSeq: number
   /** Of a stream: rows up to this `_seq` had expired when it was last altered, and no longer TTL brings them back. */
   readonly expiredSeq: number
