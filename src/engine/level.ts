@@ -53,6 +53,8 @@ export const LEASES_LEVEL = 9
 export const COST_METER_LEVEL = 10
 /** From this level on BYLEX ranges compare members as Redis does when their scores differ. */
 export const MIXED_LEX_LEVEL = 10
+/** From this level on a change of a table's name or columns takes a `_seq`. */
+export const ALTER_SEQ_LEVEL = 10
 /** From this level on a schema change that validates rows is pending until it commits or rolls back as a whole. */
 export const ATOMIC_SCHEMA_LEVEL = 10
 /** From this level on replicas compute RETURNING and the SELECTs of a transaction, and store answers for repeats. */

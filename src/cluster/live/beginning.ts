@@ -46,7 +46,9 @@ export function beginningOf(
   if (tableRows <= SMALL_TABLE || (isOwned(table) && lastRows === null)) return null
   const scan = (): Beginning => byAccess(query.plan, source, tableRows, lastRows, memory)
   if (source.access.rows < WAY_SHARE * tableRows) return scan()
-  return lastRows === null ? null : byChanges(query, lastRows, memory, isOwned(table) ? SMALL_TABLE : tableRows, scan)
+  return lastRows === null
+    ? null
+    : byChanges(query, lastRows, memory, isOwned(table) ? SMALL_TABLE : tableRows, scan)
 }
 
 function byAccess(
@@ -99,7 +101,13 @@ function byAccess(
 }
 
 /** After more than `tombstonesMax` tombstones, a `scan` of the rows is cheaper and takes over. */
-function byChanges(query: LiveQuery, count: number, memory: Memory, tombstonesMax: number, scan: () => Beginning): Beginning {
+function byChanges(
+  query: LiveQuery,
+  count: number,
+  memory: Memory,
+  tombstonesMax: number,
+  scan: () => Beginning,
+): Beginning {
   let rows: LiveRow[] = []
   let scanned: Beginning | null = null
   return {

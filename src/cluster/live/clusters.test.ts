@@ -54,6 +54,28 @@ test('every node tells the same changes in one order, and goes on where another 
   assert.deepEqual([...left.rows.keys()].sort(), ['10', '9'])
 })
 
+test('Q13: a validated ALTER TABLE restarts an affected query when it commits, at every node', () => {
+  const cluster = new SmallCluster()
+  const { leader, follower } = cluster
+  runSql(
+    cluster,
+    leader,
+    'CREATE TABLE default.t (id INT PRIMARY KEY, n INT); INSERT INTO default.t VALUES (1, 1)',
+  )
+  const connected = subscribe(cluster, follower, new Mirror())
+  const away = Object.assign(new Mirror(), { checkpoint: connected.checkpoint })
+  runSql(cluster, leader, 'CREATE INDEX by_n ON default.t (n); INSERT INTO default.t VALUES (2, 2)')
+  cluster.until('it continues after the index', () => connected.rows.size === 2)
+  runSql(
+    cluster,
+    leader,
+    'ALTER TABLE default.t ALTER COLUMN n TYPE BIGINT, ADD CONSTRAINT positive CHECK (id > 0)',
+  )
+  cluster.until('it ends', () => connected.error !== null)
+  assert.equal(connected.error?.code, 'RESUME_TOO_OLD')
+  assert.equal(subscribe(cluster, leader, away).error?.code, 'RESUME_TOO_OLD')
+})
+
 test('Q14: nobody goes on in a restored cluster with what he knew of the old one', () => {
   const cluster = new SmallCluster({ names: ['n1'] })
   const source = must(cluster.machines[0], 'machine')

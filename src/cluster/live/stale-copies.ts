@@ -4,13 +4,14 @@
  */
 
 import { isSameType } from '../../sql/expression/coerce.ts'
-import type { QueryHost } from '../queries/host.ts'
 import { livingColumns, type TableDefinition } from '../../sql/schema/definition.ts'
+import type { QueryHost } from '../queries/host.ts'
 import type { LiveForm } from './live-plan.ts'
 
 /** Whether a copy that was made while the table was `earlier` differs from what the query shows now. */
 export function isStale({ table, usedColumns }: LiveForm, earlier: TableDefinition): boolean {
-  if (earlier.id !== table.id || earlier.name !== table.name || earlier.namespace !== table.namespace) return true
+  if (earlier.id !== table.id || earlier.name !== table.name || earlier.namespace !== table.namespace)
+    return true
   const before = new Map(livingColumns(earlier).map((column) => [column.id, column]))
   for (const { id, name, type, initial } of livingColumns(table)) {
     const old = before.get(id)

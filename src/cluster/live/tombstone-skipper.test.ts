@@ -13,7 +13,10 @@ async function withTombstones(kind: string, rowBytes: number): Promise<LiveNode>
   const node = new LiveNode()
   await node.rows(`CREATE ${kind} TABLE t (id INT PRIMARY KEY, text TEXT)`)
   for (let first = 100_000; first > 0; first -= 10_000) {
-    const values = Array.from({ length: 1_030 }, (_, i) => `(${first + i}, REPEAT('x', ${i < 30 ? rowBytes : 1}))`)
+    const values = Array.from(
+      { length: 1_030 },
+      (_, i) => `(${first + i}, REPEAT('x', ${i < 30 ? rowBytes : 1}))`,
+    )
     await node.rows(`INSERT INTO t VALUES ${values.join()}`)
     await node.rows(`DELETE FROM t WHERE id >= ${first + 30} AND id < ${first + 1_030}`)
   }

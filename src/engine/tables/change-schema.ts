@@ -8,7 +8,7 @@ import type { Catalogue, TableDefinition } from '../../sql/schema/definition.ts'
 import { committed, rolledBack } from '../../sql/schema/pending-change.ts'
 import type { Refusal, SchemaChange, TableReplacement } from '../../sql/schema/schema-change.ts'
 import type { CommandContext } from '../context.ts'
-import { ATOMIC_SCHEMA_LEVEL } from '../level.ts'
+import { ALTER_SEQ_LEVEL, ATOMIC_SCHEMA_LEVEL } from '../level.ts'
 import type { Job } from './cold/definitions.ts'
 import type { EndState } from './cold/job-steps.ts'
 
@@ -56,7 +56,8 @@ function replaceDefinitions(context: CommandContext, change: SchemaChange): Refu
   if (change.tables.some(({ after }) => after !== null && cold.storage(after.options.storage) === null)) {
     return 'again'
   }
-  const left = tables.change(change, context.nowMs, () => context.databases.takeId())
+  const takesSeq = context.engineLevel >= ALTER_SEQ_LEVEL
+  const left = tables.change(change, context.nowMs, () => context.databases.takeId(), takesSeq)
   if (typeof left === 'string') return left
   for (const id of left) {
     if (tables.changesOf(id) > 0) context.rows.drop(id)

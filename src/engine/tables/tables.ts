@@ -164,7 +164,12 @@ export class Tables {
   }
 
   /** Replaces definitions: gives the ids that no table has any more, or why nothing has changed (Q5). */
-  change(change: SchemaChange, nowMs: number, takeId: () => number, takesSeq: boolean): readonly number[] | Refusal {
+  change(
+    change: SchemaChange,
+    nowMs: number,
+    takeId: () => number,
+    takesSeq = false,
+  ): readonly number[] | Refusal {
     const rowsOf = (id: number): number => this.rowsOf(id)
     const expiredSeqOf = (table: TableDefinition): number => this.expiredSeq(table, nowMs)
     const alterSeq = takesSeq ? this.#lastSeq + 1 : null
