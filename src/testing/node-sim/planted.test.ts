@@ -29,7 +29,7 @@ const plantedForWatchers: Planted = [
   ['watchSkipsRest', [8], /Two histories|comes after/],
 ]
 
-const plantedForLevels: Planted = [['levelNotAsked', [7, 11], /is at engine level \d, n\d knows 1/]]
+const plantedForLevels: Planted = [['levelNotAsked', [7, 11], /is at engine level \d+, n\d knows 1/]]
 
 const plantedForScripts: Planted = [
   ['scriptsNotInState', [3, 2, 1], /does not know script|lacks a script|wrote different rows/],
