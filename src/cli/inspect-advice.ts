@@ -1,4 +1,5 @@
 /** What the findings of an inspection mean for the operator, and which command helps. */
+import { type LogPosition, positionText } from '../cluster/apply-trace.ts'
 import type { Finding } from '../cluster/inspect/findings.ts'
 import type { NodeFacts } from '../cluster/inspect/node-inspection.ts'
 import type { Member } from '../protocol/members.ts'
@@ -9,6 +10,7 @@ export function meaningOf({ kind, part }: Finding, { log, store }: NodeFacts): s
   if (kind === 'unfinished') return 'no node starts with it before that'
   if (kind === 'newer') return 'a later version of kvorum wrote it, and nothing is lost'
   if (kind === 'unreadable') return 'you may not read it, which says nothing about the file'
+  if (kind === 'crashing') return 'the entry is intact, but every start applies it again'
   switch (part) {
     case 'identity':
       return 'nobody can tell whose folder this is'
@@ -41,8 +43,11 @@ export function adviceFor(facts: NodeFacts): readonly Advice[] {
   const { findings } = facts
   const kinds = new Set(findings.list.map(({ kind }) => kind))
   if (findings.count === 0) return [{ text: 'Nothing is wrong.', command: '' }]
+  const isIntact = !kinds.has('damaged') && !kinds.has('missing')
+  if (isIntact && kinds.has('crashing') && facts.applyFailure !== null)
+    return skipping(facts, facts.applyFailure)
   if (kinds.has('unfinished')) return [{ text: 'Run the same command again.', command: '' }]
-  if (!kinds.has('damaged') && !kinds.has('missing')) {
+  if (isIntact) {
     const text = kinds.has('newer') ? 'Use the version that wrote it, or a later one.' : ''
     return [{ text: text || 'Run this as the user of the node, or as root.', command: '' }]
   }
@@ -50,6 +55,22 @@ export function adviceFor(facts: NodeFacts): readonly Advice[] {
   if (kinds.has('missing'))
     advice.push({ text: 'If you have what is missing, put it back: nothing else was changed.', command: '' })
   return [...advice, ...replacement(facts)]
+}
+
+function skipping({ folder, identity }: NodeFacts, position: LogPosition): readonly Advice[] {
+  const flag = `--skip ${positionText(position)}`
+  if (identity !== null && identity.unfinished !== null)
+    return [{ text: `Run the same command again with ${flag} added.`, command: '' }]
+  return [
+    {
+      text: 'If other members have applied the entry, give this node as much memory as they have, or replace it.',
+      command: '',
+    },
+    {
+      text: 'If no node gets past it, stop them all and make a new cluster without it (docs/runbooks/crash-loop.md):',
+      command: `kvorum recover --data ${shellWord(folder)} ${flag}`,
+    },
+  ]
 }
 
 function replacement(facts: NodeFacts): readonly Advice[] {

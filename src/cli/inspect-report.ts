@@ -14,7 +14,8 @@ export function reportOf(facts: NodeFacts): string {
   for (const [label, text] of factsOf(facts)) lines.push(`  ${label.padEnd(LABEL_WIDTH)} ${text}`)
   for (const finding of findings.list) {
     const { kind, file, offset, what } = finding
-    const where = kind === 'missing' ? `${file} is missing` : `${file} at offset ${offset}`
+    const where =
+      kind === 'crashing' ? file : `${file} ${kind === 'missing' ? 'is missing' : `at offset ${offset}`}`
     lines.push(`  ✗ ${where}: ${what}`, `      ${meaningOf(finding, facts)}`)
   }
   if (findings.count > findings.list.length)
@@ -48,6 +49,11 @@ function factsOf(facts: NodeFacts): readonly (readonly [string, string])[] {
   const level = `engine level ${log.engineLevel}`
   rows.push(['log', `${entries}, ${isWhole ? `${state}; ${level}` : 'then damage'}; ${segments} segments`])
   rows.push(['last', `entry ${lastIndex} of term ${lastTerm}`])
+  if (facts.applyFailure?.count === 1)
+    rows.push([
+      '',
+      `a process ended while applying entry ${facts.applyFailure.index}; any kill can cause that once`,
+    ])
   if (isTorn) rows.push(['', 'it ends in a write that was cut off and that nobody was told of: no damage'])
   if (install !== null) rows.push(['', 'a received snapshot is half installed: the next start finishes that'])
   return rows
@@ -73,6 +79,7 @@ export function jsonOf(facts: NodeFacts): object {
     formation,
     log: { ...rest, ...hardState, unfinishedInstall: install?.index ?? null },
     store,
+    applyFailure: facts.applyFailure,
     findings: findings.list.map((finding) => ({ ...finding, means: meaningOf(finding, facts) })),
     findingCount: findings.count,
     advice: adviceFor(facts),

@@ -105,6 +105,8 @@ function fixture(missShare = 0) {
     },
     applyOther: (entry) => happened.push(`other ${entry.index}`),
     onApplied: () => {},
+    trace: { enter: () => {}, leave: () => {}, fail: () => null },
+    onCrash: assert.ifError,
     onOverrun: (ms) => happened.push(`overrun ${ms}`),
     mustWait: () => state.mustWait,
     onFatal: (error) => {

@@ -11,12 +11,13 @@ import type { Engine } from '../engine/types.ts'
 import { assert, must } from '../lib/assert.ts'
 import type { ByteString } from '../lib/bytes.ts'
 import { errorCode } from '../lib/coded-error.ts'
-import { decodeCommand, skipCommand } from '../protocol/commands.ts'
+import { type DecodedCommand, decodeCommand, skipCommand } from '../protocol/commands.ts'
 import { type Entry, EntryKind, entryPayload } from '../protocol/entry.ts'
 import { decodeStamp, type RunHeader } from '../protocol/runs.ts'
 import { decodeTick } from '../protocol/tick.ts'
 import type { LogGroup } from '../storage/log/types.ts'
 import { MISS, type Pin, type Store } from '../storage/store/types.ts'
+import type { ApplyTrace, LogPosition } from './apply-trace.ts'
 import type { PendingRead } from './clients/pending.ts'
 import { CommandCursor } from './command-cursor.ts'
 import type { EffectsHub } from './effects-hub.ts'
@@ -48,6 +49,11 @@ export interface ApplierOptions extends TimeSliceOptions {
   /** True when the memtable must be sealed and cannot be: applying waits for resume(). */
   readonly mustWait: () => boolean
   readonly onFatal: (error: Error) => void
+  readonly trace: Pick<ApplyTrace, 'enter' | 'leave' | 'fail'>
+  /** R21: applying threw an exception. The state is undefined, and nothing more is applied. */
+  readonly onCrash: (error: Error, position: LogPosition) => void
+  /** R21: what to execute instead of the command at the cursor; null for the command itself. */
+  readonly substitute?: (cursor: CommandCursor) => DecodedCommand | null
 }
 
 export class Applier {
@@ -94,6 +100,7 @@ export class Applier {
   /** Starts over at `index` (start of the process, or an installed snapshot): what was under way is dropped. */
   reset(index: number): void {
     assert(index >= this.#index, () => `The applied index would fall from ${this.#index} to ${index}`)
+    this.#options.trace.leave(index)
     this.#generation++
     this.#index = index
     this.#target = index
@@ -135,6 +142,12 @@ export class Applier {
     this.#slice.begin()
     try {
       this.#run()
+      if (this.atBoundary) this.#options.trace.leave(this.#index)
+    } catch (error) {
+      const position = this.#options.trace.fail()
+      if (position === null) throw error
+      this.#block()
+      this.#options.onCrash(error as Error, position)
     } finally {
       this.#running = false
     }
@@ -146,6 +159,7 @@ export class Applier {
       if (this.#cursor === null && this.#mustWait()) return
       const entry = this.#current()
       if (entry === null) return
+      if (this.atBoundary) this.#options.trace.enter(entry.index, 0)
       if (!this.#apply(entry)) return
       this.#finishEntry(entry)
       if (this.#index < this.#target && this.#yieldIfDue()) return
@@ -255,7 +269,8 @@ export class Applier {
     const own = session === this.#options.ownSession()
     if (own && !this.#serveReadsBefore(sequence)) return false
     if (effects.isOn) effects.setAuthor(own ? this.#options.authorOf(sequence) : null)
-    const command = cursor.decode()
+    this.#options.trace.enter(cursor.index, cursor.number)
+    const command = this.#options.substitute?.(cursor) ?? cursor.decode()
     let reply: Buffer
     try {
       reply = engine.executeWrite(command, session, sequence, own)
@@ -317,6 +332,7 @@ export class Applier {
   /** The entry was written by a later version (R7): nothing behind it can be applied here. Anything else is a bug. */
   #refused(error: unknown): false {
     if (!isTooNew(error)) throw error
+    this.#options.trace.leave(this.#index)
     this.#block()
     this.#options.onFatal(error)
     return false
@@ -325,6 +341,8 @@ export class Applier {
   /** What was dropped meanwhile may fail: its entries went, or the files are closed. */
   #failed(error: Error, generation: number): void {
     if (generation !== this.#generation) return
+    // The disk is at fault, not the entry.
+    this.#options.trace.leave(this.#index)
     if (errorCode(error) === 'CORRUPT') this.#isStuck = true
     else this.#options.onFatal(error)
   }

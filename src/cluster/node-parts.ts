@@ -241,6 +241,7 @@ export class NodeParts {
       random: seams.random.fork('replica'),
       log: storage.log,
       store: storage.store,
+      trace: storage.trace,
       engine: this.engine,
       effects: this.effects,
       transport,

@@ -3,6 +3,7 @@
  * log, then the store, which redoes an install that the log has a record of. A folder that has lost a part is refused.
  *
  *   <data>/IDENTITY, formation   who this node is and which cluster it formed
+ *   <data>/applying              the entry that is being replayed (apply-trace.ts)
  *   <data>/log/                  the write-ahead log
  *   <data>/store/                tables and manifest
  */
@@ -21,6 +22,7 @@ import type { FoundGroup, Log } from '../storage/log/types.ts'
 import { readManifestFile } from '../storage/store/manifest-file.ts'
 import { openStore } from '../storage/store/store.ts'
 import type { Store } from '../storage/store/types.ts'
+import { type ApplyTrace, isCrashLoop, openApplyTrace, worstFailure } from './apply-trace.ts'
 import { judgeFolder, type ReadParts } from './folder-parts.ts'
 import { loadFormation } from './formation/formation-driver.ts'
 import type { FormationRecord } from './formation/formation-record.ts'
@@ -50,6 +52,7 @@ export interface NodeStorage {
   readonly dataFolder: DataFolder
   readonly log: Log
   readonly store: Store
+  readonly trace: ApplyTrace
   /** What was found wrong with the files of this node. */
   readonly damage: DamageRegister
   /** What earlier starts left of formation. */
@@ -134,16 +137,32 @@ function openBoth(
       (failure, store) => {
         if (failure !== null) return log.close(() => refuse(failure))
         if (install !== null) log.group(GROUP).installed(install.index)
-        const close = (closed: () => void): void =>
-          store.close(() => log.close(() => dataFolder.lock.release(closed)))
         const beginLog = (begun: () => void): void => {
           log.group(GROUP).append([], log.recovered(GROUP).hardState, begun)
           log.flush()
         }
-        done(null, { dataFolder, log, store, damage, formation, beginLog, close })
+        const replayed = { applied: store.manifestIndex, last: log.group(GROUP).lastIndex() }
+        openApplyTrace({ ...options, ...replayed }, (trace) => {
+          reportFailure(trace, logger)
+          const close = (closed: () => void): void =>
+            trace.close(() => store.close(() => log.close(() => dataFolder.lock.release(closed))))
+          done(null, { dataFolder, log, store, trace, damage, formation, beginLog, close })
+        })
       },
     )
   })
+}
+
+/** R21. The node tries the entry again all the same: it may have more memory now, or be a version with a fix. */
+function reportFailure(trace: ApplyTrace, logger: Logger): void {
+  const failure = worstFailure(trace.failures)
+  if (failure === null) return
+  const { index: entry, command, count } = failure
+  if (!isCrashLoop(failure))
+    return logger.info('An earlier process ended while applying a log entry', { entry })
+  const advice =
+    "stop the node and run 'kvorum inspect' on its data directory; see docs/runbooks/crash-loop.md"
+  logger.error('This node keeps crashing or hanging at one log entry', { entry, command, count, advice })
 }
 
 /** An error when parts of the folder are missing, or the manifest is damaged. */

@@ -9,6 +9,7 @@ import type { ConfState } from '../raft/types.ts'
 import type { Log } from '../storage/log/types.ts'
 import type { Store } from '../storage/store/types.ts'
 import type { Transport } from '../transport/types.ts'
+import type { ApplyTrace } from './apply-trace.ts'
 import type { EffectsHub } from './effects-hub.ts'
 import type { Timing } from './timing.ts'
 
@@ -20,6 +21,7 @@ export interface ReplicaOptions {
   readonly random: Random
   readonly log: Log
   readonly store: Store
+  readonly trace: ApplyTrace
   readonly engine: Engine
   readonly effects: EffectsHub
   readonly transport: Transport

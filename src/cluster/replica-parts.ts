@@ -178,7 +178,7 @@ export class ReplicaParts {
   }
 
   #makeApplier(): Applier {
-    const { group, clock, log, store } = this.#options
+    const { group, clock, log, store, logger } = this.#options
     const { origin, runner } = this.clients
     const applier = new Applier({
       ...this.#options,
@@ -194,6 +194,10 @@ export class ReplicaParts {
       applyOther: (entry) => this.entries.apply(entry),
       onApplied: (index) => this.#turn.applied(index),
       mustWait: () => this.intake.isInstalling || this.retention.mustWait(),
+      onCrash: (error, { index, command }) => {
+        logger.error('Applying a log entry threw an exception', { entry: index, command })
+        throw error
+      },
       onOverrun: (ms) => {
         this.reachability.expectSilence(clock.monotonicMs(), ms)
         this.leaderSide.commitNews.expectSlowCommands()

@@ -23,6 +23,8 @@ export interface DiskFile {
   /** Has the system read what readNow() will want soon. A hint: nothing may come of it, and nobody is told. */
   readAhead(offset: number, length: number): void
   write(offset: number, chunks: readonly Buffer[], done: Callback): void
+  /** Writes a few bytes before it returns, so that they outlive the process. For diagnostics: errors are ignored. */
+  writeNow(offset: number, bytes: Buffer): void
   /** fdatasync. */
   sync(done: Callback): void
   /**

@@ -1,6 +1,7 @@
 /** Tells what the folder of a member holds, asks, makes a cluster of it, and says how the others come back. */
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
+import type { LogPosition } from '../../cluster/apply-trace.ts'
 import { type Recovered, recoverFolder } from '../../cluster/rebirth/recover.ts'
 import type { Role, Survey } from '../../cluster/rebirth/survey.ts'
 import { errorCode } from '../../lib/coded-error.ts'
@@ -12,6 +13,7 @@ import { entriesText, ProgressBar } from '../progress.ts'
 import { shellWord } from '../shell-word.ts'
 import { visibleText } from '../sql/text-width.ts'
 import { requireOwner } from './folder-owner.ts'
+import { noteSkipped, skipError, skippedJson, skippedText, warnOfFailure } from './skip-report.ts'
 import { onThisMachine } from './this-machine.ts'
 
 const ROLES: Readonly<Record<Role, string>> = {
@@ -20,12 +22,26 @@ const ROLES: Readonly<Record<Role, string>> = {
   former: 'was removed, and has nothing of what was written since,',
 }
 const DAMAGE_SHOWN = 5
+const SKIP_WARNING =
+  'These commands will be lost, even if their clients got a reply. All later commands are applied without them:'
 
-export async function recoverNode(folder: string, isSure: boolean): Promise<void> {
+export async function recoverNode(
+  folder: string,
+  isSure: boolean,
+  skips: readonly LogPosition[],
+): Promise<void> {
   requireOwner(existsSync(join(folder, 'IDENTITY')) ? join(folder, 'IDENTITY') : folder, 'recover')
   const bar = new ProgressBar('Replaying the log', process.stderr, entriesText)
   let others: readonly string[] = []
   let refusal: Error | null = null
+  const ask = (text: string, answer: (isWanted: boolean) => void): void => {
+    note(text)
+    if (isSure) return answer(true)
+    confirm('Go on? [y/N] ').then(answer, (error: Error) => {
+      refusal = error
+      answer(false)
+    })
+  }
   try {
     const recovered = await onThisMachine<Recovered>((seams, done) =>
       recoverFolder(
@@ -34,13 +50,11 @@ export async function recoverNode(folder: string, isSure: boolean): Promise<void
           seams,
           confirm(survey, answer) {
             others = survey.others.map(({ name }) => name)
-            note(surveyText(survey))
-            if (isSure) return answer(true)
-            confirm('Go on? [y/N] ').then(answer, (error: Error) => {
-              refusal = error
-              answer(false)
-            })
+            ask(surveyText(survey, skips.length > 0), answer)
           },
+          skips,
+          confirmSkips: (commands, answer) => ask(skippedText(SKIP_WARNING, commands), answer),
+          onEarlierFailure: warnOfFailure,
           onProgress: (applied, total) => bar.show(applied, total),
         },
         done,
@@ -54,7 +68,7 @@ export async function recoverNode(folder: string, isSure: boolean): Promise<void
   }
 }
 
-function surveyText(survey: Survey): string {
+function surveyText(survey: Survey, isSkipping: boolean): string {
   const { node, clusterId, role, others, lastIndex, lastTerm, lastMs, commitIndex } = survey
   const names = others.map(({ name }) => visibleText(name)).join(' and ')
   return [
@@ -62,20 +76,22 @@ function surveyText(survey: Survey): string {
     `Its last entry is ${lastIndex} of term ${lastTerm}, from ${exactTime(lastMs)}.`,
     `It knew that all up to ${commitIndex} are on a majority.`,
     'Of several members that are left take the one whose last entry has the highest term, then the highest number.',
-    'All entries are kept. What only the others had is lost, though clients may have been told that it was written.',
+    `All entries are kept${isSkipping ? ', except what --skip names' : ''}. ` +
+      'What only the others had is lost, though clients may have been told that it was written.',
     `Do this only when ${names} cannot come back: with most of them the old cluster goes on, and this one beside it.`,
   ].join('\n')
 }
 
 function tell(
-  { self, clusterId, index, revision, filesIn, damage }: Recovered,
+  { self, clusterId, index, revision, filesIn, damage, skipped }: Recovered,
   folder: string,
   others: readonly string[],
 ): void {
   const other = visibleText(others[0] ?? 'NAME')
   const json = { node: self.name, cluster_id: clusterId, folder, entry: index, revision, others, damage }
+  noteSkipped(skipped)
   printResult(
-    json,
+    { ...json, skipped: skippedJson(skipped) },
     `${self.name} is the new cluster ${clusterId}, with all up to entry ${index} (revision ${revision}).`,
   )
   if (filesIn !== '')
@@ -90,6 +106,8 @@ function tell(
 /** In words, and what can be done. */
 function explained(error: Error, folder: string): Error {
   if (error instanceof CliError) return error
+  const ofSkipping = skipError(error)
+  if (ofSkipping !== null) return ofSkipping
   const code = errorCode(error)
   const shown = visibleText(folder)
   const text = visibleText(error.message.replace(`${code}: `, ''))

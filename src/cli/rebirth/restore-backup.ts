@@ -2,6 +2,7 @@
  * Which backup is meant, and what was logged behind it: the newest state that a place has, or that of a moment. What is
  * not there is refused in words that name what is.
  */
+import type { LogPosition } from '../../cluster/apply-trace.ts'
 import { ENGINE_LEVEL } from '../../engine/level.ts'
 import { errorCode } from '../../lib/coded-error.ts'
 import { isS3Place } from '../../server/s3/s3-settings.ts'
@@ -49,6 +50,8 @@ export interface BackupWish {
   readonly keyFile: string | null
   /** Null: the newest state of a place, or what the named backup holds. */
   readonly untilMs: number | null
+  /** Commands of the archived log to leave out. */
+  readonly skips?: readonly LogPosition[]
   /** If a place has backups of this cluster, those of others do not count. */
   readonly clusterId?: string
 }

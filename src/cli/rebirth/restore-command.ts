@@ -1,10 +1,12 @@
 /** `kvorum restore`: makes data folders of a backup, for a node or for a cluster on this machine. */
 import { type Command, Option } from 'commander'
+import type { LogPosition } from '../../cluster/apply-trace.ts'
 import { nodeName } from '../../server/config-values.ts'
 import { usageError } from '../exit.ts'
 import { parseMoment, wantedMoment } from '../moment.ts'
 import { addMissingOptions, type MissingOptions, missingWishesOf } from '../restore-missing/options.ts'
 import { PORT_MAX, targetOf, wholeNumber, withExamples, withJson } from '../verb.ts'
+import { skipOption } from './skip-flag.ts'
 
 const NODES_MAX = 9
 
@@ -13,6 +15,7 @@ interface Options extends MissingOptions {
   readonly nodeId?: string
   readonly keyFile?: string
   readonly until?: string
+  readonly skip?: readonly LogPosition[]
   readonly cluster?: boolean
   readonly nodes?: number
   readonly peerPort?: number
@@ -29,6 +32,7 @@ export function addRestoreCommand(program: Command): void {
     .option('--node-id <NAME>', 'The name of the node (default: that of the one the backup was read from).')
     .option('--key-file <FILE>', 'The key that the backups are encrypted with.')
     .option('--until <TIME>', `The state of that moment, where the log was kept: ${wantedMoment}.`)
+    .addOption(skipOption())
     .option('--cluster', 'Make a whole cluster on this machine, for kvorum cluster start --data DIR.')
     .addOption(new Option('--nodes <COUNT>', 'Its nodes (default: 3).').argParser(wholeNumber(1, NODES_MAX)))
     .addOption(
@@ -59,7 +63,7 @@ async function restoreBackup(backup: string, options: Options, command: Command)
     throw usageError('The nodes of a cluster on this machine have names of their own')
   const untilMs = until === undefined ? null : parseMoment(until, Date.now())
   if (Number.isNaN(untilMs)) throw usageError(`Cannot use '${until}' for --until: wanted ${wantedMoment}`)
-  const wish = { backup, keyFile, untilMs }
+  const wish = { backup, keyFile, untilMs, skips: options.skip ?? [] }
   // A command line that does something else does not load what a node is made of.
   if (missing !== null) {
     const { restoreMissing } = await import('../restore-missing/restore-missing.ts')

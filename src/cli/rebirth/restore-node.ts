@@ -1,6 +1,7 @@
 /** Restores one node, or several at once, and says what came of it. What fails leaves nothing behind. */
 import { existsSync, rmdirSync } from 'node:fs'
 import { join, resolve } from 'node:path'
+import type { LogPosition } from '../../cluster/apply-trace.ts'
 import { TooLateError } from '../../cluster/rebirth/archived-log.ts'
 import { RESTORED_PARTS } from '../../cluster/rebirth/empty-folder.ts'
 import { type Restored, type RestoredNode, restoreInto } from '../../cluster/rebirth/restore.ts'
@@ -16,6 +17,7 @@ import { shellWord } from '../shell-word.ts'
 import { visibleText } from '../sql/text-width.ts'
 import { requireOwner } from './folder-owner.ts'
 import { type BackupWish, type ChosenBackup, damagedLog, withBackup } from './restore-backup.ts'
+import { noteSkipped, skipError, skippedJson, warnOfFailure } from './skip-report.ts'
 import { onThisMachine } from './this-machine.ts'
 
 const LABELS = { tables: 'Copying', log: 'Replaying the log', copies: 'Copying to the other nodes' } as const
@@ -37,13 +39,14 @@ export async function restoreFolders(
   nodes: readonly RestoredNode[],
 ): Promise<Restored> {
   for (const { folder } of nodes) requireOwner(folder, 'restore')
-  return withBackup(wish, (chosen) => restoreChosen(chosen, data, nodes))
+  return withBackup(wish, (chosen) => restoreChosen(chosen, data, nodes, wish.skips ?? []))
 }
 
 async function restoreChosen(
   chosen: ChosenBackup,
   data: string,
   nodes: readonly RestoredNode[],
+  skips: readonly LogPosition[],
 ): Promise<Restored> {
   const { path, source, entries, untilMs, logEnd } = chosen
   const missing = nodes.filter(({ folder }) => !existsSync(folder))
@@ -69,6 +72,8 @@ async function restoreChosen(
           untilMs,
           nodes,
           seams,
+          skips,
+          onEarlierFailure: warnOfFailure,
           onProgress({ what, done: bytes, total }) {
             const bar = bars.get(what) ?? barOf(what)
             if (!bars.has(what)) clear()
@@ -81,6 +86,7 @@ async function restoreChosen(
     )
     clear()
     warnOfOtherLog(chosen, restored)
+    noteSkipped(restored.skipped)
     return restored
   } catch (error) {
     clear()
@@ -89,7 +95,7 @@ async function restoreChosen(
       for (const { folder } of nodes) for (const part of RESTORED_PARTS) removeEmpty(join(folder, part))
       for (const { folder } of missing) removeEmpty(folder)
     }
-    throw explained(error as Error, data, path)
+    throw skipError(error as Error) ?? explained(error as Error, data, path)
   } finally {
     clear()
     process.off('SIGINT', stop)
@@ -99,8 +105,9 @@ async function restoreChosen(
 export function printRestored(restored: Restored, folder: string, forWhom: string): void {
   const { names, clusterId, keys, rows, index, revision, timeMs } = restored
   const time = Number.isNaN(timeMs) ? null : new Date(timeMs).toISOString()
+  const skipped = skippedJson(restored.skipped)
   printResult(
-    { folder, nodes: names, cluster_id: clusterId, keys, rows, entry: index, revision, time },
+    { folder, nodes: names, cluster_id: clusterId, keys, rows, entry: index, revision, time, skipped },
     summary(restored, `${visibleText(folder)}, for ${forWhom}`),
   )
 }

@@ -3,6 +3,7 @@
  * cluster lacks of it is brought back. The folder goes at the end, however that comes.
  */
 import { join } from 'node:path'
+import type { LogPosition } from '../../cluster/apply-trace.ts'
 import { type Restored, restoreInto } from '../../cluster/rebirth/restore.ts'
 import { type Clock, withWallTime } from '../../lib/clock.ts'
 import { errorCode } from '../../lib/coded-error.ts'
@@ -13,6 +14,7 @@ import { CliError, exitCodes, narrate, note, printResult } from '../exit.ts'
 import { exactTime } from '../moment.ts'
 import { ProgressBar } from '../progress.ts'
 import { type BackupWish, type ChosenBackup, withBackup } from '../rebirth/restore-backup.ts'
+import { noteSkipped, skipError } from '../rebirth/skip-report.ts'
 import { onThisMachine } from '../rebirth/this-machine.ts'
 import { visibleText } from '../sql/text-width.ts'
 import type { TargetOptions } from '../target.ts'
@@ -36,7 +38,13 @@ export async function restoreMissing(
       const isMoment = wish.untilMs !== null
       const atMs = isMoment ? Math.min(chosen.untilMs, Date.now()) : chosen.source.head.timeMs
       const ownClock = withWallTime(new RealClock(), atMs)
-      const made = await makeFolder(isMoment ? chosen : { ...chosen, entries: null }, folder, ownClock)
+      const made = await makeFolder(
+        isMoment ? chosen : { ...chosen, entries: null },
+        folder,
+        ownClock,
+        wish.skips ?? [],
+      )
+      noteSkipped(made.skipped)
       return { path: chosen.path, clock: ownClock, timeMs: made.timeMs }
     })
     note(`Comparing the cluster with ${path}, as of ${exactTime(timeMs)}`)
@@ -70,19 +78,21 @@ async function makeFolder(
   { source, entries, untilMs }: ChosenBackup,
   folder: string,
   clock: Clock,
+  skips: readonly LogPosition[],
 ): Promise<Restored> {
   const bar = new ProgressBar('Reading the backup')
   const options = {
     backup: source,
     entries,
     untilMs,
+    skips,
     nodes: [{ name: '', folder, peerAddress: '' }],
     onProgress: ({ done, total }: { readonly done: number; readonly total: number }) => bar.show(done, total),
   }
   try {
     return await onThisMachine<Restored>((seams, done) => restoreInto({ ...options, seams }, done), clock)
   } catch (error) {
-    if (errorCode(error) !== 'ENOSPC') throw error
+    if (errorCode(error) !== 'ENOSPC') throw skipError(error as Error) ?? error
     throw new CliError(exitCodes.failed, (error as Error).message, 'TMPDIR=/another/disk kvorum restore …')
   } finally {
     bar.clear()

@@ -19,9 +19,9 @@ export type Inspection<T> = Generator<number, T, void>
 /**
  * unfinished: a command that makes the folder must be given again. damaged: bytes are not what was written. missing: a
  * file is gone. newer: a later version of this program wrote it. unreadable: the system refuses, which says nothing of
- * the file.
+ * the file. crashing: the bytes are whole, but processes keep dying or hanging at one log entry.
  */
-export type FindingKind = 'unfinished' | 'damaged' | 'missing' | 'newer' | 'unreadable'
+export type FindingKind = 'unfinished' | 'damaged' | 'missing' | 'newer' | 'unreadable' | 'crashing'
 
 export type FolderPart = 'identity' | 'formation' | 'log' | 'manifest' | 'table'
 

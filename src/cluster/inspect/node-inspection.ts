@@ -10,6 +10,7 @@ import { decodeIdentity, FORMAT_VERSION, type Identity } from '../../storage/dat
 import { CorruptError } from '../../storage/store/errors.ts'
 import { MANIFEST_NAME } from '../../storage/store/file-names.ts'
 import { EMPTY_MANIFEST, type Manifest, manifestTables, totalSize } from '../../storage/store/manifest.ts'
+import { type ApplyFailure, decodeFailures, isCrashLoop, TRACE_FILE, worstFailure } from '../apply-trace.ts'
 import { decodeMeta } from '../durable/meta.ts'
 import { missingPart } from '../folder-parts.ts'
 import { decodeFormationFile, type FormationRecord, NEWER_FORMATION } from '../formation/formation-record.ts'
@@ -37,6 +38,8 @@ export interface NodeFacts {
   readonly formation: FormationRecord | null
   readonly log: LogFacts
   readonly store: StoreFacts | null
+  /** R21: an entry at which earlier processes ended. It is a finding only when that happened repeatedly. */
+  readonly applyFailure: ApplyFailure | null
   readonly findings: Findings
 }
 
@@ -51,11 +54,34 @@ export function* inspectNode(disk: InspectedDisk, folder: string): Inspection<No
     throw new CorruptError(path, 0, `format version ${found.formatVersion} is not known`, true)
   })
   const unfinished = identity?.unfinished ?? null
-  if (unfinished === null)
-    return { folder, identity, findings, ...(yield* inspectParts(disk, folder, findings)) }
-  findings.add('identity', 'unfinished', path, 0, `'kvorum ${unfinished.command}' has not come to its end`)
-  // Whatever else is wrong comes from that.
-  return { folder, identity, findings, ...(yield* inspectParts(disk, folder, new Findings(folder))) }
+  if (unfinished !== null)
+    findings.add('identity', 'unfinished', path, 0, `'kvorum ${unfinished.command}' has not come to its end`)
+  // Whatever else is wrong with an unfinished folder comes from that.
+  const parts = yield* inspectParts(disk, folder, unfinished === null ? findings : new Findings(folder))
+  // A restore replays an archive, not the folder's log.
+  const last = unfinished?.command === 'restore' ? Number.POSITIVE_INFINITY : parts.log.lastIndex
+  const applyFailure = worstFailure(decodeFailures(readTrace(disk, folder), parts.store?.index ?? 0, last))
+  if (applyFailure !== null && isCrashLoop(applyFailure)) {
+    const { index, command, count } = applyFailure
+    const where = `entry ${index}${command === 0 ? '' : `, last at its command ${command}`}`
+    findings.add(
+      'log',
+      'crashing',
+      `${folder}/log`,
+      0,
+      `crashed or hung ${count} times while applying ${where}`,
+    )
+  }
+  return { folder, identity, findings, applyFailure, ...parts }
+}
+
+/** A node starts without its trace, so one that cannot be read is no finding. */
+function readTrace(disk: InspectedDisk, folder: string): Buffer | null {
+  try {
+    return readWhole(disk, `${folder}/${TRACE_FILE}`)
+  } catch {
+    return null
+  }
 }
 
 function* inspectParts(

@@ -7,6 +7,7 @@ import { codedError, errorCode } from '../../lib/coded-error.ts'
 import { readIdentity } from '../../storage/data-folder.ts'
 import type { Callback, Disk } from '../../storage/disk.ts'
 import { inTurn, type Step, steps } from '../../storage/steps.ts'
+import { TRACE_FILE } from '../apply-trace.ts'
 
 /** What locks leave, a write that power ended, and what file systems have in their roots. */
 const NOTHING = /^(lock-.*|LOCK-.*|IDENTITY\.tmp|lost\+found)$/
@@ -88,11 +89,17 @@ export function discardRestore(disk: Disk, folder: string, done: Callback): void
   steps(
     [
       (next) => clearFolder(disk, folder, next),
+      traceRemoved(disk, folder),
       removed(disk, `${folder}/IDENTITY`),
       (next) => disk.syncFolder(folder, next),
     ],
     done,
   )
+}
+
+/** The positions in the apply trace belong to the former cluster's log. */
+export function traceRemoved(disk: Disk, folder: string): Step {
+  return removed(disk, `${folder}/${TRACE_FILE}`)
 }
 
 function clearPart(disk: Disk, folder: string): Step {

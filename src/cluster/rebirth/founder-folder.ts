@@ -11,6 +11,7 @@ import type { Callback, Disk, FolderLock } from '../../storage/disk.ts'
 import type { Log } from '../../storage/log/types.ts'
 import { type Step, steps } from '../../storage/steps.ts'
 import type { Store } from '../../storage/store/types.ts'
+import type { ApplyTrace } from '../apply-trace.ts'
 import { clusterIdOf, encodeFormationFile, sortedByName } from '../formation/formation-record.ts'
 import type { Attempt } from './attempt.ts'
 import type { OfflineState } from './offline-state.ts'
@@ -58,11 +59,13 @@ export interface OpenFolder {
   readonly state: OfflineState | null
   readonly log: Log | null
   readonly lock: FolderLock | null
+  readonly trace?: ApplyTrace | null
 }
 
 /** Closes everything; each folder is locked until its files are closed, but for a log that waits for room. */
 export function closeAll(folders: readonly OpenFolder[], done: () => void): void {
-  const closing = folders.flatMap(({ state, log, lock }): Step[] => [
+  const closing = folders.flatMap(({ state, log, lock, trace = null }): Step[] => [
+    (next) => (trace === null ? next(null) : trace.close(() => next(null))),
     (next) => (state === null ? next(null) : state.store.close(() => next(null))),
     (next) => (log === null || log.busy ? next(null) : log.close(() => next(null))),
     (next) => (lock === null ? next(null) : lock.release(() => next(null))),

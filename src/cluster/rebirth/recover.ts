@@ -2,6 +2,7 @@
  * Makes a cluster of its own of one member whose cluster has lost its majority for good. Everything in its log is
  * taken, committed or not: what was acknowledged may be beyond the commit index that it knew. From the first change on
  * IDENTITY says that the folder is unfinished, and the same call goes on from whatever an earlier one has left.
+ * Commands that crash every node can be left out (R21).
  */
 import { ENGINE_LEVEL } from '../../engine/level.ts'
 import { must } from '../../lib/assert.ts'
@@ -19,26 +20,31 @@ import {
 import type { Callback, FolderLock } from '../../storage/disk.ts'
 import { openLog } from '../../storage/log/log.ts'
 import type { FoundGroup, Log } from '../../storage/log/types.ts'
-import { steps } from '../../storage/steps.ts'
+import { inTurn, steps } from '../../storage/steps.ts'
 import { readManifestFile } from '../../storage/store/manifest-file.ts'
+import { type ApplyTrace, openApplyTrace } from '../apply-trace.ts'
 import { judgeFolder, type ReadParts } from '../folder-parts.ts'
 import { clusterIdOf, decodeFormationFile, formedClusterId } from '../formation/formation-record.ts'
 import type { Configuration } from '../members/configuration.ts'
 import { selfMember } from '../node-storage.ts'
 import { Attempt } from './attempt.ts'
+import { traceRemoved } from './empty-folder.ts'
 import { ADDRESS_UNKNOWN, beginLog, closeAll, formed, setFilesAside } from './founder-folder.ts'
 import { beginAnew } from './new-beginning.ts'
 import { type OfflineState, openState, type RebirthSeams, type StateShape } from './offline-state.ts'
-import { EntryReplay } from './replay.ts'
+import { EntryReplay, reportEarlierFailure, type SkipOptions } from './replay.ts'
+import { type SkippedCommand, skippedIn, unmatchedError } from './skipped-commands.ts'
 import { type LogEnd, type Role, readLogEnd, type Survey } from './survey.ts'
 
 const GROUP = 0
 
-export interface RecoverOptions extends StateShape {
+export interface RecoverOptions extends StateShape, SkipOptions {
   readonly folder: string
   readonly seams: RebirthSeams
   /** Asked before anything is changed; false leaves all as it is. Not asked when an earlier call goes on. */
   readonly confirm: (survey: Survey, answer: (isWanted: boolean) => void) => void
+  /** Asked before any command is left out, also when an earlier call goes on. */
+  readonly confirmSkips?: (commands: readonly SkippedCommand[], answer: (isWanted: boolean) => void) => void
   /** Entries that were applied, of those that are to be. */
   readonly onProgress?: (done: number, total: number) => void
 }
@@ -53,11 +59,12 @@ export interface Recovered {
   readonly filesIn: string
   /** Places that are damaged, and were not needed for this. */
   readonly damage: readonly string[]
+  readonly skipped: readonly SkippedCommand[]
 }
 
 /**
  * Errors: NO_NODE, LOCKED, NO_DATA, ALONE, DECLINED, UNFINISHED (a restore), INCOMPLETE with the missing part,
- * CORRUPT with file and offset, UNSUPPORTED; system errors.
+ * CORRUPT with file and offset, UNSUPPORTED, NO_COMMAND (a skip names none); ReplayCrash; system errors.
  */
 export function recoverFolder(options: RecoverOptions, done: Callback<Recovered>): void {
   new Recovery(options).run(done)
@@ -83,6 +90,8 @@ class Recovery {
   #state: OfflineState | null = null
   #opened: Opened | null = null
   #replay: EntryReplay | null = null
+  #trace: ApplyTrace | null = null
+  #toSkip: SkippedCommand[] = []
   #filesIn = ''
 
   constructor(options: RecoverOptions) {
@@ -96,7 +105,10 @@ class Recovery {
         (next) => this.#readParts(next),
         (next) => this.#openLog(next),
         (next) => this.#openState(next),
+        (next) => this.#openTrace(next),
+        (next) => this.#findSkipped(next),
         (next) => this.#survey(next),
+        (next) => this.#confirmSkips(next),
         (next) => writeIdentity(this.#options.seams.disk, this.#options.folder, this.#known, next),
         (next) => this.#begin(next),
         (next) => this.#found(next),
@@ -204,6 +216,40 @@ class Recovery {
     return selfMember({ identity }, configuration.named(identity.node)?.peerAddress ?? ADDRESS_UNKNOWN)
   }
 
+  #openTrace(done: Callback): void {
+    const { folder, seams } = this.#options
+    const { log, state } = must(this.#opened, 'folder')
+    const last = log.group(GROUP).lastIndex()
+    openApplyTrace({ ...seams, folder, applied: state.store.manifestIndex, last }, (trace) => {
+      this.#trace = trace
+      reportEarlierFailure(trace, this.#options)
+      done(null)
+    })
+  }
+
+  #findSkipped(done: Callback): void {
+    const { log, state } = must(this.#opened, 'folder')
+    const group = log.group(GROUP)
+    const applied = state.store.manifestIndex
+    // An earlier call may have come past some of them.
+    const skips = (this.#options.skips ?? []).filter(({ index }) => !this.#goesOn || index > applied)
+    const indexes = [...new Set(skips.map(({ index }) => index))].sort((a, b) => a - b)
+    const find = (index: number, next: Callback): void =>
+      group.read(index, index + 1, 1, (error, entries) => {
+        if (error === null)
+          this.#toSkip.push(...entries.flatMap((one) => skippedIn(one, skips, state.engine)))
+        next(error)
+      })
+    const inLog = indexes.filter((index) => index > applied && index <= group.lastIndex())
+    inTurn(inLog, find, (error) => done(error ?? unmatchedError(skips, this.#toSkip)))
+  }
+
+  #confirmSkips(done: Callback): void {
+    const { confirmSkips } = this.#options
+    if (this.#toSkip.length === 0 || confirmSkips === undefined) return done(null)
+    confirmSkips(this.#toSkip, (isWanted) => done(isWanted ? null : declined()))
+  }
+
   #survey(done: Callback): void {
     if (this.#goesOn) return done(null)
     const { log, state, end } = must(this.#opened, 'folder')
@@ -212,8 +258,10 @@ class Recovery {
     const peer = peerIdOf(node, incarnation)
     const others = configuration.members.filter(({ peerId }) => peerId !== peer)
     const role = roleOf(configuration, peer)
-    if (role === 'voter' && others.length === 0)
-      return done(codedError('ALONE', `${node} is a cluster of its own: it needs no others to start`))
+    if (role === 'voter' && others.length === 0) {
+      const alone = codedError('ALONE', `${node} is a cluster of its own: it needs no others to start`)
+      return done(this.#toSkip.length > 0 ? null : alone)
+    }
     const group = log.group(GROUP)
     const survey: Survey = {
       node,
@@ -225,9 +273,7 @@ class Recovery {
       lastMs: state.engine.wallTime.toWall(stampMs),
       commitIndex: log.recovered(GROUP).hardState.commitIndex,
     }
-    this.#options.confirm(survey, (isWanted) =>
-      done(isWanted ? null : codedError('DECLINED', 'nothing was changed')),
-    )
+    this.#options.confirm(survey, (isWanted) => done(isWanted ? null : declined()))
   }
 
   /** The state with all of the log becomes the first of the new cluster, unless it is that already. */
@@ -242,6 +288,8 @@ class Recovery {
     const replay = new EntryReplay({
       state,
       log: group,
+      trace: must(this.#trace, 'trace'),
+      skips: this.#toSkip,
       clock,
       fail: this.#attempt.fail,
       onApplied: (index) => onProgress?.(index - first, last - first),
@@ -270,6 +318,7 @@ class Recovery {
             this.#filesIn = path
             next(error)
           }),
+        traceRemoved(disk, folder),
         formed(disk, folder, [self]),
         (next) => writeIdentity(disk, folder, finished(this.#known), next),
       ],
@@ -286,13 +335,18 @@ class Recovery {
       revision: state.engine.revision,
       filesIn: this.#filesIn,
       damage: state.damage,
+      skipped: this.#replay?.skipped ?? [],
     }
   }
 
   #close(done: () => void): void {
     this.#replay?.stop()
-    closeAll([{ state: this.#state, log: this.#log, lock: this.#lock }], done)
+    closeAll([{ state: this.#state, log: this.#log, lock: this.#lock, trace: this.#trace }], done)
   }
+}
+
+function declined(): Error {
+  return codedError('DECLINED', 'nothing was changed')
 }
 
 function roleOf(configuration: Configuration, peer: number): Role {

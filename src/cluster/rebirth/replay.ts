@@ -2,8 +2,10 @@
  * Runs entries of a log through a state that no node runs on, as its node would have: the same applier, without clients
  * and without other nodes.
  */
+import { internalCommands } from '../../engine/commands/command-table.ts'
 import { assert } from '../../lib/assert.ts'
 import type { Clock, Timer } from '../../lib/clock.ts'
+import type { DecodedCommand } from '../../protocol/commands.ts'
 import { type Entry, EntryKind, entryPayload } from '../../protocol/entry.ts'
 import { decodeConfChange } from '../../raft/conf-change.ts'
 import { changeConf } from '../../raft/membership.ts'
@@ -11,13 +13,45 @@ import type { Callback } from '../../storage/disk.ts'
 import type { LogGroup } from '../../storage/log/types.ts'
 import { saveAppliedState } from '../applied-state.ts'
 import { Applier } from '../applier.ts'
+import { type ApplyFailure, type ApplyTrace, type LogPosition, worstFailure } from '../apply-trace.ts'
+import type { CommandCursor } from '../command-cursor.ts'
 import { decodeSessionEntry } from '../session-entry.ts'
 import type { OfflineState } from './offline-state.ts'
+import { isSkipped, type SkippedCommand, skippedAt } from './skipped-commands.ts'
 
 const LOOK_MS = 100
 const NOBODY = { isOn: false, setAuthor(): void {} }
+/** Takes the sequence number of a skipped command, so that a resent copy in a later entry counts as a duplicate. */
+const NOOP: DecodedCommand = { code: internalCommands.noop.code, database: 0, args: [] }
+
+/** Applying an entry threw an exception. */
+export class ReplayCrash extends Error {
+  readonly position: LogPosition
+
+  constructor(cause: Error, position: LogPosition) {
+    super(`Applying entry ${position.index} threw an exception: ${cause.message}`, { cause })
+    this.position = position
+  }
+}
+
+/** R21: what recovery and restore offer against an entry that crashes the replay. */
+export interface SkipOptions {
+  /** The commands to leave out. */
+  readonly skips?: readonly LogPosition[]
+  /** Earlier attempts ended at an entry that is about to be applied again. */
+  readonly onEarlierFailure?: (failure: ApplyFailure) => void
+}
+
+export function reportEarlierFailure(trace: ApplyTrace, { skips = [], onEarlierFailure }: SkipOptions): void {
+  const failure = worstFailure(
+    trace.failures.filter(({ index, command }) => !isSkipped(skips, index, command)),
+  )
+  if (failure !== null) onEarlierFailure?.(failure)
+}
 
 export interface ReplayOptions {
+  readonly trace: ApplyTrace
+  readonly skips: readonly LogPosition[]
   readonly state: OfflineState
   readonly log: Pick<LogGroup, 'entries' | 'read'>
   readonly clock: Clock
@@ -26,6 +60,8 @@ export interface ReplayOptions {
 }
 
 export class EntryReplay {
+  /** The commands that were left out so far. */
+  readonly skipped: SkippedCommand[] = []
   readonly #options: ReplayOptions
   readonly #applier: Applier
   #waiting: { readonly index: number; readonly done: Callback } | null = null
@@ -33,7 +69,7 @@ export class EntryReplay {
 
   constructor(options: ReplayOptions) {
     this.#options = options
-    const { state, clock, log, fail } = options
+    const { state, clock, log, fail, trace } = options
     const { store, engine } = state
     this.#applier = new Applier({
       clock,
@@ -51,6 +87,9 @@ export class EntryReplay {
       mustWait: () => store.stalled && store.shouldSeal(0),
       onOverrun: () => {},
       onFatal: fail,
+      trace,
+      onCrash: (error, position) => fail(new ReplayCrash(error, position)),
+      substitute: (cursor) => this.#substitute(cursor),
     })
     this.#applier.reset(store.manifestIndex)
     store.onManifest(() => this.#applier.resume())
@@ -74,6 +113,16 @@ export class EntryReplay {
     this.#timer?.cancel()
     this.#waiting = null
     this.#applier.stop()
+  }
+
+  #substitute(cursor: CommandCursor): DecodedCommand | null {
+    const { skips, state } = this.#options
+    if (!isSkipped(skips, cursor.index, cursor.number)) return null
+    const last = this.skipped.at(-1)
+    // After a miss the applier comes to the same command again.
+    if (last?.index !== cursor.index || last.command !== cursor.number)
+      this.skipped.push(skippedAt(cursor, state.engine))
+    return NOOP
   }
 
   /** What is damaged and needed stops the applier without a word. */

@@ -17,18 +17,20 @@ import { inTurn, type Step, steps } from '../../storage/steps.ts'
 import { CorruptError } from '../../storage/store/errors.ts'
 import { decodeManifest, manifestTables, totalSize } from '../../storage/store/manifest.ts'
 import { isConnectable } from '../../transport/address.ts'
+import { type ApplyTrace, openApplyTrace } from '../apply-trace.ts'
 import { decodeMeta } from '../durable/meta.ts'
 import { clusterIdOf } from '../formation/formation-record.ts'
 import { selfMember } from '../node-storage.ts'
 import { ArchivedLog } from './archived-log.ts'
 import { Attempt } from './attempt.ts'
 import { copyState, type StateSource } from './copy-state.ts'
-import { clearFolder, discardRestore, requireEmpty, requireRoom } from './empty-folder.ts'
+import { clearFolder, discardRestore, requireEmpty, requireRoom, traceRemoved } from './empty-folder.ts'
 import { finishFounders, readFounder } from './finish-founders.ts'
 import { ADDRESS_UNKNOWN, beginLog, closeAll, formed } from './founder-folder.ts'
 import { beginAnew } from './new-beginning.ts'
 import { load, type OfflineState, openState, type RebirthSeams, type StateShape } from './offline-state.ts'
-import { EntryReplay } from './replay.ts'
+import { EntryReplay, reportEarlierFailure, type SkipOptions } from './replay.ts'
+import { type SkippedCommand, unmatchedError } from './skipped-commands.ts'
 
 /** What a folder takes beside its tables: log segments, and what is replayed. */
 const ROOM_BYTES = 64 * 1024 * 1024
@@ -48,7 +50,7 @@ export interface RestoreProgress {
   readonly total: number
 }
 
-export interface RestoreOptions extends StateShape {
+export interface RestoreOptions extends StateShape, SkipOptions {
   readonly backup: BackupSource & StateSource
   /** What was logged behind the backup; null: the backup alone. */
   readonly entries: ArchivedEntries | null
@@ -71,11 +73,12 @@ export interface Restored {
   readonly rows: number
   /** Of the nodes, in their order. */
   readonly names: readonly string[]
+  readonly skipped: readonly SkippedCommand[]
 }
 
 /**
  * Errors: NOT_EMPTY, LOCKED, UNSUPPORTED, ENOSPC; GAP, OTHER_LOG, FOREIGN (log-reader.ts), TOO_LATE (archived-log.ts);
- * CORRUPT with the file in the backup; system errors.
+ * CORRUPT with the file in the backup; NO_COMMAND (a skip names none); ReplayCrash; system errors.
  */
 export function restoreInto(options: RestoreOptions, done: Callback<Restored>): void {
   const { clock } = options.seams
@@ -91,7 +94,7 @@ export function restoreInto(options: RestoreOptions, done: Callback<Restored>): 
     if (isWhole) {
       const [folder = ''] = folders
       return readFounder(options.seams.disk, folder, (error, found) => {
-        done(error, { ...found, timeMs: Number.NaN })
+        done(error, { ...found, timeMs: Number.NaN, skipped: [] })
       })
     }
     restoring.run((error) => done(error, error === null ? restoring.result() : (undefined as never)))
@@ -108,6 +111,7 @@ interface Made {
   isOwn: boolean
   state: OfflineState | null
   log: Log | null
+  trace: ApplyTrace | null
 }
 
 class Restoring {
@@ -137,7 +141,7 @@ class Restoring {
       })
       const known = peerAddress || (members.find((one) => one.name === identity.node)?.peerAddress ?? '')
       const self = selfMember({ identity }, isConnectable(known) ? known : ADDRESS_UNKNOWN)
-      return { folder, identity, self, lock: null, isOwn: false, state: null, log: null }
+      return { folder, identity, self, lock: null, isOwn: false, state: null, log: null, trace: null }
     })
   }
 
@@ -162,7 +166,7 @@ class Restoring {
       ],
       (error) => {
         this.#replay?.stop()
-        const files = this.#made.map(({ state, log }) => ({ state, log, lock: null }))
+        const files = this.#made.map((made) => ({ ...made, lock: null }))
         closeAll(files, () => this.#release(error !== null, () => done(error)))
       },
     )
@@ -179,6 +183,7 @@ class Restoring {
       keys,
       rows,
       names: this.#made.map(({ self }) => self.name),
+      skipped: this.#replay?.skipped ?? [],
     }
   }
 
@@ -259,7 +264,9 @@ class Restoring {
       [
         (next) => copyState({ from: backup, to: store, onBytes: this.#counter('tables', this.#bytes) }, next),
         (next) => next(load(state)),
-        (next) => this.#replayEntries(state, next),
+        (next) => this.#openTrace(made, next),
+        (next) => this.#replayEntries(state, must(made.trace, 'trace'), next),
+        (next) => next(unmatchedError(this.#options.skips ?? [], this.#replay?.skipped ?? [])),
         (next) => {
           // What has run out since stays gone, by the clock of whoever restores (docs/time.md).
           engine.beginEntry(engine.wallTime.toLog(seams.clock.wallMs()))
@@ -281,14 +288,26 @@ class Restoring {
     )
   }
 
-  #replayEntries(state: OfflineState, done: Callback): void {
-    const { entries: archive, untilMs, seams, onProgress } = this.#options
+  /** An attempt that was killed has left its trace in the folder. */
+  #openTrace(made: Made, done: Callback): void {
+    const range = { applied: this.#index, last: Number.POSITIVE_INFINITY }
+    openApplyTrace({ ...this.#options.seams, folder: made.folder, ...range }, (trace) => {
+      made.trace = trace
+      reportEarlierFailure(trace, this.#options)
+      done(null)
+    })
+  }
+
+  #replayEntries(state: OfflineState, trace: ApplyTrace, done: Callback): void {
+    const { entries: archive, untilMs, seams, onProgress, skips = [] } = this.#options
     if (archive === null) return done(null)
     const log = new ArchivedLog({ state, archive, untilMs, timeMs: this.#timeMs })
     const first = this.#index
     const replay = new EntryReplay({
       state,
       log,
+      trace,
+      skips,
       clock: seams.clock,
       fail: this.#attempt.fail,
       onApplied: (index) => onProgress?.({ what: 'log', done: index - first, total: 0 }),
@@ -329,6 +348,7 @@ class Restoring {
             },
             next,
           ),
+        traceRemoved(this.#options.seams.disk, folder),
         formed(this.#options.seams.disk, folder, this.#founders),
       ],
       done,

@@ -20,6 +20,7 @@ import {
   stat,
   statfs,
   unlink,
+  writeSync,
   writev,
 } from 'node:fs'
 import { dirname } from 'node:path'
@@ -164,6 +165,14 @@ class RealFile implements DiskFile {
 
   write(offset: number, chunks: readonly Buffer[], done: Callback): void {
     if (this.#begin(done)) this.#writeFrom(chunks.filter(hasBytes), offset, done)
+  }
+
+  writeNow(offset: number, bytes: Buffer): void {
+    try {
+      if (!this.#closing) writeSync(this.#fd, bytes, 0, bytes.length, offset)
+    } catch {
+      // Ignored by contract.
+    }
   }
 
   sync(done: Callback): void {

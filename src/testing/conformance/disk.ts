@@ -96,6 +96,18 @@ function fileTests(withDisk: WithDisk): void {
     },
   )
 
+  withDisk('writeNow() has written when it returns, and does nothing once the file is closed', async (f) => {
+    const file = await f.open('a')
+    const bytes = Buffer.from('hello')
+    file.writeNow(0, bytes)
+    bytes.fill('?')
+    await f.close(file)
+    file.writeNow(0, bytes)
+    const again = await f.open('a')
+    assert.equal(String(await f.read(again, 0, 9)), 'hello')
+    await f.close(again)
+  })
+
   withDisk('a large write of many chunks arrives whole', async (f) => {
     const file = await f.open('a')
     const chunks = Array.from({ length: 3_000 }, (_, i) => Buffer.alloc(100 + (i % 7), i & 0xff))

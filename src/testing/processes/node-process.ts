@@ -16,6 +16,8 @@ import { until } from './wait.ts'
 export const ENTRY = fileURLToPath(new URL('./node-main.js', import.meta.url))
 /** The same on a machine whose wall clock is wrong. */
 export const WRONG_CLOCK_ENTRY = fileURLToPath(new URL('./wrong-clock-main.js', import.meta.url))
+/** The same with injected bugs in commands. */
+export const FAULTY_APPLY_ENTRY = fileURLToPath(new URL('./faulty-apply-main.js', import.meta.url))
 const KEPT_OUTPUT = 200_000
 /** For one look at /readyz; the next look follows. */
 const ASK_MS = 2_000

@@ -69,6 +69,14 @@ export class SimDiskFile implements DiskFile {
     this.#mount.start({ kind: 'write', path: this.path, bytes: size, perform, tear, done: counted })
   }
 
+  writeNow(offset: number, bytes: Buffer): void {
+    try {
+      this.#guard(true, () => this.#disk.writeInto(this.#handle.file, offset, bytes, this.path))()
+    } catch (error) {
+      if (isBug(error)) throw error
+    }
+  }
+
   sync(done: Callback): void {
     const perform = this.#guard(false, () => syncFile(this.#disk, this.#handle.file, this.path))
     const counted = this.#counted(done)

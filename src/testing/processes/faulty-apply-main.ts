@@ -1,0 +1,42 @@
+/**
+ * node-main.ts with injected bugs. A command whose first argument is `fault:KIND` misbehaves whenever it executes:
+ * `throw`, `kill` (as the OOM killer does), `hang`, or a number of milliseconds for which it blocks.
+ */
+import { readdirSync, readFileSync } from 'node:fs'
+import type { KvEngine } from '../../engine/engine.ts'
+import { must } from '../../lib/assert.ts'
+import { patch } from '../patch.ts'
+
+/** The bundle has its own copy of the class, exported by one of its files under a generated name. */
+async function bundledEngine(): Promise<typeof KvEngine> {
+  const folder = new URL('../../program/', import.meta.url)
+  for (const file of readdirSync(folder).filter((name) => name.endsWith('.js'))) {
+    const url = new URL(file, folder)
+    const [, name] = /^export \{.*\bKvEngine as ([\w$]+)/m.exec(readFileSync(url, 'latin1')) ?? []
+    if (name !== undefined) return must((await import(url.href))[name], 'engine')
+  }
+  throw new Error('The bundle does not export KvEngine')
+}
+
+function misbehave(args: readonly Buffer[]): void {
+  const [, kind] = /^fault:(\w+)/.exec(args[0]?.toString('latin1', 0, 20) ?? '') ?? []
+  if (kind === undefined) return
+  if (kind === 'throw') throw new Error('injected bug')
+  if (kind === 'kill') process.kill(process.pid, 'SIGKILL')
+  if (kind === 'hang') process.stdout.write('injected hang\n')
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, kind === 'hang' ? undefined : Number(kind))
+}
+
+const { prototype } = await bundledEngine()
+patch(prototype, 'executeWrite', (executeWrite) => function (this: KvEngine, command, session, sequence, isOwn) {
+  const wasExecuted = (): boolean => this.storedReply(session, sequence) !== null
+  const isDuplicate = wasExecuted()
+  const reply = executeWrite.call(this, command, session, sequence, isOwn)
+  if (!isDuplicate && wasExecuted()) misbehave(command.args)
+  return reply
+})
+patch(prototype, 'executeRead', (executeRead) => function (this: KvEngine, command, ...rest) {
+  misbehave(command.args)
+  return executeRead.call(this, command, ...rest)
+})
+await import('./node-main.ts')

@@ -1,0 +1,86 @@
+/** The runbook for a log entry that crashes nodes, on real processes with an injected bug. */
+import assert from 'node:assert/strict'
+import { readFileSync } from 'node:fs'
+import { rm } from 'node:fs/promises'
+import { join } from 'node:path'
+import { test } from 'node:test'
+import { projectRoot } from '../../cli/project-root.ts'
+import { replyText } from '../../client/reply.ts'
+import { NO_REFUSALS, withCluster } from '../processes/cluster.ts'
+import { askKvorum, type KvorumResult, peerAddress, runKvorum, runProgram } from '../processes/kvorum.ts'
+import { ENTRY, FAULTY_APPLY_ENTRY, type NodeProcess } from '../processes/node-process.ts'
+import { until } from '../processes/wait.ts'
+
+const ALARM = 'This node keeps crashing or hanging at one log entry'
+
+const runFaulty = (...words: string[]): Promise<KvorumResult> =>
+  runProgram(process.execPath, [FAULTY_APPLY_ENTRY, ...words])
+
+/** Sends three commands in one write, so that they share an entry or follow each other closely. */
+async function poison(node: NodeProcess, key: string): Promise<void> {
+  await node.command('SET', 'acknowledged', 'yes')
+  const connection = await node.connect()
+  const commands = [
+    ['SET', 'before', 'yes'],
+    ['SET', key, 'secret-value'],
+    ['SET', 'after', 'yes'],
+  ]
+  void Promise.allSettled(commands.map((words) => connection.send(words)))
+}
+
+/** Runs the command that `kvorum inspect` advises. */
+async function recoverAsAdvised(node: NodeProcess): Promise<KvorumResult> {
+  const inspected = await runKvorum(['inspect', node.options.data])
+  assert.equal(inspected.status, 1, inspected.stdout)
+  const [, words = '', entry] = /kvorum (recover --data \S+ --skip (\d+):\d+)$/m.exec(inspected.stdout) ?? []
+  assert.match(node.output, new RegExp(`"entry":${entry},.*${ALARM}`))
+  const recovered = await runFaulty(...words.split(' '), '--yes')
+  assert.equal(recovered.status, 0, recovered.stderr)
+  return recovered
+}
+
+async function assertKept(node: NodeProcess): Promise<void> {
+  for (const key of ['acknowledged', 'before', 'after'])
+    assert.equal(replyText(await node.command('GET', key)), 'yes', key)
+  assert.equal(replyText(await node.command('DBSIZE')), '3')
+}
+
+test('R21: a command that gets every node killed is named and left out, and the cluster is rebuilt', () =>
+  withCluster({ flags: NO_REFUSALS, entry: FAULTY_APPLY_ENTRY }, async (cluster) => {
+    const node = await cluster.leader()
+    await poison(node, 'fault:kill\x1b[2J')
+    await until('the alarm', () => {
+      // As a service manager does.
+      for (const one of cluster.nodes) if (!one.isRunning) one.start()
+      return node.output.includes(ALARM)
+    })
+    await Promise.all(cluster.nodes.map((one) => one.kill()))
+    const { stdout, stderr } = await recoverAsAdvised(node)
+    assert.match(stderr, /will be lost.*\n {2}\d+:\d {2}SET on "fault:kill\\x1b\[2J" \(database 0, root, /)
+    assert.ok(!`${stdout}${stderr}`.includes('secret-value'))
+    await node.restart()
+    for (const other of cluster.nodes.filter((one) => one !== node)) {
+      await rm(other.options.data, { recursive: true })
+      other.entry = ENTRY
+      other.start()
+      await askKvorum(node, 'node', 'add', other.name, peerAddress(other))
+      await other.ready()
+      await assertKept(other)
+    }
+    assert.ok(readFileSync(join(projectRoot(), 'docs/runbooks/crash-loop.md'), 'utf8').includes(ALARM))
+  }))
+
+test('R21: a single node that hangs at one command is recovered in the same way', () =>
+  withCluster({ size: 1, entry: FAULTY_APPLY_ENTRY }, async ({ nodes }) => {
+    const [node] = nodes as [NodeProcess]
+    await poison(node, 'fault:hang')
+    for (let hangs = 1; !node.output.includes(ALARM); hangs++) {
+      assert.ok(hangs <= 4)
+      if (!node.isRunning) node.start()
+      await until('the node to hang', () => node.output.split('injected hang').length > hangs)
+      await node.kill()
+    }
+    await recoverAsAdvised(node)
+    await node.restart()
+    await assertKept(node)
+  }))
