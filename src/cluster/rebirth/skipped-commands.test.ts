@@ -77,17 +77,21 @@ function valuesAt(cluster: SmallCluster, machine: Machine): string {
 test('R21: recover names the command that throws, then leaves out only it and its resent copy', (t) => {
   const cluster = new SmallCluster({ params: LARGE_MEMTABLE })
   const { leader } = cluster
-  const resend = (): unknown => cluster.ask(leader, (node, answer) => {
-    const { core, clients } = must(node.host, 'host').replica
-    const { spec, args } = command('incr', 'poison')
-    const header = {
-      session: clients.origin.session,
-      firstSequence: clients.origin.nextSequence - 2,
-      floor: 0,
-    }
-    const chunks = [encodeStamp(node.engine.stampMs), encodeRun(header, [encodeCommand(spec.code, 0, args)])]
-    answer(core.propose(encodeEntry(0, core.term, core.lastIndex + 1, EntryKind.commands, chunks)))
-  })
+  const resend = (): unknown =>
+    cluster.ask(leader, (node, answer) => {
+      const { core, clients } = must(node.host, 'host').replica
+      const { spec, args } = command('incr', 'poison')
+      const header = {
+        session: clients.origin.session,
+        firstSequence: clients.origin.nextSequence - 2,
+        floor: 0,
+      }
+      const chunks = [
+        encodeStamp(node.engine.stampMs),
+        encodeRun(header, [encodeCommand(spec.code, 0, args)]),
+      ]
+      answer(core.propose(encodeEntry(0, core.term, core.lastIndex + 1, EntryKind.commands, chunks)))
+    })
   writePoison(cluster, resend)
   for (const machine of cluster.machines) machine.kill()
   injectBug(t)
@@ -106,7 +110,11 @@ test('R21: a skip that is declined or names no command changes nothing', () => {
   const { leader } = cluster
   const first = must(leader.node, 'node').status().lastIndex + 1
   writePoison(cluster)
-  runSql(cluster, leader, "CREATE NAMESPACE app; CREATE TABLE t (id INT PRIMARY KEY, s TEXT); INSERT INTO t VALUES (1, 'secret')")
+  runSql(
+    cluster,
+    leader,
+    "CREATE NAMESPACE app; CREATE TABLE t (id INT PRIMARY KEY, s TEXT); INSERT INTO t VALUES (1, 'secret')",
+  )
   const last = must(leader.node, 'node').status().lastIndex
   leader.kill()
   for (const [index, at] of [

@@ -42,6 +42,14 @@ function killLeader(cluster: SmallCluster): void {
   )
 }
 
+/** For conditions that run commands, which take no simulated time by themselves. */
+function poll(cluster: SmallCluster, what: string, condition: () => boolean): void {
+  for (let polls = 0; !condition(); polls++) {
+    assert.ok(polls < 4_000, `${what}: not reached`)
+    cluster.pass(5)
+  }
+}
+
 function stale(cluster: SmallCluster, machine: Machine, ...words: string[]): string {
   return cluster.run(machine, words, { consistency: 'stale' })
 }
@@ -133,7 +141,7 @@ describe('R12: machines that sleep', () => {
     cluster.pass(HOUR + 1)
     const sinceMs = cluster.world.nowMs
     cluster.run(leader, ['set', 'lock', 'x', 'PX', '10000'])
-    cluster.until('the lock to end', () => cluster.run(leader, ['get', 'lock']) === '$-1\r\n')
+    poll(cluster, 'the lock to end', () => cluster.run(leader, ['get', 'lock']) === '$-1\r\n')
     const lastedMs = cluster.world.nowMs - sinceMs
     assert.ok(lastedMs >= 10_000 * 0.9993, `it lasted ${lastedMs} ms`)
   })
@@ -144,7 +152,7 @@ describe('R12: stale reads', () => {
     const cluster = new SmallCluster()
     const { follower } = cluster
     cluster.run(cluster.leader, ['set', 'k', 'v', 'PX', '4000'])
-    cluster.until('the write here', () => stale(cluster, follower, 'get', 'k') !== '$-1\r\n')
+    poll(cluster, 'the write here', () => stale(cluster, follower, 'get', 'k') !== '$-1\r\n')
     const before = integer(stale(cluster, follower, 'pttl', 'k'))
     cluster.pass(SECOND)
     const after = integer(stale(cluster, follower, 'pttl', 'k'))

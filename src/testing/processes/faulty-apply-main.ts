@@ -28,15 +28,25 @@ function misbehave(args: readonly Buffer[]): void {
 }
 
 const { prototype } = await bundledEngine()
-patch(prototype, 'executeWrite', (executeWrite) => function (this: KvEngine, command, session, sequence, isOwn) {
-  const wasExecuted = (): boolean => this.storedReply(session, sequence) !== null
-  const isDuplicate = wasExecuted()
-  const reply = executeWrite.call(this, command, session, sequence, isOwn)
-  if (!isDuplicate && wasExecuted()) misbehave(command.args)
-  return reply
-})
-patch(prototype, 'executeRead', (executeRead) => function (this: KvEngine, command, ...rest) {
-  misbehave(command.args)
-  return executeRead.call(this, command, ...rest)
-})
+patch(
+  prototype,
+  'executeWrite',
+  (executeWrite) =>
+    function (this: KvEngine, command, session, sequence, isOwn) {
+      const wasExecuted = (): boolean => this.storedReply(session, sequence) !== null
+      const isDuplicate = wasExecuted()
+      const reply = executeWrite.call(this, command, session, sequence, isOwn)
+      if (!isDuplicate && wasExecuted()) misbehave(command.args)
+      return reply
+    },
+)
+patch(
+  prototype,
+  'executeRead',
+  (executeRead) =>
+    function (this: KvEngine, command, ...rest) {
+      misbehave(command.args)
+      return executeRead.call(this, command, ...rest)
+    },
+)
 await import('./node-main.ts')
