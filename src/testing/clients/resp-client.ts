@@ -91,7 +91,7 @@ export class RespClient {
 }
 
 /** A command as RESP's array of strings. */
-function encodeRequest(words: readonly Word[]): Buffer {
+export function encodeRequest(words: readonly Word[]): Buffer {
   const chunks: Buffer[] = [Buffer.from(`*${words.length}\r\n`)]
   for (const word of words) {
     const bytes = Buffer.isBuffer(word) ? word : Buffer.from(String(word), 'latin1')

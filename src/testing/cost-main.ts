@@ -1,0 +1,97 @@
+/**
+ * npm run bench:cost -- [WORD...]: the most expensive permitted requests, each at a fresh node with `--memory 512mb`
+ * that has just restarted. A request is made smaller until it is no longer refused. Prints the CPU time of the node's
+ * event loop and the peak of its resident memory, refused attempts included, and fails beyond the bounds. Linux only.
+ */
+import { once } from 'node:events'
+import { readFileSync, writeFileSync } from 'node:fs'
+import { connect } from 'node:net'
+import { encodeRequest } from './clients/resp-client.ts'
+import { REDIS_CASES } from './cost/redis-cases.ts'
+import type { Word } from './engine/engine-client.ts'
+import { withCluster } from './processes/cluster.ts'
+import type { NodeProcess } from './processes/node-process.ts'
+
+const MEMORY_MIB = 512
+/** The pause that a cluster survives. */
+const PAUSE_SECONDS = 6
+const SHRINK = 0.85
+const END = 'end of the requests'
+/** Enough for the replies to MULTI and to what it queues, and the beginning of the next one. */
+const KEPT_CHARACTERS = 200_000
+const TICKS_PER_SECOND = 100
+
+interface Case {
+  readonly name: (size: number) => string
+  /** 1: there is no smaller one, and the meter may end it. */
+  readonly size: number
+  readonly setup: (node: NodeProcess) => Promise<unknown>
+  /** Resolves with the error, or null. */
+  readonly request: (node: NodeProcess, size: number) => Promise<string | null>
+}
+
+/** Sends the commands in one pipeline; resolves with the first error among the beginning of the replies. */
+async function send({ options }: NodeProcess, commands: readonly (readonly Word[])[]): Promise<string | null> {
+  const socket = connect(options.redisPort, options.host).setEncoding('latin1')
+  await once(socket, 'connect')
+  for (const words of [...commands, ['ECHO', END]]) socket.write(encodeRequest(words))
+  let head = ''
+  let tail = ''
+  for await (const chunk of socket) {
+    if (head.length < KEPT_CHARACTERS) head += chunk
+    tail = (tail + chunk).slice(-2 * END.length)
+    if (tail.includes(END)) return /^-[A-Z].*/m.exec(head)?.[0] ?? null
+  }
+  return 'the connection was closed'
+}
+
+const cases: Case[] = [
+  ...REDIS_CASES.map(({ name, size, setup, request }) => ({
+    name,
+    size,
+    setup: async (node: NodeProcess) => {
+      for (const words of setup()) {
+        const error = await send(node, [words])
+        if (error !== null) throw new Error(error)
+      }
+    },
+    request: (node: NodeProcess, wanted: number) => send(node, request(wanted)),
+  })),
+]
+
+function loopSeconds({ pid }: NodeProcess): number {
+  const fields = readFileSync(`/proc/${pid}/task/${pid}/stat`, 'latin1').split(') ')[1]?.split(' ') ?? []
+  return (Number(fields[11]) + Number(fields[12])) / TICKS_PER_SECOND
+}
+
+function peakMiB({ pid }: NodeProcess): number {
+  return Math.round(Number(/^VmHWM:\s+(\d+)/m.exec(readFileSync(`/proc/${pid}/status`, 'latin1'))?.[1]) / 1024)
+}
+
+async function measure(node: NodeProcess, { name, size, setup, request }: Case): Promise<void> {
+  await setup(node)
+  node.signal('SIGTERM')
+  await node.exited()
+  await node.restart()
+  // Resets the peak.
+  writeFileSync(`/proc/${node.pid}/clear_refs`, '5')
+  let seconds = 0
+  for (let wanted = size; ; wanted = Math.floor(wanted * SHRINK)) {
+    const since = loopSeconds(node)
+    const error = await request(node, wanted)
+    seconds = Math.max(seconds, loopSeconds(node) - since)
+    if (error !== null) console.error(`  ${name(wanted)}: ${error} (${peakMiB(node)} MiB)`)
+    if (error !== null && wanted > 1) continue
+    const peak = peakMiB(node)
+    console.log(`| ${name(wanted)} | ${seconds.toFixed(1)} s | ${peak} MiB |`)
+    if (seconds > PAUSE_SECONDS || peak > MEMORY_MIB) process.exitCode = 1
+    return
+  }
+}
+
+const words = process.argv.slice(2)
+console.log('| request | CPU time | peak memory |\n|---|---|---|')
+for (const one of cases) {
+  if (words.length > 0 && !words.some((word) => one.name(one.size).includes(word))) continue
+  await withCluster({ size: 1, flags: { memory: `${MEMORY_MIB}mb` } }, (cluster) => measure(cluster.node(0), one))
+}

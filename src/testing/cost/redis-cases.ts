@@ -1,0 +1,112 @@
+/** The Redis requests that take the most CPU time or memory, each by a size that can be reduced until it is permitted. */
+import { limits } from '../../protocol/limits.ts'
+import type { Word } from '../engine/engine-client.ts'
+
+type Commands = readonly (readonly Word[])[]
+
+export interface RedisCase {
+  readonly name: (size: number) => string
+  /** A size that is a little beyond the limit, or the largest that other limits allow. */
+  readonly size: number
+  readonly setup: () => Commands
+  readonly request: (size: number) => Commands
+}
+
+const MiB = 1024 * 1024
+const BATCH = 20_000
+
+function times<T>(count: number, item: (index: number) => T): T[] {
+  return Array.from({ length: count }, (_, index) => item(index))
+}
+
+function batches(head: readonly Word[], count: number, words: (index: number) => readonly Word[]): Commands {
+  return times(count / BATCH, (batch) => [...head, ...times(BATCH, (i) => words(batch * BATCH + i)).flat()])
+}
+
+function transaction(commands: Commands): Commands {
+  return [['MULTI'], ...commands, ['EXEC']]
+}
+
+const bitmap = (): Commands => [['SETBIT', 'b', 8 * limits.valueBytes - 1, 1]]
+const largeValues = (): Commands => times(60, (i) => ['SET', `k${i}`, Buffer.alloc(4 * MiB, `${i}`)])
+
+export const REDIS_CASES: readonly RedisCase[] = [
+  {
+    name: (size) => `BITOP over ${size} bitmaps of 16 MiB`,
+    size: 105,
+    setup: bitmap,
+    request: (size) => [['BITOP', 'XOR', 'd', ...times(size, () => 'b')]],
+  },
+  {
+    name: (size) => `MULTI of ${size} SETBITs on 16 MiB`,
+    size: 300,
+    setup: bitmap,
+    request: (size) => transaction(times(size, (i) => ['BITFIELD', 'b', 'INCRBY', 'u8', i, 1])),
+  },
+  {
+    name: (size) => `MULTI of ${size} LCS of 2 000 bytes`,
+    size: 220,
+    setup: () => [['MSET', 'a', 'abc'.repeat(666), 'b', 'cba'.repeat(666)]],
+    request: (size) => transaction(times(size, () => ['LCS', 'a', 'b', 'LEN'])),
+  },
+  {
+    name: (size) => `SSCAN with a pattern of ${size} bytes on a member of 64 KiB`,
+    size: 11_000,
+    setup: () => [['SADD', 's', 'a'.repeat(limits.keyBytes)]],
+    request: (size) => [['SSCAN', 's', 0, 'MATCH', `*${'a'.repeat(size)}b`]],
+  },
+  {
+    name: (size) => `MSET of ${size} keys`,
+    size: 500_000,
+    setup: () => [],
+    request: (size) => [['MSET', ...times(size, (i) => [`k${i}`, i]).flat()]],
+  },
+  {
+    name: (size) => `SADD of ${size} members`,
+    size: 1_000_000,
+    setup: () => [],
+    request: (size) => [['SADD', 's', ...times(size, (i) => `m${i}`)]],
+  },
+  {
+    name: (size) => `ZADD of ${size} members`,
+    size: 250_000,
+    setup: () => [],
+    request: (size) => [['ZADD', 'z', ...times(size, (i) => [Math.imul(i, 0x9e3779b1), `m${i}`]).flat()]],
+  },
+  {
+    name: (size) => `ZRANGESTORE of ${size} members`,
+    size: 500_000,
+    setup: () => batches(['ZADD', 'z'], 500_000, (i) => [i, `m${i}`]),
+    request: (size) => [['ZRANGESTORE', 'd', 'z', 0, size - 1]],
+  },
+  {
+    name: (size) => `SUNION of ${size} sets of 40 000`,
+    size: 30,
+    setup: () => times(30, (set) => ['SADD', `s${set}`, ...times(40_000, (i) => `${set}:${i}`)]),
+    request: (size) => [['SUNION', ...times(size, (set) => `s${set}`)]],
+  },
+  {
+    name: (size) => `MULTI of ${size} LPOS in 200 000 elements of 200 bytes`,
+    size: 60,
+    setup: () => batches(['RPUSH', 'l'], 200_000, (i) => [String(i).padStart(200, 'x')]),
+    request: (size) => transaction(times(size, () => ['LPOS', 'l', 'x'.repeat(200)])),
+  },
+  {
+    name: (size) => `MGET of ${size} values of 4 MiB`,
+    size: 20,
+    setup: largeValues,
+    request: (size) => [['MGET', ...times(size, (i) => `k${i}`)]],
+  },
+  {
+    name: (size) => `MULTI that copies ${size} values of 4 MiB`,
+    size: 28,
+    setup: largeValues,
+    request: (size) => transaction(times(size, (i) => ['COPY', `k${i}`, `c${i}`])),
+  },
+  {
+    name: (size) => `LRANGE of ${size} elements of 4 KiB, in slices`,
+    size: 60_000,
+    setup: () => times(60, () => ['RPUSH', 'l', ...times(1_000, () => Buffer.alloc(4_096))]),
+    request: (size) => [['LRANGE', 'l', 0, size - 1]],
+  },
+]
