@@ -76,7 +76,7 @@ const plantedForAll: Planted = [
   ['tornTailTaken', [31], /[Dd]amaged|Cannot read/],
   [
     'shorterAppendTruncates',
-    [24],
+    [28, 24],
     /which its leader n\d has|committed entry \d+: voters|acknowledged data was lost/,
   ],
   ['learnersCommit', [7, 14, 28], /committed entry \d+: voters/],
