@@ -20,3 +20,20 @@ export class CountedSlice implements Slice {
     return this.#left > 0 && this.#left-- > 0
   }
 }
+
+/** Any number of steps, until they have weighed so many bytes. */
+export class WeighedSlice implements Slice {
+  #left: number
+
+  constructor(bytes: number) {
+    this.#left = bytes
+  }
+
+  goesOn(): boolean {
+    return this.#left > 0
+  }
+
+  weigh(bytes: number): void {
+    this.#left -= bytes
+  }
+}

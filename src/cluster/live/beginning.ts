@@ -79,9 +79,11 @@ function byAccess(
     begin: (state, ready) => {
       rows = []
       const operators = pipeline.open({ frame, memory }, output, true)
-      const stored = new StoredRow()
-      const visit = (placed: Parameters<StoredRow['read']>[1]): boolean =>
-        operators.add(stored.read(table, placed))
+      const stored = new StoredRow(frame.moment.meter)
+      const visit = (placed: Parameters<StoredRow['read']>[1]): boolean => {
+        frame.moment.beginRow?.()
+        return operators.add(stored.read(table, placed))
+      }
       const source = accessRows({ table, places, access, tableRows, frame, memory, visit }, state, ready)
       let isRead = false
       return {

@@ -17,6 +17,7 @@ import { SEQ_COLUMN, type TableDefinition } from '../../sql/schema/definition.ts
 import { parse } from '../../sql/text/parse.ts'
 import type { QuerySyntax, SelectSyntax } from '../../sql/text/query-syntax.ts'
 import { writeValue } from '../../sql/types/codec.ts'
+import { extentOf } from '../../sql/types/value.ts'
 import { isSameForm } from '../../sql/types/widening.ts'
 import type { Actor } from '../queries/actor.ts'
 import type { QueryHost } from '../queries/host.ts'
@@ -66,6 +67,8 @@ const CODES: Readonly<Partial<Record<SqlErrorName, LiveError>>> = {
   ADMIN_ONLY: 'UNAUTHORIZED',
   NOT_PERMITTED: 'UNAUTHORIZED',
 }
+/** Each open query keeps the values of its constant expressions, which can be far longer than its text. */
+const CONSTANT_BYTES = 8 * limits.liveTextBytes
 const FORM = 'a live query is SELECT … FROM namespace.table [WHERE …]'
 
 type LiveText = Pick<LiveRequest, 'sql' | 'parameters'>
@@ -112,7 +115,11 @@ export class LivePlans {
     const surroundings = { catalogue, namespace: NAMESPACE }
     checkRights(actor, parsed.statement, surroundings)
     const { plan: form, inputs } = this.#forms.get({ parsed, parameters, ...surroundings })
+    moment.beginRow?.()
     const values = valuesOf(form.taken, { values: inputs.values, moment })
+    if (values.reduce<number>((sum, value) => sum + extentOf(value), 0) > CONSTANT_BYTES) {
+      throw new LiveFailure('INVALID_SQL', `the constants of a live query may total ${CONSTANT_BYTES} bytes`)
+    }
     const writer = new ByteWriter()
     for (const value of values) writeValue(writer, value)
     // NOW() and CURRENT_USER() that could not be taken out answer each subscription in its own way.

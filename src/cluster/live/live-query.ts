@@ -5,10 +5,13 @@
 
 import type { RowEvent } from '../../engine/effects/effects.ts'
 import type { ByteString } from '../../lib/bytes.ts'
+import { limits } from '../../protocol/limits.ts'
+import { SqlFailure } from '../../sql/errors/failure.ts'
 import { decodeKey } from '../../sql/rows/keys.ts'
 import { keyTypesOf } from '../../sql/rows/layout.ts'
 import { ownPart } from '../../sql/rows/places.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
+import { sizeOfValues } from '../../sql/run/kept-values.ts'
 import type { LiveChange, LiveRow } from './live.ts'
 import type { LivePlan } from './live-plan.ts'
 
@@ -19,9 +22,6 @@ export interface LiveMember {
   fallBehind(seq: number): void
   fail(error: Error): void
 }
-
-/** One for all rows, one after the other. */
-const stored = new StoredRow()
 
 export class LiveQuery {
   readonly plan: LivePlan
@@ -57,8 +57,11 @@ export class LiveQuery {
   shown(place: ByteString, bytes: Buffer): LiveRow | null {
     const { form, frame } = this.plan
     const { table, matches, items } = form
-    const row = stored.set(table, place, bytes)
+    frame.moment.beginRow?.()
+    const row = new StoredRow(frame.moment.meter).set(table, place, bytes)
     if (matches !== null && matches(row, frame) !== true) return null
-    return items.map((item) => item(row, frame))
+    const values = items.map((item) => item(row, frame))
+    if (sizeOfValues(values) <= limits.queryBytes) return values
+    throw new SqlFailure('QUERY_TOO_LARGE', ['A row of a live query', `${limits.queryBytes}`])
   }
 }

@@ -229,7 +229,6 @@ export class Subscription implements Task, LiveMember, LiveSubscription {
     if (actor === null) throw new LiveFailure('UNAUTHORIZED', 'the account is gone')
     this.#account = principal.account?.now ?? null
     const plan = this.#hub.plans.get(this.#request, this.#moment, actor)
-    this.#moment.beginRows()
     this.#reader = new LiveQuery(plan)
     if (before !== null && this.#beginSeq !== null) {
       const { table, shape } = before.plan.form

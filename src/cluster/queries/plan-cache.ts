@@ -4,6 +4,7 @@
  * bounds.
  */
 
+import type { CostMeter } from '../../protocol/cost-meter.ts'
 import {
   fitsInputs,
   type Inputs,
@@ -14,6 +15,9 @@ import {
 import type { Catalogue } from '../../sql/schema/definition.ts'
 import type { StatementSyntax } from '../../sql/text/syntax.ts'
 import type { StatementCall } from './host.ts'
+
+/** A short text can have a large plan, so the parser's bound on texts is not enough. */
+const KEPT_BYTES = 32 * 1024 * 1024
 
 interface Kept<Plan> {
   readonly plan: Plan
@@ -35,6 +39,8 @@ export class PlanCache<Plan> {
   /** That of all plans. A snapshot brings another one that says the same, with definitions of its own. */
   #catalogue: Catalogue | null = null
   #kept = new WeakMap<StatementSyntax, Kept<Plan>>()
+  /** What the plans since the cache was last emptied were charged for. */
+  #keptBytes = 0
 
   /** `make` throws SqlFailure; `isGood`: a plan that is kept is still worth it. */
   constructor(
@@ -45,10 +51,12 @@ export class PlanCache<Plan> {
     this.#isGood = isGood
   }
 
-  get(call: PlannedCall): Planned<Plan> {
+  /** `meter` is charged for planning; the statements of a transaction share one. */
+  get(call: PlannedCall, meter?: CostMeter): Planned<Plan> {
     const { parsed, parameters, catalogue, namespace } = call
-    const inputs = inputsOf(parsed.literals, parameters)
-    if (catalogue !== this.#catalogue) {
+    const inputs = inputsOf(parsed.literals, parameters, meter)
+    if (catalogue !== this.#catalogue || this.#keptBytes > KEPT_BYTES) {
+      this.#keptBytes = 0
       this.#catalogue = catalogue
       this.#kept = new WeakMap()
     }
@@ -61,7 +69,9 @@ export class PlanCache<Plan> {
     ) {
       return { plan: known.plan, inputs }
     }
+    const held = inputs.meter.heldBytes
     const plan = this.#make(call, inputs)
+    this.#keptBytes += inputs.meter.heldBytes - held
     const key = keyOfInputs(inputs)
     if (key.isKept) this.#kept.set(parsed.statement, { plan, namespace, key })
     return { plan, inputs }

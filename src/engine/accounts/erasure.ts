@@ -114,6 +114,7 @@ export const eraseOwner = internalCommand(49, 'internal|erase', {
   work: 'large',
   syntax: 'entry:string',
   does: 'write',
+  isNeverRefused: true,
   level: ACCOUNTS_LEVEL,
   summary: 'Removes some of what a dropped user has left.',
   execute,

@@ -26,8 +26,8 @@ export interface CommandRow extends CommandSpec {
   /** It removes what it answers. */
   readonly isTaking: boolean
   /**
-   * The cost meter does not limit it, unless a transaction or script runs it. It must not read values, and its
-   * arguments or a limit must bound its rows.
+   * The cost meter does not limit it, unless a transaction or script runs it. Its arguments or a limit of its own
+   * must bound its rows and the bytes that it reads.
    */
   readonly isNeverRefused: boolean
   /** Of a command that clients wait in: for what, and how long. */

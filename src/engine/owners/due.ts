@@ -10,6 +10,7 @@ import { bigEndian32, readBigEndian32 } from '../../lib/big-endian.ts'
 import { type ByteString, readU32, writeU32, writeU64 } from '../../lib/bytes.ts'
 import { ownerAt, TablePlaces } from '../../sql/rows/places.ts'
 import type { TableDefinition } from '../../sql/schema/definition.ts'
+import type { CommandContext } from '../context.ts'
 import { floorOf } from '../programs/forget.ts'
 import type { Rows } from '../state/rows.ts'
 import type { RowRange } from '../types.ts'
@@ -20,6 +21,8 @@ const HOUR_MS = 60 * MINUTE_MS
 export const AGAIN_MS = 24 * HOUR_MS
 /** Changes that one command looks at; what it does not come to stays due. */
 export const CHANGES_MAX = 1_000
+/** A command also stops at this cost, about 100 ms: removing a row from 64 indexes costs much more than one change. */
+const BATCH_COST = 100_000_000
 const LIST = `${bigEndian32(0)}\x08`
 const TABLE_AT = LIST.length + 4
 const FACTS_SIZE = 12
@@ -37,6 +40,10 @@ export interface DueEntry {
   readonly minute: number
   readonly table: number
   readonly places: TablePlaces
+}
+
+export function isBatchFull({ isMetered, meter }: CommandContext): boolean {
+  return isMetered && meter.cost >= BATCH_COST
 }
 
 /** What is due by `nowMs`. */

@@ -12,7 +12,7 @@ import type { CommandContext } from '../context.ts'
 import { removeExpired } from '../programs/expired.ts'
 import { FIRST_ROWS } from '../programs/sample.ts'
 import { shapeOf } from '../programs/table-shape.ts'
-import { CHANGES_MAX, removalMs, writeFacts } from './due.ts'
+import { CHANGES_MAX, isBatchFull, removalMs, writeFacts } from './due.ts'
 
 /** Rows are read where indexes lead to them: beyond so many bytes the others wait for the next command. */
 const READ_BYTES = 4 * 1024 * 1024
@@ -66,12 +66,16 @@ function removeSome(
   const shape = shapeOf(table)
   const isRead = shape.indexes.length > 0
   let [done, bytes] = [0, 0]
-  while (done < expired.length && bytes < READ_BYTES) {
+  // Sizes are guessed from earlier rows, so a group may hold far more than was expected.
+  const isFull = (): boolean => context.isMetered && done > 0 && (bytes >= READ_BYTES || isBatchFull(context))
+  while (done < expired.length && bytes < READ_BYTES && !isFull()) {
     const room = done === 0 ? FIRST_ROWS : Math.ceil(((READ_BYTES - bytes) * done) / (bytes + 1))
     const count = isRead ? Math.min(room, MORE_ROWS * Math.max(done, FIRST_ROWS)) : expired.length
     const next = expired.slice(done, done + count)
     // What is not in memory is one miss, whatever lies before it.
     rows.needEach(next, ({ key, seq, isDeletion }) => {
+      if (isFull()) return
+      done++
       if (isDeletion) {
         rows.putIndex(places.deleted(key), null)
         rows.putIndex(places.change(seq), null)
@@ -81,7 +85,6 @@ function removeSome(
       bytes += row?.length ?? 0
       removeExpired(context, shape, places, { key, seq, bytes: row })
     })
-    done += next.length
   }
   return { done, bytes }
 }

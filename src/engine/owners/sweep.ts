@@ -14,7 +14,7 @@ import type { CommandContext } from '../context.ts'
 import { ACCOUNTS_LEVEL } from '../level.ts'
 import { writtenSeqOf } from '../tables/cold/owner-records.ts'
 import type { Row } from '../types.ts'
-import { AGAIN_MS, CHANGES_MAX, readEntry, readFacts, retentionMs, writeFacts } from './due.ts'
+import { AGAIN_MS, CHANGES_MAX, isBatchFull, readEntry, readFacts, retentionMs, writeFacts } from './due.ts'
 import { sweepStream } from './stream.ts'
 
 /** What an owner counts as while something of his is not in memory: it is fetched with that of others. */
@@ -29,6 +29,7 @@ function execute(context: CommandContext, args: readonly Buffer[]): Buffer {
     const most = left
     left -= MISSED
     left = most - sweepOwner(context, toByteString(arg), most)
+    if (isBatchFull(context)) left = Math.min(left, 0)
   })
   return integerReply(CHANGES_MAX - left)
 }
@@ -77,6 +78,7 @@ export const sweep = internalCommand(47, 'internal|sweep', {
   work: 'large',
   syntax: 'entry:string...',
   does: 'write',
+  isNeverRefused: true,
   level: ACCOUNTS_LEVEL,
   summary: 'Does what falls due of the rows of owners.',
   execute,

@@ -7,10 +7,38 @@ import type { CostMeter } from '../../protocol/cost-meter.ts'
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 
+/** Charges to the cost meter, on top of those for stored rows, column reads and functions. */
+export const COST = {
+  statement: 5_000,
+  templateByte: 80,
+  inputByte: 10,
+  /** Opening a table, for each column: its shape and layout may not be cached. */
+  tableColumn: 1_000,
+  foundRow: 1_000,
+  changedRow: 2_000,
+  /** Building a row in memory, for each column. */
+  column: 30,
+  encodedColumn: 60,
+  encodedObject: 400,
+  encodedByte: 3,
+  comparedByte: 2,
+  key: 300,
+  keyColumn: 150,
+  keyObject: 1_000,
+  keyByte: 15,
+} as const
+
+/** The memory of the objects that refer to a found, new or changed row, or to an index key. */
+export const OBJECT_BYTES = 120
+/** The memory of a compiled template, for each of its bytes. */
+const COMPILED_BYTES = 24
+
 /** Charges for decoding and compiling a statement, whether or not this node has it in its cache. */
 export function chargeStatement(meter: CostMeter, template: Buffer, inputs: Buffer): void {
-  meter.charge(5_000 + 100 * template.length + 10 * inputs.length)
-  meter.hold(2 * inputs.length)
+  meter.charge(COST.statement + COST.templateByte * template.length + COST.inputByte * inputs.length)
+  // Only one template is compiled at a time, but rows keep the decoded inputs.
+  meter.hold(2 * inputs.length + COMPILED_BYTES * template.length)
+  meter.release(COMPILED_BYTES * template.length)
 }
 
 export class Budget {
@@ -28,9 +56,15 @@ export class Budget {
 
   /** Of rows, with their keys, and of index rows. */
   takeBytes(count: number): void {
+    this.expectBytes(count)
     this.#bytes += count
-    if (this.#bytes <= limits.sqlChangedBytes) return
-    throw new SqlFailure('TOO_MANY_BYTES', [`${this.#bytes}`, `${limits.sqlChangedBytes}`])
+  }
+
+  /** Refuses what will take at least `count` bytes, before it is built. */
+  expectBytes(count: number): void {
+    const bytes = this.#bytes + count
+    if (bytes <= limits.sqlChangedBytes) return
+    throw new SqlFailure('TOO_MANY_BYTES', [`${bytes}`, `${limits.sqlChangedBytes}`])
   }
 
   /** Of rows that statements mean, whatever becomes of them. */
@@ -45,7 +79,7 @@ export class Budget {
     return limits.sqlFoundBytes - this.#found
   }
 
-  /** Of functions and operators (costs.ts). */
+  /** Of functions and operators (costs.ts), below the cluster version of the cost meter. */
   takeSteps(count: number): void {
     this.#steps += count
     if (this.#steps > limits.sqlSteps) throw new SqlFailure('TOO_MANY_STEPS', [`${limits.sqlSteps}`])

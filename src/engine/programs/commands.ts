@@ -47,6 +47,7 @@ const forgetRows = internalCommand(35, 'internal|forgetrows', {
   work: 'large',
   syntax: 'deletions:string',
   does: 'write',
+  isNeverRefused: true,
   level: SQL_LEVEL,
   summary: 'Forgets deleted rows.',
   execute: forgetDeletions,

@@ -10,7 +10,8 @@ import type { Assignment, Basis, Target, Template } from '../../sql/program/prog
 import { compileGuarded } from './guarded.ts'
 
 const KEPT = 2_000
-const KEPT_BYTES = 8 * 1024 * 1024
+/** Of the templates: their closures take some twenty times as much. */
+const KEPT_BYTES = 2 * 1024 * 1024
 
 /** Null: the column's default. */
 export interface CompiledAssignment {

@@ -6,7 +6,8 @@
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { Moment } from '../../sql/expression/expression.ts'
 import { checkTextLength } from '../../sql/schema/columns.ts'
-import type { Tuple } from '../../sql/types/value.ts'
+import { extentOf, type Tuple } from '../../sql/types/value.ts'
+import { COST } from './budget.ts'
 import type { CheckShape, TableShape } from './table-shape.ts'
 
 /** Throws SqlFailure when the row must not be stored. */
@@ -14,7 +15,13 @@ export function checkRow(row: Tuple, shape: TableShape, moment: Moment): void {
   for (const { id, name } of shape.required) {
     if (row.at(id) === null) throw new SqlFailure('NULL_VALUE', [name])
   }
-  for (const column of shape.bounded) checkTextLength(row.at(column.id), column)
+  for (const column of shape.bounded) {
+    const value = row.at(column.id)
+    // Only a text with more code units than the limit has its characters counted.
+    if (extentOf(value) > column.maxLength) moment.meter?.charge(COST.encodedByte * extentOf(value))
+    checkTextLength(value, column)
+  }
+  moment.meter?.charge(COST.column * shape.checks.length)
   for (const check of shape.checks) {
     if (!obeys(row, check, moment)) throw new SqlFailure('CHECK_VIOLATION', [shape.table.name, check.name])
   }

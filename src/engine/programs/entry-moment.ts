@@ -3,7 +3,9 @@
  */
 
 import { uniqueBytes } from '../../lib/unique-bytes.ts'
+import type { CostMeter } from '../../protocol/cost-meter.ts'
 import type { Moment } from '../../sql/expression/expression.ts'
+import { STEP_COST } from '../../sql/functions/costs.ts'
 import type { ProgramHead } from '../../sql/program/codec.ts'
 import type { Integer } from '../../sql/types/value.ts'
 import type { CommandContext } from '../context.ts'
@@ -12,6 +14,7 @@ import type { Budget } from './budget.ts'
 export class EntryMoment implements Moment {
   readonly #context: CommandContext
   readonly #budget: Budget
+  readonly meter: CostMeter
   readonly nowMicros: number
   readonly user: string
   /** Computed before: programs do not ask for it. */
@@ -20,6 +23,7 @@ export class EntryMoment implements Moment {
   constructor(context: CommandContext, { nowMs, user }: ProgramHead, budget: Budget) {
     this.#context = context
     this.#budget = budget
+    this.meter = context.meter
     this.nowMicros = (nowMs === 0 ? context.wallTime.toWall(context.stampMs) : nowMs) * 1000
     this.user = user
   }
@@ -34,6 +38,7 @@ export class EntryMoment implements Moment {
   }
 
   spend(steps: number): void {
-    this.#budget.takeSteps(steps)
+    if (this.#context.isMetered) this.meter.charge(STEP_COST * steps)
+    else this.#budget.takeSteps(steps)
   }
 }

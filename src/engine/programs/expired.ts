@@ -1,10 +1,11 @@
 /** Q15: rows of a stream whose time is over, and all that leads to them. */
 
 import type { ByteString } from '../../lib/bytes.ts'
+import type { CostMeter } from '../../protocol/cost-meter.ts'
+import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { TablePlaces } from '../../sql/rows/places.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
-import type { Tuple } from '../../sql/types/value.ts'
 import type { CommandContext } from '../context.ts'
 import { type IndexPlace, isHeld, placeIn } from './index-places.ts'
 import type { IndexShape, TableShape } from './table-shape.ts'
@@ -18,16 +19,16 @@ export interface ExpiredRow {
 
 /** Nobody is told of it. */
 export function removeExpired(
-  { rows, tables }: CommandContext,
+  { rows, tables, meter }: CommandContext,
   { table, indexes }: TableShape,
   places: TablePlaces,
   { key, seq, bytes }: ExpiredRow,
 ): void {
   const place = places.row(key)
   if (bytes !== null && indexes.length > 0) {
-    const row = new StoredRow().set(table, place, bytes)
+    const row = new StoredRow(meter).set(table, place, bytes)
     for (const index of indexes) {
-      const indexed = placeOf(places, index, row, key)
+      const indexed = placeOf(places, index, row, key, meter)
       // An index that was made since knows nothing of the row, and may have another one there.
       if (indexed !== null && (indexed.holder === null || isHeld(rows, indexed))) {
         rows.putIndex(indexed.key, null)
@@ -40,9 +41,18 @@ export function removeExpired(
 }
 
 /** Null: the row is too long for the index, and not in it. */
-function placeOf(places: TablePlaces, index: IndexShape, row: Tuple, key: ByteString): IndexPlace | null {
+function placeOf(
+  places: TablePlaces,
+  index: IndexShape,
+  row: StoredRow,
+  key: ByteString,
+  meter: CostMeter,
+): IndexPlace | null {
+  // Known without decoding: many indexes may name the same long column.
+  const bytes = index.definition.columns.reduce((sum, column) => sum + row.storedBytesOf(column), 0)
+  if (bytes > limits.sqlKeyBytes) return null
   try {
-    return placeIn(places, index, row, key)
+    return placeIn(places, index, row, key, meter)
   } catch (error) {
     if (error instanceof SqlFailure) return null
     throw error

@@ -143,7 +143,7 @@ function run(
   const { indexes, checks } = table.pending ?? table
   const found = keys.flatMap((key) => {
     const bytes = own.get(key)
-    return bytes === null ? [] : [{ key, row: new StoredRow().set(table, places.row(key), bytes) }]
+    return bytes === null ? [] : [{ key, row: new StoredRow(meter).set(table, places.row(key), bytes) }]
   })
   if (kind === 'fill') {
     const index = shape.indexes.find(({ definition }) => definition === indexes[place])

@@ -3,21 +3,20 @@
  * again and again as each reads the same log: it fails the statement, on all replicas alike.
  */
 
+import { CostLimitExceeded } from '../../protocol/cost-meter.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { compile } from '../../sql/expression/compile.ts'
 import type { Evaluate, Expression } from '../../sql/expression/expression.ts'
-import { callSteps } from '../../sql/functions/costs.ts'
 
 export function compileGuarded(expression: Expression): Evaluate {
   const evaluate = compile(expression)
   // What only looks something up cannot fail.
   if (expression.kind !== 'call') return evaluate
-  const steps = callSteps(expression)
   return (row, frame) => {
-    frame.moment.spend?.(steps)
     try {
       return evaluate(row, frame)
     } catch (error) {
+      if (error instanceof CostLimitExceeded) throw error
       // Texts of other errors differ between versions of Node.
       throw error instanceof SqlFailure ? error : new SqlFailure('INTERNAL')
     }

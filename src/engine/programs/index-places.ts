@@ -1,10 +1,12 @@
 /** Where the rows of a table stand in its indexes. */
 
 import { type ByteString, toByteString } from '../../lib/bytes.ts'
+import type { CostMeter } from '../../protocol/cost-meter.ts'
 import { encodeIndexColumns } from '../../sql/rows/keys.ts'
 import type { TablePlaces } from '../../sql/rows/places.ts'
-import type { Tuple, Value } from '../../sql/types/value.ts'
+import { extentOf, type Tuple, type Value } from '../../sql/types/value.ts'
 import type { Rows } from '../state/rows.ts'
+import { COST } from './budget.ts'
 import type { IndexShape } from './table-shape.ts'
 
 /** `holder`: the row's key where it has the place for itself, else null. */
@@ -15,17 +17,39 @@ export interface IndexPlace {
 }
 
 /** Throws SqlFailure when the row is too long for the index. */
-export function placeIn(places: TablePlaces, index: IndexShape, row: Tuple, key: ByteString): IndexPlace {
+export function placeIn(
+  places: TablePlaces,
+  index: IndexShape,
+  row: Tuple,
+  key: ByteString,
+  meter: CostMeter,
+): IndexPlace {
   const { id, columns, isUnique } = index.definition
-  const values = valuesOf(index.pending?.view(row) ?? row, columns)
+  const values = keyValuesOf(index.pending?.view(row) ?? row, columns, meter)
   const place = places.index(id) + encodeIndexColumns(index.types, values)
   if (isUnique && !values.includes(null)) return { index, key: place, holder: key }
   return { index, key: place + key, holder: null }
 }
 
-export function valuesOf(row: Tuple, columns: readonly number[]): Value[] {
-  return columns.map((column) => row.at(column))
+/** Reads the columns of a key, and charges for encoding them. */
+export function keyValuesOf(row: Tuple, columns: readonly number[], meter: CostMeter): Value[] {
+  const held = meter.heldBytes
+  const values = columns.map((column) => row.at(column))
+  let bytes = 0
+  let units = COST.key
+  for (const value of values) {
+    bytes += extentOf(value)
+    units += typeof value === 'object' && value !== null ? COST.keyObject : COST.keyColumn
+  }
+  meter.charge(units + COST.keyByte * bytes)
+  // A key is encoded before its length is checked.
+  meter.hold(ENCODING_BYTES * bytes)
+  meter.release(meter.heldBytes - held)
+  return values
 }
+
+/** The memory that encoding a key may take for each byte of its values. */
+const ENCODING_BYTES = 10
 
 /** Another row may stand there. */
 export function isShared({ index, holder }: IndexPlace): boolean {

@@ -34,7 +34,7 @@ export function insertRows(
 
 function makeRows(
   tables: ProgramTables,
-  { shape }: TableRows,
+  { shape, meter }: TableRows,
   { forms, source }: CompiledInsert,
   inputs: Inputs,
   frame: Frame,
@@ -49,7 +49,7 @@ function makeRows(
   }
   const found = tables.find(source, inputs, frame)
   const { shape: from, places } = tables.open(source.table, source.version)
-  const row = new StoredRow()
+  const row = new StoredRow(meter)
   const form = forms[0] as readonly CompiledAssignment[]
   return found.map(({ key, bytes }) =>
     NewRow.inserted(shape, form, row.set(from.table, places.row(key), bytes), frame),
@@ -115,18 +115,20 @@ class Upsert {
   }
 
   #update(key: ByteString, excluded: NewRow, assignments: readonly CompiledAssignment[]): void {
-    const { shape, places } = this.#rows
+    const { shape, places, meter } = this.#rows
     if (this.#taken.has(key)) throw new SqlFailure('SECOND_CHANGE')
     const bytes = this.#rows.get(key) as Buffer
-    const there = new StoredRow().set(shape.table, places.row(key), bytes)
+    const held = meter.heldBytes
+    const there = new StoredRow(meter).set(shape.table, places.row(key), bytes)
     const both = new ConflictingRows(there, excluded)
     const { condition } = this.#conflict
-    if (condition !== null && condition(both, this.#frame) !== true) return
+    if (condition !== null && condition(both, this.#frame) !== true)
+      return meter.release(meter.heldBytes - held)
     this.#taken.add(key)
     const after = NewRow.updated(shape, there, assignments, both, this.#frame)
-    if (isSame(there, after, assignments)) {
+    if (isSame(there, after, assignments, meter)) {
       this.#returned.push({ key, bytes })
-      return
+      return meter.release(meter.heldBytes - held)
     }
     checkRow(after, shape, this.#frame.moment)
     this.#put({ key, bytes }, after)

@@ -1,9 +1,12 @@
 /** A row as a statement makes it, before it is stored. */
 
+import type { CostMeter } from '../../protocol/cost-meter.ts'
 import type { Frame, Moment } from '../../sql/expression/expression.ts'
 import { DELETED_COLUMN } from '../../sql/schema/definition.ts'
 import { compareValues } from '../../sql/types/compare.ts'
-import type { Tuple, Value } from '../../sql/types/value.ts'
+import { extentOf, type Tuple, type Value } from '../../sql/types/value.ts'
+import type { CommandContext } from '../context.ts'
+import { type Budget, COST, OBJECT_BYTES } from './budget.ts'
 import type { CompiledAssignment } from './compiled.ts'
 import type { BoundExpression, TableShape } from './table-shape.ts'
 
@@ -24,7 +27,7 @@ export class NewRow implements Tuple {
     source: Tuple,
     frame: Frame,
   ): NewRow {
-    const values: Value[] = new Array(shape.size).fill(null)
+    const values = emptyValues(shape, frame.moment)
     let given = 0
     for (const { column, value } of assignments) {
       if (value === null) continue
@@ -44,7 +47,7 @@ export class NewRow implements Tuple {
     source: Tuple,
     frame: Frame,
   ): NewRow {
-    const values: Value[] = new Array(shape.size).fill(null)
+    const values = emptyValues(shape, frame.moment)
     for (const { id } of shape.columns) values[id] = before.at(id)
     const row = new NewRow(shape, values)
     for (const { column, value } of assignments) {
@@ -60,11 +63,10 @@ export class NewRow implements Tuple {
 
   #fill(assignments: readonly CompiledAssignment[], moment: Moment): void {
     const { columns, defaults } = this.#shape
+    const isGiven: boolean[] = new Array(this.#values.length)
+    for (const { column, value } of assignments) if (value !== null) isGiven[column] = true
     for (const { id } of columns) {
-      if (defaults[id] === null || assignments.some(({ column, value }) => column === id && value !== null)) {
-        continue
-      }
-      this.#values[id] = this.#defaultOf(id, moment)
+      if (defaults[id] !== null && isGiven[id] !== true) this.#values[id] = this.#defaultOf(id, moment)
     }
   }
 
@@ -74,12 +76,52 @@ export class NewRow implements Tuple {
   }
 }
 
+function emptyValues({ size }: TableShape, { meter }: Moment): Value[] {
+  meter?.charge(COST.column * size)
+  meter?.hold(OBJECT_BYTES + 8 * size)
+  return new Array(size).fill(null)
+}
+
 /** Whether assignments leave a row as it is: it is not changed then. */
-export function isSame(before: Tuple, after: Tuple, assignments: readonly CompiledAssignment[]): boolean {
-  return assignments.every(({ column }) => isEqual(before.at(column), after.at(column)))
+export function isSame(
+  before: Tuple,
+  after: Tuple,
+  assignments: readonly CompiledAssignment[],
+  meter: CostMeter,
+): boolean {
+  return assignments.every(({ column }) => {
+    const held = meter.heldBytes
+    const [old, value] = [before.at(column), after.at(column)]
+    meter.release(meter.heldBytes - held)
+    meter.charge(COST.column + COST.comparedByte * Math.min(extentOf(old), extentOf(value)))
+    return isEqual(old, value)
+  })
 }
 
 function isEqual(a: Value, b: Value): boolean {
   if (a === b) return true
   return a !== null && b !== null && compareValues(a, b) === 0
 }
+
+/** The columns of `row` for encodeRow(). Each is charged first, and a row that is too large is refused unfinished. */
+export function chargedColumns(
+  row: Tuple,
+  { meter, isMetered }: CommandContext,
+  budget: Budget,
+): (column: number) => Value {
+  let bytes = 0
+  return (column) => {
+    const value = row.at(column)
+    const extent = extentOf(value)
+    const isObject = typeof value === 'object' && value !== null
+    meter.charge((isObject ? COST.encodedObject : COST.encodedColumn) + COST.encodedByte * extent)
+    if (extent > LONG_VALUE && isMetered) {
+      bytes += typeof value === 'string' ? Buffer.byteLength(value) : extent
+      budget.expectBytes(bytes)
+    }
+    return value
+  }
+}
+
+/** A row of shorter values is small enough to be built before it is counted. */
+const LONG_VALUE = 1_024

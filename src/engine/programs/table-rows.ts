@@ -5,6 +5,7 @@
 
 import { must } from '../../lib/assert.ts'
 import { type ByteString, fromByteString, toByteString } from '../../lib/bytes.ts'
+import type { CostMeter } from '../../protocol/cost-meter.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { mapRows } from '../../sql/errors/rows.ts'
 import { encodeChange, encodeDeletion, readDeletion } from '../../sql/rows/changes.ts'
@@ -17,9 +18,10 @@ import type { Tuple } from '../../sql/types/value.ts'
 import type { CommandContext } from '../context.ts'
 import { noteDue, removalMs, retentionMs } from '../owners/due.ts'
 import { countChanges } from '../tables/cold/owner-records.ts'
-import type { Budget } from './budget.ts'
+import { type Budget, COST, OBJECT_BYTES } from './budget.ts'
 import { removeExpired } from './expired.ts'
-import { type IndexPlace, isHeld, isShared, placeIn, valuesOf } from './index-places.ts'
+import { type IndexPlace, isHeld, isShared, keyValuesOf, placeIn } from './index-places.ts'
+import { chargedColumns } from './new-row.ts'
 import type { ReturnedRow } from './returned-rows.ts'
 import { FIRST_ROWS, sampleOf } from './sample.ts'
 import type { IndexShape, TableShape } from './table-shape.ts'
@@ -59,7 +61,8 @@ export class TableRows {
   readonly shape: TableShape
   readonly places: TablePlaces
   readonly #id: number
-  readonly #before = new StoredRow()
+  readonly meter: CostMeter
+  readonly #before: StoredRow
   readonly #budget: Budget
   /** Somebody wants to hear of its rows. */
   readonly #isWatched: boolean
@@ -68,6 +71,8 @@ export class TableRows {
 
   constructor(context: CommandContext, shape: TableShape, places: TablePlaces, budget: Budget) {
     this.#context = context
+    this.meter = context.meter
+    this.#before = new StoredRow(context.meter)
     this.#isWatched = context.effects.rowTables.has(shape.table.id)
     this.#expiredSeq = context.tables.expiredSeq(shape.table, context.stampMs)
     this.shape = shape
@@ -129,7 +134,9 @@ export class TableRows {
     const { rows } = this.#context
     const unique = this.shape.indexes.filter(({ definition }) => definition.isUnique)
     const places = inserted.flatMap((row) =>
-      unique.map((index) => this.#placeIn(index, row, '?')).filter(({ holder }) => holder !== null),
+      unique
+        .map((index) => this.#held(this.#placeIn(index, row, '?')))
+        .filter(({ holder }) => holder !== null),
     )
     const keys = this.shape.hasKey ? mapRows(inserted, (row) => this.keyOf(row)) : []
     rows.need([...places.map(({ key }) => key), ...keys.map((key) => this.places.deleted(key))])
@@ -141,7 +148,7 @@ export class TableRows {
   /** The primary key of a row. Throws SqlFailure. */
   keyOf(row: Tuple): ByteString {
     const { table, keyTypes } = this.shape
-    return encodeKey(keyTypes, valuesOf(row, table.primaryKey))
+    return encodeKey(keyTypes, keyValuesOf(row, table.primaryKey, this.meter))
   }
 
   /** The key of the row that has what `row` wants to have for itself; null when none does. */
@@ -158,6 +165,7 @@ export class TableRows {
    */
   change(changes: readonly RowChange[]): readonly ChangedRow[] {
     this.#budget.takeRows(changes.length)
+    this.meter.charge(COST.changedRow * changes.length)
     const steps = mapRows(changes, (change) => this.#stepOf(change))
     if (this.#expiredSeq > 0) this.#clear(steps)
     this.#need(steps)
@@ -228,8 +236,8 @@ export class TableRows {
       const from = before === null || row === null ? null : this.#placeIn(index, row, before.key)
       const to = after === null ? null : this.#placeIn(index, after, key)
       if (from !== null && from.key === to?.key && from.holder === to.holder) continue
-      if (from !== null) left.push(from)
-      if (to !== null) entered.push(to)
+      if (from !== null) left.push(this.#held(from))
+      if (to !== null) entered.push(this.#held(to))
     }
     return { before, after, key, seq, left, entered }
   }
@@ -243,7 +251,12 @@ export class TableRows {
   }
 
   #placeIn(index: IndexShape, row: Tuple, key: ByteString): IndexPlace {
-    return placeIn(this.places, index, row, key)
+    return placeIn(this.places, index, row, key, this.meter)
+  }
+
+  #held(place: IndexPlace): IndexPlace {
+    this.meter.hold(OBJECT_BYTES + place.key.length)
+    return place
   }
 
   #need(steps: readonly Step[]): void {
@@ -310,7 +323,7 @@ export class TableRows {
     const stays = before?.key === key
     const seq = given || tables.takeSeq(stampMs)
     const born = stays && before !== null ? bornOf(before.bytes) : this.#bornOf(key, after, seq)
-    const bytes = encodeRow(this.shape.table, (column) => after.at(column), seq, born)
+    const bytes = encodeRow(this.shape.table, chargedColumns(after, this.#context, this.#budget), seq, born)
     this.#budget.takeBytes(key.length + bytes.length)
     rows.put(this.places.row(key), bytes)
     rows.putIndex(this.places.change(seq), encodeChange(false, key))

@@ -18,7 +18,7 @@ import { isOwned } from '../../sql/schema/definition.ts'
 import { accountKey, accountOf, isLiving } from '../accounts/account.ts'
 import type { CommandContext } from '../context.ts'
 import { CommandAborted } from '../state/abort.ts'
-import type { Budget } from './budget.ts'
+import { type Budget, COST, OBJECT_BYTES } from './budget.ts'
 import type { CompiledTarget } from './compiled.ts'
 import { floorOf } from './forget.ts'
 import type { ReturnedRow } from './returned-rows.ts'
@@ -49,6 +49,7 @@ export class ProgramTables {
     const table = tables.catalogue.tableById(id)
     if (table === null || table.version !== version) throw new CommandAborted(PLAN_AGAIN)
     if (isOwned(table)) checkOwner(this.#context, this.#owner)
+    this.#context.meter.charge(COST.tableColumn * table.columns.length)
     const rows = new TableRows(
       this.#context,
       shapeOf(table),
@@ -78,17 +79,24 @@ export class ProgramTables {
     const rows = this.open(target.table, target.version)
     // Many statements of a transaction may each mean many rows.
     this.#context.work.rows(keys.length)
+    const { meter } = rows
+    meter.charge(COST.foundRow * keys.length)
+    meter.hold(OBJECT_BYTES * keys.length)
     rows.needSome(keys)
-    const row = new StoredRow()
+    const row = new StoredRow(meter)
     const matches = (key: ByteString, bytes: Buffer): boolean => {
       if (target.condition === null) return true
-      return target.condition(row.set(rows.shape.table, rows.places.row(key), bytes), frame) === true
+      const held = meter.heldBytes
+      const result = target.condition(row.set(rows.shape.table, rows.places.row(key), bytes), frame)
+      meter.release(meter.heldBytes - held)
+      return result === true
     }
     const isMeant = (key: ByteString, bytes: Buffer): boolean =>
       found === null ? matches(key, bytes) : seqOf(bytes) <= found.seq
     const met = take(rows, keys, isMeant)
     const changed = found === null ? [] : this.#changedSince(rows, found)
     if (changed.length === 0) return met
+    meter.charge(COST.foundRow * changed.length)
     rows.needSome(changed)
     return [...met, ...take(rows, changed, matches)].sort((a, b) => (a.key < b.key ? -1 : 1))
   }

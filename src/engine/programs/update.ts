@@ -14,19 +14,24 @@ export function updateRows(
   assignments: readonly CompiledAssignment[],
   frame: Frame,
 ): Effect {
-  const row = new StoredRow()
+  const { meter } = rows
+  const row = new StoredRow(meter)
   const { table } = rows.shape
   const changes: RowChange[] = []
   /** The indexes in `found` of the rows that change. */
   const positions: number[] = []
-  found.forEach((before, position) => {
+  for (const [position, before] of found.entries()) {
+    const held = meter.heldBytes
     row.set(table, rows.places.row(before.key), before.bytes)
     const after = NewRow.updated(rows.shape, row, assignments, row, frame)
-    if (isSame(row, after, assignments)) return
+    if (isSame(row, after, assignments, meter)) {
+      meter.release(meter.heldBytes - held)
+      continue
+    }
     checkRow(after, rows.shape, frame.moment)
     changes.push({ before, after })
     positions.push(position)
-  })
+  }
   const changed = rows.change(changes)
   const returned = [...found]
   changed.forEach((one, i) => {

@@ -10,7 +10,7 @@ import { sizeOfValue } from '../types/codec.ts'
 import { printValue } from '../types/print.ts'
 import type { SqlType } from '../types/sql-type.ts'
 import type { Tuple, Value } from '../types/value.ts'
-import { compilePlaced } from './compile.ts'
+import { compileOutput } from './compile.ts'
 import type { Evaluate, Expression, Frame } from './expression.ts'
 
 /** An accumulator and its collector. */
@@ -32,7 +32,7 @@ interface Compiled {
 /** Compiles once; then one call makes the accumulator of each group. */
 export function accumulators(
   aggregate: Aggregate,
-  compile: (expression: Expression) => Evaluate = compilePlaced,
+  compile: (expression: Expression) => Evaluate = compileOutput,
 ): () => Accumulator {
   const { args, filter, order, isDistinct } = aggregate
   const [first, second] = args

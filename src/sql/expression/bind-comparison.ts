@@ -146,6 +146,8 @@ export function bindQuantified(
   return joined(quantifier === 'any' ? FUNCTION.or : FUNCTION.and, conditions)
 }
 
+const LIST_CHARACTER_COST = 100
+
 /** Of ARRAY[…], or of a text that is a list: [1, 2] or {1,2}. Null for anything else. */
 function itemsOf(binder: Binder, list: ExpressionSyntax): Expression[] | null {
   if (list.kind === 'array') return list.items.map((item) => binder.bind(item))
@@ -153,6 +155,7 @@ function itemsOf(binder: Binder, list: ExpressionSyntax): Expression[] | null {
   if (bound.kind !== 'value' || bound.type.kind !== 'unknown') return null
   const text = assume(binder.scope.inputs, bound.index)
   if (typeof text !== 'string') return null
+  binder.scope.inputs.meter.charge(LIST_CHARACTER_COST * text.length)
   const items = listOf(text)
   binder.countListed(items.length, list.at)
   return items.map((value) => ({ kind: 'constant', type: UNKNOWN, value }))

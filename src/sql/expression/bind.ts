@@ -21,6 +21,7 @@ import {
 import { callNumber, callOperator, compared, unified } from './call.ts'
 import { BOOLEAN, coerce, condition, TEXT } from './coerce.ts'
 import type { Expression } from './expression.ts'
+import { chargeNodes, nodesOf } from './plan-size.ts'
 import { refusalOf } from './refusals.ts'
 import type { Scope } from './scope.ts'
 
@@ -121,7 +122,9 @@ export class Binder {
 
   /** `expression`, to stand in the result once more. */
   copy(expression: Expression, at: number): Expression {
-    this.#copies += nodesOf(expression)
+    const nodes = nodesOf(expression)
+    this.#copies += nodes
+    chargeNodes(this.scope.inputs, nodes)
     if (this.#copies <= limits.sqlExpressionCopies) return expression
     throw new SqlFailure('EXPRESSION_TOO_LARGE', [`${limits.sqlExpressionCopies}`], at)
   }
@@ -131,6 +134,7 @@ export class Binder {
     if (this.#listed > limits.sqlParameters) {
       throw new SqlFailure('LIST_TOO_LONG', [`${limits.sqlParameters}`], at)
     }
+    chargeNodes(this.scope.inputs, count)
   }
 
   #all(list: readonly ExpressionSyntax[]): Expression[] {
@@ -263,14 +267,4 @@ export class Binder {
     if (value === null) throw new SqlFailure('INVALID_TEXT', ['INTERVAL', text], at)
     return { kind: 'constant', type: { kind: 'interval' }, value }
   }
-}
-
-function nodesOf(expression: Expression): number {
-  if (expression.kind !== 'call') return 1
-  let count = 1
-  for (const arg of expression.args) {
-    count += nodesOf(arg)
-    if (count > limits.sqlExpressionCopies) break
-  }
-  return count
 }

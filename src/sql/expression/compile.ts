@@ -2,10 +2,19 @@
 
 import { must } from '../../lib/assert.ts'
 import { SqlFailure } from '../errors/failure.ts'
-import { checkLength } from '../functions/characters.ts'
-import { checkGiven, lengthSteps } from '../functions/costs.ts'
+import { checkLength, detachedText } from '../functions/characters.ts'
+import {
+  callSteps,
+  callSurcharge,
+  checkGiven,
+  lengthSteps,
+  lengthSurcharge,
+  outputCost,
+} from '../functions/costs.ts'
 import { FUNCTION } from '../functions/numbers.ts'
 import { functionOf } from '../functions/table.ts'
+import { kept } from '../run/kept-values.ts'
+import { sizeOfValue } from '../types/codec.ts'
 import { LONG_KINDS } from '../types/sql-type.ts'
 import type { Tuple, Value } from '../types/value.ts'
 import { isWithin } from './coerce.ts'
@@ -14,8 +23,17 @@ import type { CallExpression, Evaluate, Expression, Frame } from './expression.t
 /** Puts something around the closure of each call. */
 type Around = (evaluate: Evaluate, call: CallExpression) => Evaluate
 
+/** A long result that was read or computed stays held in the cost meter until the caller releases it. */
 export function compile(expression: Expression): Evaluate {
-  return compileAround(expression, null)
+  const evaluate = compileAround(expression, null)
+  if (expression.kind !== 'call') return evaluate
+  const steps = callSteps(expression)
+  const surcharge = callSurcharge(expression)
+  return (row, frame) => {
+    frame.moment.spend?.(steps)
+    if (surcharge > 0) frame.moment.meter?.charge(surcharge)
+    return evaluate(row, frame)
+  }
 }
 
 function compileAround(expression: Expression, around: Around | null): Evaluate {
@@ -46,31 +64,85 @@ function compileCall(call: CallExpression, around: Around | null): Evaluate {
   }
   const given = args.map((arg, at) => {
     const { kind } = must(call.args[at], 'argument').type
-    return LONG_KINDS.has(kind) ? charged(arg, call.function, lengthSteps(call.function, kind)) : arg
+    return LONG_KINDS.has(kind) ? charged(arg, call, at) : arg
   })
   const evaluate = functionOf(call.function).compile(call, given)
-  return LONG_KINDS.has(call.type.kind) ? bounded(evaluate) : evaluate
+  if (LONG_KINDS.has(call.type.kind)) return withLongResult(evaluate)
+  return call.args.some(({ type }) => LONG_KINDS.has(type.kind)) ? withShortResult(evaluate) : evaluate
 }
 
-/** What function `number` is given, and goes through afterwards. */
-function charged(evaluate: Evaluate, number: number, steps: number): Evaluate {
+/** Charges for what `call` is about to do with its long argument `at`. */
+function charged(evaluate: Evaluate, call: CallExpression, at: number): Evaluate {
+  const number = call.function
+  const steps = lengthSteps(number, must(call.args[at], 'argument').type.kind)
+  const extra = lengthSurcharge(call, at)
   return (row, frame) => {
     const value = evaluate(row, frame)
     if (value === null) return null
     const { length } = value as string | Buffer | Float32Array
     checkGiven(length, number)
     frame.moment.spend?.(length * steps)
+    if (extra !== null) {
+      frame.moment.meter?.charge(length * extra.cost)
+      frame.moment.meter?.hold(length * extra.bytes)
+    }
     return value
   }
 }
 
-function bounded(evaluate: Evaluate): Evaluate {
+/** Releases what the arguments held. */
+function withShortResult(evaluate: Evaluate): Evaluate {
   return (row, frame) => {
+    const { meter } = frame.moment
+    const held = meter?.heldBytes ?? 0
     const value = evaluate(row, frame)
+    meter?.release(meter.heldBytes - held)
+    return value
+  }
+}
+
+/** Limits the length of the result, and holds it in place of the arguments. */
+function withLongResult(evaluate: Evaluate): Evaluate {
+  return (row, frame) => {
+    const { meter } = frame.moment
+    const held = meter?.heldBytes ?? 0
+    const value = evaluate(row, frame)
+    const argumentBytes = (meter?.heldBytes ?? 0) - held
+    meter?.release(argumentBytes)
     if (value === null) return null
     const { length } = value as string | Buffer | Float32Array
     checkLength(length)
     frame.moment.spend?.(length)
+    const bytes = sizeOfValue(value)
+    meter?.hold(bytes)
+    return argumentBytes > bytes + SHARED_BYTES ? detached(value) : value
+  }
+}
+
+/** A result may keep this much more memory alive than it is charged for. */
+const SHARED_BYTES = 256
+
+/** A copy: a substring or subarray keeps all of the value that it was cut from in memory. */
+function detached(value: Value): Value {
+  return typeof value === 'string' ? detachedText(value) : kept(value)
+}
+
+/**
+ * For a value that its caller copies, prints or keeps: it is charged and held even if it is a parameter or a constant,
+ * which a statement can repeat many times at no cost.
+ */
+export function compileOutput(expression: Expression): Evaluate {
+  const evaluate = compilePlaced(expression)
+  const { kind } = expression.type
+  if (!LONG_KINDS.has(kind) && kind !== 'unknown') return evaluate
+  return (row, frame) => {
+    const { meter } = frame.moment
+    const held = meter?.heldBytes ?? 0
+    const value = evaluate(row, frame)
+    if (value === null || meter === undefined) return value
+    const { length } = value as string | Buffer | Float32Array
+    meter.charge(length * outputCost(kind))
+    if (meter.heldBytes === held) meter.hold(kind === 'embedding' ? 4 * length : length)
     return value
   }
 }
@@ -113,6 +185,8 @@ const watched: Around =
 
 /** The value of an expression without columns. */
 export function evaluateOnce(expression: Expression, frame: Frame): Value {
-  if (expression.kind === 'value') return frame.values[expression.index] as Value
-  return compilePlaced(expression)(NO_ROW, frame)
+  if (expression.kind !== 'value') return compileOutput(expression)(NO_ROW, frame)
+  const value = frame.values[expression.index] as Value
+  if (typeof value === 'string') frame.moment.meter?.hold(value.length)
+  return value
 }

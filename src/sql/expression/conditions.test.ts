@@ -58,7 +58,7 @@ test('expressions are the same when their values are', () => {
   const { expression, inputs } = boundExpression('a % 2 = a % 2', [], scope)
   const comparison = comparisonOf(expression)
   assert.ok(comparison !== null && comparison.right[0] !== undefined)
-  assert.ok(isSameExpression(comparison.left, comparison.right[0], inputs.values))
+  assert.ok(isSameExpression(comparison.left, comparison.right[0], inputs))
   assert.ok(!isSameExpression(comparison.left, comparison.right[0]))
 })
 

@@ -2,9 +2,10 @@
 
 import { FUNCTION } from '../functions/numbers.ts'
 import { compareValues } from '../types/compare.ts'
-import type { Value } from '../types/value.ts'
+import { extentOf, type Value } from '../types/value.ts'
 import { isSameType } from './coerce.ts'
 import type { Expression } from './expression.ts'
+import type { Inputs } from './inputs.ts'
 
 export type ComparisonOperator = '=' | '<>' | '<' | '<=' | '>' | '>=' | 'in' | 'is null'
 
@@ -39,15 +40,23 @@ export function comparisonOf(condition: Expression): Comparison | null {
   return operator === undefined || left === undefined ? null : { operator, left, right }
 }
 
-/** `values` are those of this execution: the 2 of SELECT x % 2 is the 2 of GROUP BY x % 2. */
-export function isSameExpression(a: Expression, b: Expression, values: readonly Value[] = []): boolean {
+/** Units of the cost meter for comparing two nodes: planners compare each entry of a list with each of another. */
+const COMPARISON_COST = 40
+
+/** With the `values` of this execution, the 2 of SELECT x % 2 is the 2 of GROUP BY x % 2. */
+export function isSameExpression(a: Expression, b: Expression, inputs: Partial<Inputs> = {}): boolean {
+  const { values, meter } = inputs
+  meter?.charge(COMPARISON_COST)
   if (a === b) return true
   if (a.kind !== b.kind || !isSameType(a.type, b.type)) return false
   switch (a.kind) {
     case 'value':
-      return b.kind === 'value' && (a.index === b.index || isSameValue(values[a.index], values[b.index]))
+      return (
+        b.kind === 'value' &&
+        (a.index === b.index || isSameValue(values?.[a.index], values?.[b.index], inputs))
+      )
     case 'constant':
-      return b.kind === 'constant' && isSameValue(a.value, b.value)
+      return b.kind === 'constant' && isSameValue(a.value, b.value, inputs)
     case 'column':
       return b.kind === 'column' && a.column === b.column
     case 'call':
@@ -55,13 +64,14 @@ export function isSameExpression(a: Expression, b: Expression, values: readonly 
         b.kind === 'call' &&
         a.function === b.function &&
         a.args.length === b.args.length &&
-        a.args.every((arg, at) => isSameExpression(arg, b.args[at] as Expression, values))
+        a.args.every((arg, at) => isSameExpression(arg, b.args[at] as Expression, inputs))
       )
   }
 }
 
 /** Both are of one type. */
-function isSameValue(a: Value | undefined, b: Value | undefined): boolean {
+function isSameValue(a: Value | undefined, b: Value | undefined, { meter }: Partial<Inputs>): boolean {
   if (a === undefined || b === undefined) return false
+  meter?.charge(COMPARISON_COST + Math.min(extentOf(a), extentOf(b)))
   return a === b || (a !== null && b !== null && compareValues(a, b) === 0)
 }

@@ -2,6 +2,7 @@
 
 import { JsonNumber } from '../../lib/exact-json.ts'
 import { isByteValue } from '../../lib/well-formed.ts'
+import type { CostMeter } from '../../protocol/cost-meter.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import type { Literal } from '../text/query-syntax.ts'
 import { readDecimal } from '../types/decimal.ts'
@@ -10,6 +11,7 @@ import { integerOf } from '../types/integer.ts'
 import type { SqlType } from '../types/sql-type.ts'
 import type { Decimal, Value } from '../types/value.ts'
 import { BOOLEAN, type DecimalType, isSameType, UNKNOWN } from './coerce.ts'
+import { QueryMeter } from './query-meter.ts'
 
 export interface Inputs {
   readonly types: readonly SqlType[]
@@ -20,6 +22,8 @@ export interface Inputs {
   readonly assumptions: Assumption[]
   /** Where names without one are looked for: a plan holds for it alone. Undefined where nobody may ask. */
   readonly namespace?: string
+  /** Is charged for planning where that can take more than the length of the text suggests. */
+  readonly meter: CostMeter
 }
 
 interface Assumption {
@@ -53,13 +57,18 @@ const BIGINT_MAX = 2n ** 63n - 1n
 const DECIMAL_MAX = 1e38
 const DECIMAL_MIN = 1e-20
 
-export function inputsOf(literals: readonly Literal[], parameters: readonly Parameter[]): Inputs {
+export function inputsOf(
+  literals: readonly Literal[],
+  parameters: readonly Parameter[],
+  meter: CostMeter = new QueryMeter(),
+): Inputs {
   const all = [...literals.map(literalInput), ...parameters.map(parameterInput)]
   return {
     types: all.map(({ type }) => type),
     values: all.map(({ value }) => value),
     literals: literals.length,
     assumptions: [],
+    meter,
   }
 }
 

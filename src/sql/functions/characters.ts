@@ -48,6 +48,11 @@ export function textOfUnits(length: number, unitAt: (at: number) => number): str
   return bytes.toString('utf16le')
 }
 
+/** A copy that does not keep alive the longer string that `text` may be a slice of: V8 flattens what it slices. */
+export function detachedText(text: string): string {
+  return ` ${text}`.slice(1)
+}
+
 /** Where a part begins that is found first from some place on; -1 when there is none. */
 export type Find = (text: string, from: number) => number
 

@@ -1,7 +1,7 @@
 /** =, <, IN and their like. Both sides have types whose values compare as they are. */
 
 import { must } from '../../lib/assert.ts'
-import type { CallExpression, Evaluate, Expression } from '../expression/expression.ts'
+import type { CallExpression, Evaluate, Expression, Frame } from '../expression/expression.ts'
 import { compareTexts, compareValues } from '../types/compare.ts'
 import { LONG_KINDS, type SqlType, type TypeKind } from '../types/sql-type.ts'
 import type { Value } from '../types/value.ts'
@@ -92,22 +92,26 @@ function comparison(operator: Operator): Compile {
   }
 }
 
+/** Compiled statements are cached, so their closures keep no longer text. */
+const KEPT_LENGTH = 512
+
 /** Rows of tables compare a text as it lies there, which takes a third of reading it. */
 function isText(column: number, index: number): Evaluate {
   let text = ''
   let encoded = Buffer.alloc(0)
   return (row, frame) => {
-    const wanted = frame.values[index] as Value
+    const wanted = frame.values[index] as string | null
     if (wanted === null) return null
     if (row.hasText === undefined) {
       const found = row.at(column)
       return found === null ? null : found === wanted
     }
+    frame.moment.spend?.(wanted.length)
+    if (wanted.length > KEPT_LENGTH) return row.hasText(column, wanted, Buffer.from(wanted))
     if (wanted !== text) {
-      text = wanted as string
+      text = wanted
       encoded = Buffer.from(text)
     }
-    frame.moment.spend?.(text.length)
     return row.hasText(column, text, encoded)
   }
 }
@@ -156,19 +160,36 @@ const isIn: Compile = (call, args) => {
   }
 }
 
-/** The set is made once for the values of an execution, which are never changed. */
+/** V8 hashes longer strings by their length alone, so a Set of them takes quadratic time to build. */
+const HASHED_LENGTH = 16_383
+
+function isUnhashed(value: Value): value is string {
+  return typeof value === 'string' && value.length > HASHED_LENGTH
+}
+
+/** The set is made once for the values of an execution, which are never changed, and lives as long as they do. */
 function isInValues(operand: Evaluate, indexes: readonly number[]): Evaluate {
-  let values: readonly Value[] | null = null
-  let known = new Set<Value>()
+  const lists = new WeakMap<readonly Value[], { readonly set: Set<Value>; readonly long: string[] }>()
   return (row, frame) => {
     const value = operand(row, frame)
     if (value === null) return null
-    if (frame.values !== values) {
-      values = frame.values
-      known = new Set(indexes.map((index) => frame.values[index] as Value))
+    let list = lists.get(frame.values)
+    if (list === undefined) {
+      const all = indexes.map((index) => frame.values[index] as Value)
+      list = { set: new Set(all.filter((one) => !isUnhashed(one))), long: all.filter(isUnhashed) }
+      lists.set(frame.values, list)
     }
-    return known.has(value) || (known.has(null) ? null : false)
+    const { set, long } = list
+    const isFound = isUnhashed(value) ? isAmong(value, long, frame) : set.has(value)
+    return isFound || (set.has(null) ? null : false)
   }
+}
+
+function isAmong(text: string, others: readonly string[], { moment }: Frame): boolean {
+  return others.some((other) => {
+    moment.meter?.charge(other.length === text.length ? text.length >> 3 : 10)
+    return other === text
+  })
 }
 
 /** GREATEST and LEAST leave out NULLs. */

@@ -1,10 +1,14 @@
-/** Q8: what costs more for its type or length is charged more. */
+/** Q8: functions are charged for the time and memory that they take. */
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { SeededRandom } from '../../lib/random.ts'
+import { limits } from '../../protocol/limits.ts'
 import { boundExpression, fixedMoment } from '../../testing/sql/expressions.ts'
+import { measureCall, type WorstCall, WorstCalls } from '../../testing/sql/worst-calls.ts'
 import { compile } from '../expression/compile.ts'
-import { callSteps } from './costs.ts'
+import { callSteps, characterSteps } from './costs.ts'
+import { allFunctions } from './table.ts'
 
 function spent(text: string): number {
   const { expression, inputs } = boundExpression(text)
@@ -32,4 +36,65 @@ test('Q8: each value of a list is charged by what comparing it takes', () => {
   }
   assert.ok(steps('1.5') > steps('1'))
   assert.ok(steps("INTERVAL '1 day'") > steps('1.5'))
+})
+
+const LENGTH = 8_000
+/** Charges are 1 to 2 times the CPU time on the reference machine. A function that forgot one is far beyond this. */
+const TOLERANCE = 5
+/** What one call may keep in memory beyond what it holds in the meter, with the longest arguments that it takes. */
+const UNCHARGED_BYTES = 128 * 2 ** 20
+
+/** How much slower than the reference machine this one is right now. */
+function slowness() {
+  const before = process.cpuUsage()
+  const numbers = new Set()
+  for (let i = 0; i < 20_000; i++) numbers.add(`${i}.`.toUpperCase())
+  const { user, system } = process.cpuUsage(before)
+  return Math.max(1, (user + system) / 4_000)
+}
+
+/** Compilation, garbage collection and other processes only add to a measurement, so the best of many counts. */
+function everHolds(holds: (attempt: number) => boolean) {
+  return Array.from({ length: 12 }).some((_none, attempt) => holds(attempt))
+}
+
+function takesTooLong(call: WorstCall) {
+  return !everHolds((attempt) => {
+    const { cpuNs, charged } = measureCall(call, LENGTH, attempt === 0 ? 50_000 : 500_000 * attempt)
+    return cpuNs < TOLERANCE * charged * (attempt < 4 ? 1 : slowness())
+  })
+}
+
+/** Short-lived garbage is harmless, so a call that allocates much is repeated at a length that shows what survives. */
+function keepsTooMuch(calls: readonly WorstCall[], longest: number) {
+  const excess = calls.map((call) => {
+    const { allocatedBytes, heldBytes } = measureCall(call, LENGTH, 1)
+    return ((allocatedBytes - heldBytes) * longest) / LENGTH
+  })
+  const most = Math.max(...excess)
+  if (most < UNCHARGED_BYTES) return []
+  const call = calls[excess.indexOf(most)] as WorstCall
+  const length = Math.min(longest, 1_000_000)
+  const fits = everHolds(() => {
+    const { survivedBytes, heldBytes } = measureCall(call, length, 1)
+    return ((survivedBytes - heldBytes) * longest) / length < UNCHARGED_BYTES
+  })
+  return fits ? [] : [call]
+}
+
+test('Q8: no function of the table takes much more time or memory than it is charged for', () => {
+  const worst = new WorstCalls(new SeededRandom(1))
+  const faults = allFunctions.flatMap((callee) => {
+    const calls = [...worst.of(callee)]
+    if (calls.length === 0) return [`no call of ${callee.name} could be built`]
+    const longest = Math.min(
+      limits.sqlTextLength,
+      Math.floor(limits.sqlCallSteps / characterSteps(callee.number)),
+    )
+    return [
+      ...calls.filter(takesTooLong).map(({ name }) => `time: ${name}`),
+      ...keepsTooMuch(calls, longest).map(({ name }) => `memory: ${name}`),
+    ]
+  })
+  assert.deepEqual(faults, [])
 })

@@ -1,17 +1,23 @@
 /**
- * Q8: what functions cost, in steps of about a nanosecond. Replicas execute programs while nothing else is applied, and
- * must agree on what is too much: so it is counted, and never timed. The figures are measured on the slowest arguments.
- * What programs in the log do rests on them: once released, they change with the engine level only.
+ * Q8: what functions cost. Replicas must agree on what is too much, so work is counted and never timed.
+ *
+ * The base cost is in steps. Below cluster version 10 a write has `limits.sqlSteps` of them. From then on the cost meter
+ * is charged STEP_COST for each, plus surcharges for the calls that take longer than that. The figures are measured on
+ * the slowest arguments (costs.test.ts). Entries in the log depend on them: they change only with a new cluster version.
  */
 
 import { must } from '../../lib/assert.ts'
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../errors/failure.ts'
-import type { Expression } from '../expression/expression.ts'
-import type { TypeKind } from '../types/sql-type.ts'
+import type { CallExpression, Expression } from '../expression/expression.ts'
+import { LONG_KINDS, type TypeKind } from '../types/sql-type.ts'
 import { isLookup } from './comparison.ts'
+import { isWhole } from './function.ts'
 import { FUNCTION } from './numbers.ts'
 import { functionOf } from './table.ts'
+
+/** Units of the cost meter for one step. */
+export const STEP_COST = 2
 
 /** Of most functions and operators, casts between types that are kept alike included. */
 const CALL = 120
@@ -108,4 +114,80 @@ export function checkGiven(length: number, number: number): void {
   const most = Math.floor(limits.sqlCallSteps / characterSteps(number))
   if (length <= most) return
   throw new SqlFailure('TEXT_TOO_LONG_FOR', [functionOf(number).name.toUpperCase(), `${most}`, `${length}`])
+}
+
+/** Units of the cost meter for each call, beyond its steps. */
+const CALL_SURCHARGES = byNumber({ 10000: [221, 348], 25000: [FUNCTION.tryCast], 60000: [269] })
+
+/** Units of the cost meter for each character of an argument, beyond its steps. */
+const CHARACTER_SURCHARGES = byNumber({
+  20: [135, 136, 137, 311, 312, 313],
+  30: [290, 291, 292, 293, 301, 302, 303, 304, 305, 306, 307, 308, 309, 310, 314],
+  100: [265],
+  250: [297, 298],
+})
+
+/** Functions that take the steps of a JSON path as arguments of any type. */
+const JSON_READERS: readonly number[] = [302, 303, 304, 305, 306, 307, 308, 309, 310]
+/** Functions that turn arguments of any type into text. */
+const PRINTING: ReadonlySet<number> = new Set([
+  FUNCTION.cast,
+  FUNCTION.tryCast,
+  ...JSON_READERS,
+  311,
+  312,
+  313,
+])
+const PRINTED_INTEGER = 200
+const PRINTED_VALUE = 2_000
+const PRINTED_NUMBER = 1_100
+/** Measuring and holding a long argument, however short it is. */
+const LONG_ARGUMENT = 40
+
+/** Units of the cost meter for all calls in an expression, beyond callSteps(). */
+export function callSurcharge(expression: Expression): number {
+  if (expression.kind !== 'call') return 0
+  const { function: number, args } = expression
+  if (number === FUNCTION.in && isLookup(expression)) return callSurcharge(must(args[0], 'operand'))
+  let units = CALL_SURCHARGES.get(number) ?? 0
+  for (const arg of args) {
+    const { kind } = arg.type
+    if (PRINTING.has(number) && kind !== 'text' && kind !== 'json')
+      units += isWhole(arg.type) ? PRINTED_INTEGER : PRINTED_VALUE
+    if (number === FUNCTION.switch) units += COMPARED.get(kind) ?? COMPARED_OTHERS
+    if (LONG_KINDS.has(kind)) units += LONG_ARGUMENT
+    units += callSurcharge(arg)
+    // It evaluates its operand twice.
+    if (number === FUNCTION.castWhole) units += STEP_COST * callSteps(arg)
+  }
+  return units
+}
+
+/** For each character, byte or number of a value. */
+export interface LengthSurcharge {
+  /** Units of the cost meter. */
+  readonly cost: number
+  /** Memory that the function uses while it runs. */
+  readonly bytes: number
+}
+
+/** For the long argument `at` of a call, beyond lengthSteps(). */
+export function lengthSurcharge(
+  { function: number, args }: CallExpression,
+  at: number,
+): LengthSurcharge | null {
+  if (PRINTING.has(number) && args[at]?.type.kind === 'embedding') return { cost: PRINTED_NUMBER, bytes: 0 }
+  // An array index with a fraction makes the search keep a table entry for each element.
+  if (at === 0 && JSON_READERS.includes(number) && args.some(isReal)) return { cost: 500, bytes: 100 }
+  const cost = CHARACTER_SURCHARGES.get(number)
+  return cost === undefined ? null : { cost, bytes: 0 }
+}
+
+function isReal({ type }: Expression): boolean {
+  return type.kind === 'double' || type.kind === 'float'
+}
+
+/** Units of the cost meter for each character, byte or number of a value that is copied, hashed or printed. */
+export function outputCost(kind: TypeKind): number {
+  return kind === 'embedding' ? PRINTED_NUMBER : 10
 }

@@ -31,14 +31,16 @@ function malformed(text: string): SqlFailure {
 
 /** Up to the quote that ends it; without one it is no step, and what stands behind it is none either. */
 function readQuoted(array: string, from: number): { readonly step: string; readonly end: number } {
-  let step = ''
+  const parts: string[] = []
+  let start = from
   let at = from
   for (; at < array.length && array[at] !== '"'; at++) {
-    if (array[at] === '\\') at++
-    step += array.charAt(at)
+    if (array[at] !== '\\') continue
+    parts.push(array.slice(start, at))
+    start = ++at
   }
   if (at >= array.length) throw malformed(array)
-  return { step, end: at + 1 }
+  return { step: parts.join('') + array.slice(start, at), end: at + 1 }
 }
 
 /** The items of [1, "a", null] or {1,a,NULL}, each as text. */

@@ -4,10 +4,11 @@
  */
 
 import { must } from '../../lib/assert.ts'
+import type { CostMeter } from '../../protocol/cost-meter.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import type { Evaluate } from '../expression/expression.ts'
 import type { Value } from '../types/value.ts'
-import { finderOf, isPair, SHORT_PART } from './characters.ts'
+import { detachedText, finderOf, isPair, SHORT_PART } from './characters.ts'
 import { type Compile, define, form, type SqlFunction } from './function.ts'
 import { lowerCase } from './letters.ts'
 import { FUNCTION } from './numbers.ts'
@@ -141,28 +142,69 @@ function findAny(text: string, from: number, piece: Piece, budget: Budget): numb
   return -1
 }
 
-/** text, pattern, and the character that takes % and _ their meaning. The last pattern is kept ready. */
+/** Units of the cost meter, and bytes, that a matcher takes for each character of its pattern and for each %. */
+const CHARACTER_SIZE = 64
+const PIECE_SIZE = 400
+/** The total length of the patterns in a cache. */
+const CACHED_CHARACTERS = 32 * 1024
+
+interface Pattern {
+  readonly mark: string
+  readonly matches: Matcher
+  readonly steps: number
+  readonly size: number
+}
+
+/** Recent patterns of all calls. A cache for each call would be unbounded: a statement can have thousands of them. */
+class Patterns {
+  readonly #fold: (text: string) => string
+  readonly #cached = new Map<string, Pattern>()
+  #characters = 0
+
+  constructor(fold: (text: string) => string) {
+    this.#fold = fold
+  }
+
+  /** Charges the same whether or not the pattern is cached. */
+  get(text: string, mark: string, meter: CostMeter | undefined): Pattern {
+    const known = this.#cached.get(text)
+    const size = known?.size ?? sizeOf(text)
+    meter?.charge(size)
+    meter?.hold(size)
+    if (known?.mark === mark) return known
+    const own = detachedText(text)
+    const matches = matcherOf(this.#fold(own), this.#fold(mark))
+    const pattern = { mark, matches, steps: stepsOf(own), size }
+    if (own.length >= CACHED_CHARACTERS) return pattern
+    this.#characters += own.length + 1
+    if (this.#characters > CACHED_CHARACTERS) {
+      this.#cached.clear()
+      this.#characters = own.length + 1
+    }
+    this.#cached.set(own, pattern)
+    return pattern
+  }
+}
+
+function sizeOf(pattern: string): number {
+  let size = CHARACTER_SIZE * pattern.length
+  for (let at = pattern.indexOf('%'); at !== -1; at = pattern.indexOf('%', at + 1)) size += PIECE_SIZE
+  return size
+}
+
+/** text, pattern, and the character that takes % and _ their meaning. */
 function like(fold: (text: string) => string): Compile {
+  const patterns = new Patterns(fold)
   return (_call, args) => {
     const [operand, template, escapeArg] = args as [Evaluate, Evaluate, Evaluate | undefined]
-    let pattern: string | null = null
-    let mark = '\\'
-    let matches: Matcher = () => false
-    let steps = 0
     return (row, frame) => {
-      const text = operand(row, frame)
-      const nextPattern = template(row, frame)
-      const nextMark = escapeArg === undefined ? '\\' : escapeArg(row, frame)
-      if (text === null || nextPattern === null || nextMark === null) return null
-      if (nextPattern !== pattern || nextMark !== mark) {
-        matches = matcherOf(fold(nextPattern as string), fold(nextMark as string))
-        // Not before: replicas keep closures for unlike times, and a pattern that failed must fail again (Q2).
-        pattern = nextPattern as string
-        steps = stepsOf(pattern)
-        mark = nextMark as string
-      }
-      if (steps > 0) frame.moment.spend?.(steps * ((text as string).length + pattern.length))
-      return matches(fold(text as string))
+      const text = operand(row, frame) as string | null
+      const pattern = template(row, frame) as string | null
+      const mark = escapeArg === undefined ? '\\' : (escapeArg(row, frame) as string | null)
+      if (text === null || pattern === null || mark === null) return null
+      const { matches, steps } = patterns.get(pattern, mark, frame.moment.meter)
+      if (steps > 0) frame.moment.spend?.(steps * (text.length + pattern.length))
+      return matches(fold(text))
     }
   }
 }

@@ -3,15 +3,20 @@
 import { isColumnWord, isFunctionWord } from '../text/words.ts'
 import { define, general, type SqlFunction, strict } from './function.ts'
 
+/** Not replaceAll(), whose result takes 64 bytes for each match until it is read. */
+function doubled(text: string, character: string): string {
+  return text.split(character).join(character + character)
+}
+
 function quoteLiteral(text: string): string {
-  const quoted = `'${text.replaceAll("'", "''")}'`
-  return text.includes('\\') ? `E${quoted.replaceAll('\\', '\\\\')}` : quoted
+  const quoted = `'${doubled(text, "'")}'`
+  return text.includes('\\') ? `E${doubled(quoted, '\\')}` : quoted
 }
 
 /** Words that have a meaning anywhere are quoted, too. */
 function quoteName(name: string): string {
   const isPlain = /^[a-z_][a-z0-9_]*$/.test(name) && isColumnWord(name) && isFunctionWord(name)
-  return isPlain ? name : `"${name.replaceAll('"', '""')}"`
+  return isPlain ? name : `"${doubled(name, '"')}"`
 }
 
 export const quoteFunctions: readonly SqlFunction[] = [

@@ -3,7 +3,7 @@
 import { SqlFailure } from '../errors/failure.ts'
 import { isSameExpression } from '../expression/conditions.ts'
 import type { Expression } from '../expression/expression.ts'
-import type { Value } from '../types/value.ts'
+import type { Inputs } from '../expression/inputs.ts'
 import { placeExpression } from './grouping.ts'
 import type { SelectPlan, SortKey } from './plan.ts'
 
@@ -16,14 +16,10 @@ interface Asked {
   readonly on: readonly Expression[]
 }
 
-/** `values` are those of the inputs: literals that are equal are the same. */
-export function arrange(
-  { items, order, on }: Asked,
-  isDistinct: boolean,
-  values: readonly Value[],
-): Arranged {
+/** Literals that are equal in `inputs` are the same. */
+export function arrange({ items, order, on }: Asked, isDistinct: boolean, inputs: Inputs): Arranged {
   const placeIn: PlaceIn = (expressions, expression) =>
-    expressions.findIndex((one) => isSameExpression(one, expression, values))
+    expressions.findIndex((one) => isSameExpression(one, expression, inputs))
   if (isDistinct) return distinctRows(items, order, placeIn)
   if (on.length > 0) return distinctOn(items, order, on, placeIn)
   return { items, order, distinct: null, isSortedLast: false }

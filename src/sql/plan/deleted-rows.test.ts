@@ -21,5 +21,5 @@ test('Q8: functions beside _deleted are counted', () => {
     [],
   )
   assert.equal(wantsDeleted(oneOf(1), inputs), true)
-  assert.throws(() => wantsDeleted(oneOf(1000), inputs), { code: 'TOO_MANY_STEPS' })
+  assert.throws(() => wantsDeleted(oneOf(3000), inputs), { code: 'CPU_LIMIT' })
 })

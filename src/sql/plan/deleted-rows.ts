@@ -3,17 +3,17 @@
  * others, and a query reads one of both: what would need both is refused.
  */
 
-import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { compile } from '../expression/compile.ts'
 import { conjunctsOf } from '../expression/conditions.ts'
 import type { Expression, Moment } from '../expression/expression.ts'
 import { isMoment } from '../expression/hoist.ts'
 import { assume, type Inputs } from '../expression/inputs.ts'
+import { STEP_COST } from '../functions/costs.ts'
 import { DELETED_COLUMN } from '../schema/definition.ts'
 
 export function wantsDeleted(where: Expression, inputs: Inputs): boolean {
-  const moment = planMoment()
+  const moment = planMoment(inputs)
   return conjunctsOf(where)
     .filter((condition) => columnsOf(condition).includes(DELETED_COLUMN))
     .map((condition) => isOfDeleted(condition, inputs, moment))
@@ -33,18 +33,15 @@ function isOfDeleted(condition: Expression, inputs: Inputs, moment: Moment): boo
 }
 
 /** Nothing that takes time or ids is evaluated here; what functions do is counted, for plans are made at once. */
-function planMoment(): Moment {
-  let left: number = limits.sqlSteps
+function planMoment({ meter }: Inputs): Moment {
   return {
     nowMicros: 0,
     user: '',
     version: '',
     snowflakeId: () => 0,
     uniqueBytes: () => Buffer.alloc(0),
-    spend: (steps) => {
-      left -= steps
-      if (left < 0) throw new SqlFailure('TOO_MANY_STEPS', [`${limits.sqlSteps}`])
-    },
+    meter,
+    spend: (steps) => meter.charge(STEP_COST * steps),
   }
 }
 

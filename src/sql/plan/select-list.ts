@@ -4,6 +4,7 @@ import { SqlFailure } from '../errors/failure.ts'
 import { bind } from '../expression/bind.ts'
 import { settle } from '../expression/coerce.ts'
 import type { Expression } from '../expression/expression.ts'
+import { chargeNodes } from '../expression/plan-size.ts'
 import type { Scope } from '../expression/scope.ts'
 import type { SelectItem } from '../text/query-syntax.ts'
 import { outputName } from './output-name.ts'
@@ -29,6 +30,7 @@ export function planItems(
       throw new SqlFailure('UNKNOWN_SOURCE', [syntax.table], syntax.at)
     }
     if (relation.columns.length === 0) throw new SqlFailure('STAR_WITHOUT_TABLE', [], syntax.at)
+    chargeNodes(scope.inputs, relation.columns.length)
     return relation.columns.map((column) => ({
       shown: column,
       expression: columnExpression(column),

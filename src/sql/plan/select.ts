@@ -54,11 +54,12 @@ interface Outputs {
 class Planner {
   readonly #context: PlanContext
   readonly #relation: Relation
-  readonly #aggregates = new Aggregates()
+  readonly #aggregates: Aggregates
 
   constructor(context: PlanContext, relation: Relation) {
     this.#context = context
     this.#relation = relation
+    this.#aggregates = new Aggregates(context.inputs)
   }
 
   plan(query: QuerySyntax, select: SelectSyntax): SelectPlan {
@@ -85,7 +86,7 @@ class Planner {
           select.group.map((key) => groupKey(key, items, rowScope)),
         )
       : asked
-    const arranged = arrange(outputs, select.distinct === 'distinct', this.#context.inputs.values)
+    const arranged = arrange(outputs, select.distinct === 'distinct', this.#context.inputs)
     // What was compared with these is the same for inputs that have the same there.
     const compared = [
       ...(outputs.grouping?.keys ?? []),
@@ -96,12 +97,12 @@ class Planner {
   }
 
   #having(syntax: ExpressionSyntax, items: readonly PlannedItem[], scope: Scope): Expression {
-    const item = (name: string): Expression | null => itemNamed(name, items, 'HAVING', syntax.at)
+    const item = (name: string): Expression | null => itemNamed(name, items, scope, 'HAVING', syntax.at)
     return bindCondition(syntax, { ...scope, item }, 'HAVING')
   }
 
   #group({ items, order, on }: Outputs, having: Expression | null, keys: readonly Expression[]): Outputs {
-    const groups = new Groups(keys, this.#relation, this.#context.inputs.values)
+    const groups = new Groups(keys, this.#relation, this.#context.inputs)
     const over = (expression: Expression): Expression => groups.over(expression)
     const overAll = {
       items: items.map(over),

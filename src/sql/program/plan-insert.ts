@@ -5,7 +5,7 @@ import { SqlFailure } from '../errors/failure.ts'
 import { mapRows } from '../errors/rows.ts'
 import { bind, bindCondition } from '../expression/bind.ts'
 import { coerce } from '../expression/coerce.ts'
-import { compile, compilePlaced } from '../expression/compile.ts'
+import { compileOutput } from '../expression/compile.ts'
 import { isSameExpression } from '../expression/conditions.ts'
 import type { Evaluate, Expression } from '../expression/expression.ts'
 import { replace } from '../expression/hoist.ts'
@@ -54,7 +54,7 @@ export function planInsert(syntax: InsertSyntax, context: PlanContext): WritePla
       source: target,
       basis,
     },
-    values: compileAll(taken),
+    values: compileAll(taken, context.inputs),
     rows: source.rows,
     access: source.access,
     computed: source.computed,
@@ -147,7 +147,7 @@ class Forms {
     const taken: Expression[] = []
     const value = coerce(bind(syntax, this.#scope), type, 'assignment', syntax.at)
     const cell = programmed(value, taken, syntax.at)
-    values.push(...taken.map((one) => placedValue(compilePlaced(one), syntax.at)))
+    values.push(...taken.map((one) => placedValue(compileOutput(one), syntax.at)))
     if (first === 0) return cell
     return replace(cell, (part) => (part.kind === 'value' ? { ...part, index: part.index + first } : null))
   }
@@ -163,7 +163,7 @@ class Forms {
     const name = `${column.id} ${type.kind}`
     let cast = this.#casts.get(name)
     if (cast === undefined) {
-      cast = compile(coerce({ kind: 'value', type, index: 0 }, column.type, 'assignment', syntax.at))
+      cast = compileOutput(coerce({ kind: 'value', type, index: 0 }, column.type, 'assignment', syntax.at))
       this.#casts.set(name, cast)
     }
     return givenValue(cast, index, syntax.at)

@@ -4,11 +4,14 @@
  */
 
 import { SqlFailure } from '../errors/failure.ts'
-import { compilePlaced, evaluateOnce } from '../expression/compile.ts'
+import { compileOutput, evaluateOnce } from '../expression/compile.ts'
 import type { Evaluate, Expression, Frame } from '../expression/expression.ts'
+import type { Inputs as PlanInputs } from '../expression/inputs.ts'
+import { chargeNodes, nodesOf } from '../expression/plan-size.ts'
 import type { PlannedItem } from '../plan/select-list.ts'
 import { encodeKey } from '../rows/keys.ts'
 import { keyTypesOf } from '../rows/layout.ts'
+import { chargeKey } from '../run/key-ranges.ts'
 import type { TableDefinition } from '../schema/definition.ts'
 import type { StatementSyntax } from '../text/syntax.ts'
 import type { Tuple, Value } from '../types/value.ts'
@@ -57,8 +60,12 @@ export interface ComputedRows {
 
 export const NO_ROW: Tuple = { at: () => null }
 
-export function compileAll(expressions: readonly Expression[]): readonly Evaluate[] {
-  return expressions.map(compilePlaced)
+export function compileAll(expressions: readonly Expression[], inputs: PlanInputs): readonly Evaluate[] {
+  return expressions.map((expression) => {
+    // Each may repeat the conditions that stand before it (hoist.ts).
+    if (expression.kind === 'call') chargeNodes(inputs, nodesOf(expression))
+    return compileOutput(expression)
+  })
 }
 
 /** `failure` with the place of the row that it is about; only rows that are written in the statement have numbers. */
@@ -80,6 +87,9 @@ export function keysOf({ table, keys }: Access, frame: Frame): Inputs['keys'] {
     combined = combined.flatMap((before) => values.map((value) => [...before, value]))
   }
   const types = keyTypesOf(table)
-  const encoded = combined.map((values) => encodeKey(types, values))
+  const encoded = combined.map((values) => {
+    chargeKey(frame, values)
+    return encodeKey(types, values)
+  })
   return encoded.length < 2 ? encoded : [...new Set(encoded)].sort()
 }

@@ -120,7 +120,7 @@ export function encodeGroupBeginning(text: string): ByteString {
 }
 
 function escaped(bytes: ByteString): ByteString {
-  return bytes.includes('\0') ? bytes.replaceAll('\0', '\0\xff') : bytes
+  return bytes.includes('\0') ? bytes.split('\0').join('\0\xff') : bytes
 }
 
 function ended(bytes: ByteString, isLast: boolean): ByteString {

@@ -94,19 +94,22 @@ export function keyTypesOf(table: TableDefinition): readonly SqlType[] {
   return table.primaryKey.map((id) => columnOf(table, id).type)
 }
 
-const layouts = new WeakMap<TableDefinition, Layout[]>()
+const layouts = new WeakMap<TableDefinition, Map<number, Layout>>()
+/** The columns of all cached layouts of a table: each of its rows may have been written at another version. */
+const CACHED_SLOTS = 50_000
 
 /** That of rows written at `version`, as `table` reads them. */
 export function layoutOf(table: TableDefinition, version: number): Layout {
   let known = layouts.get(table)
   if (known === undefined) {
-    known = []
+    known = new Map()
     layouts.set(table, known)
   }
-  let layout = known[version]
+  let layout = known.get(version)
   if (layout === undefined) {
     layout = makeLayout(table, version)
-    known[version] = layout
+    if (known.size * table.columns.length > CACHED_SLOTS) known.clear()
+    known.set(version, layout)
   }
   return layout
 }

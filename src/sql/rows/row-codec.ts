@@ -14,7 +14,7 @@ import { DELETED_COLUMN, isOwned, SEQ_COLUMN, type TableDefinition } from '../sc
 import { castValue } from '../types/cast.ts'
 import { rescale } from '../types/decimal.ts'
 import { readI128, readUuid, writeI128, writeUuid } from '../types/sixteen-bytes.ts'
-import type { Decimal, Integer, Tuple, Value } from '../types/value.ts'
+import { type Decimal, extentOf, type Integer, type Tuple, type Value } from '../types/value.ts'
 import { decodeInteger, decodeKey } from './keys.ts'
 import { FORM, HEADER_SIZE, type Layout, layoutOf, type Slot } from './layout.ts'
 import { ownStart, SHARED_START } from './places.ts'
@@ -170,6 +170,23 @@ export interface PlacedBytes {
 
 const NOWHERE: PlacedBytes = { key: '', bytes: NOTHING, start: 0, end: HEADER_SIZE }
 
+/** Charges to the cost meter. Numbers and booleans are part of the charge of whatever uses them. */
+const READ = {
+  value: 100,
+  byte: 0.75,
+  wideByte: 6,
+  object: 400,
+  number: 5,
+  cast: 1_000,
+  printedNumber: 1_100,
+  printedByte: 4,
+  keyByte: 10,
+  layoutColumn: 250,
+} as const
+/** The memory of a string beside its characters, and of a decimal, UUID or buffer. */
+const VALUE_BYTES = 16
+const OBJECT_BYTES = 64
+
 /** One object for any number of rows, one after the other. */
 export class StoredRow implements Tuple {
   #table: TableDefinition | null = null
@@ -198,6 +215,8 @@ export class StoredRow implements Tuple {
     const version = readU16(bytes, start + 2)
     if (this.#table !== table || this.#layout?.version !== version) {
       assert(bytes[start] === FORMAT, () => `A row of format ${bytes[start]}`)
+      // Layouts of older versions may have left their cache.
+      if (version !== table.version) this.#meter?.charge(READ.layoutColumn * table.columns.length)
       this.#table = table
       this.#layout = layoutOf(table, version)
     }
@@ -230,13 +249,24 @@ export class StoredRow implements Tuple {
 
   /** Of the primary key. */
   get key(): readonly Value[] {
-    this.#key ??= decodeKey((this.#layout as Layout).keyTypes, this.#row.key.slice(this.#keyStart()))
+    if (this.#key !== null) return this.#key
+    const { keyTypes } = this.#layout as Layout
+    const { key } = this.#row
+    this.#charge(READ.object * keyTypes.length + READ.keyByte * key.length, 2 * key.length)
+    this.#key = decodeKey(keyTypes, key.slice(this.#keyStart()))
     return this.#key
   }
 
   at(column: number): Value {
     if (column >= SEQ_COLUMN) return column === DELETED_COLUMN ? false : this.seq
     return this.#read((this.#layout as Layout).slots[column] as Slot)
+  }
+
+  /** The bytes of a text, byte string or embedding that this row stores for a column; 0 for any other value. */
+  storedBytesOf(column: number): number {
+    const slot = (this.#layout as Layout).slots[column]
+    const isLong = slot !== undefined && slot.form >= FORM.text && slot.form <= FORM.embedding
+    return isLong ? this.#end(slot) - this.#begin(slot) : 0
   }
 
   hasText(column: number, text: string, encoded: Buffer): boolean | null {
@@ -271,10 +301,24 @@ export class StoredRow implements Tuple {
       case FORM.fixed:
         return slot.fixed
       case FORM.text:
-        return bytes.toString('utf8', this.#begin(slot), this.#end(slot))
+        return this.#text(this.#begin(slot), this.#end(slot))
       default:
         return this.#rare(slot)
     }
+  }
+
+  #text(begin: number, end: number): string {
+    const size = end - begin
+    this.#charge(READ.value + READ.byte * size, VALUE_BYTES + size)
+    const text = this.#bytes.toString('utf8', begin, end)
+    // Only now is it known not to be ASCII, which is slower to decode and may take two bytes for each character.
+    if (text.length < size) this.#charge(READ.wideByte * size, Math.max(0, 2 * text.length - size))
+    return text
+  }
+
+  #charge(units: number, bytes: number): void {
+    this.#meter?.charge(units)
+    this.#meter?.hold(bytes)
   }
 
   /** Where the primary key begins in the physical one: the owner stands before it. */
@@ -297,8 +341,17 @@ export class StoredRow implements Tuple {
   #rare(slot: Slot): Value {
     if (slot.written !== null) {
       const { slot: written, types } = slot.written
-      return types.reduce((value, to, i) => castValue(value, types[i - 1] ?? to, to), this.#read(written))
+      this.#charge(READ.cast * types.length, OBJECT_BYTES)
+      const value = this.#read(written)
+      // Byte strings and embeddings can only have become text.
+      const size = typeof value === 'string' ? 0 : extentOf(value)
+      this.#charge(
+        size * (written.form === FORM.embedding ? READ.printedNumber / 4 : READ.printedByte),
+        4 * size,
+      )
+      return types.reduce<Value>((old, to, i) => castValue(old, types[i - 1] ?? to, to), value)
     }
+    this.#charge(READ.object, OBJECT_BYTES)
     const bytes = this.#bytes
     const at = this.#start + slot.at
     if (slot.form === FORM.decimal) {
@@ -307,6 +360,9 @@ export class StoredRow implements Tuple {
     if (slot.form === FORM.uuid) return readUuid(bytes, at)
     const tail = bytes.subarray(this.#begin(slot), this.#end(slot))
     if (slot.form === FORM.bytes) return tail
-    return Float32Array.from({ length: tail.length / 4 }, (_, i) => tail.readFloatLE(4 * i))
+    this.#charge(READ.number * (tail.length / 4), tail.length)
+    const numbers = new Float32Array(tail.length / 4)
+    for (let i = 0; i < numbers.length; i++) numbers[i] = tail.readFloatLE(4 * i)
+    return numbers
   }
 }

@@ -109,6 +109,7 @@ export class GroupRows implements Operator {
       this.#count(group)
       if (!isFinished) return false
       this.#at++
+      this.#context.frame.moment.beginRow?.()
       row.values = [...group.keys, ...group.accumulators.map((accumulator) => accumulator.result())]
       const goesOn = this.#next.add(row)
       group.accumulators = []

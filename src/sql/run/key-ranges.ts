@@ -15,7 +15,7 @@ import {
 import { columnOf } from '../rows/layout.ts'
 import type { TableDefinition } from '../schema/definition.ts'
 import type { SqlType } from '../types/sql-type.ts'
-import type { Value } from '../types/value.ts'
+import { extentOf, type Value } from '../types/value.ts'
 
 /** Half-open. */
 export interface KeyRange {
@@ -39,10 +39,28 @@ export function keyRanges(table: TableDefinition, access: Access, frame: Frame):
   const types = columns.map((column) => columnOf(table, column).type)
   const coder = access.index === null ? keyCoder(types) : indexCoder(types)
   const starts = combinations(access.points.map((points) => valuesOf(points, frame)))
-  const ranges = starts.flatMap((values) => rangeBehind(values, access, coder, frame))
+  const bounds = [access.low, access.high].flatMap((bound) =>
+    bound === null ? [] : constantOf(bound.value, frame),
+  )
+  const ranges = starts.flatMap((values) => {
+    chargeKey(frame, [...values, ...bounds])
+    return rangeBehind(values, access, coder, frame)
+  })
   return ranges
     .sort((a, b) => (a.from < b.from ? -1 : a.from > b.from ? 1 : 0))
     .filter(({ from }, at) => at === 0 || from !== ranges[at - 1]?.from)
+}
+
+/** For each character or byte. One long value can be part of thousands of keys, whose length is checked later or never. */
+const KEY_COST = 40
+const KEY_BYTES = 4
+
+/** Charges for encoding, sorting and keeping a key that is looked for. */
+export function chargeKey({ moment: { meter } }: Frame, values: readonly Value[]): void {
+  let size = 0
+  for (const value of values) size += 16 + extentOf(value)
+  meter?.charge(KEY_COST * size)
+  meter?.hold(KEY_BYTES * size)
 }
 
 /** NULL is equal to nothing. */

@@ -3,9 +3,10 @@
 import { must } from '../../lib/assert.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { accumulators } from '../expression/accumulate.ts'
-import { compilePlaced, evaluateOnce } from '../expression/compile.ts'
+import { compileOutput, evaluateOnce } from '../expression/compile.ts'
 import type { Evaluate, Expression, Frame } from '../expression/expression.ts'
 import type { SelectPlan } from '../plan/plan.ts'
+import { LONG_KINDS } from '../types/sql-type.ts'
 import { Distinct } from './distinct.ts'
 import { type Grouped, GroupRows } from './group.ts'
 import type { Operator, Places, RunContext } from './operator.ts'
@@ -26,7 +27,7 @@ export class Pipeline {
   readonly #items: readonly Evaluate[]
   readonly #sort: SortOptions | null
 
-  constructor(plan: PipelinePlan, compile: (expression: Expression) => Evaluate = compilePlaced) {
+  constructor(plan: PipelinePlan, compile: (expression: Expression) => Evaluate = compileOutput) {
     const { items, order, where, grouping, isSortedLast } = plan
     this.#plan = plan
     this.#where = where === null ? null : compile(where)
@@ -38,7 +39,8 @@ export class Pipeline {
             makers: grouping.aggregates.map((aggregate) => accumulators(aggregate, compile)),
             first: grouping.isFirst ? compile(must(grouping.aggregates[0]?.args[0], 'argument')) : null,
             grows: grouping.aggregates.some(
-              ({ isDistinct, aggregate }) => isDistinct || aggregate.dependsOnOrder,
+              ({ isDistinct, aggregate, type }) =>
+                isDistinct || aggregate.dependsOnOrder || LONG_KINDS.has(type.kind),
             ),
           }
     this.#having = grouping === null || grouping.having === null ? null : compile(grouping.having)

@@ -50,6 +50,7 @@ export class Sort implements Operator {
     if (this.#sorted === null) return false
     while (this.#at < this.#sorted.length) {
       if (!slice.goesOn()) return false
+      this.#context.frame.moment.beginRow?.()
       this.#output.values = (this.#sorted[this.#at++] as SortedRow).values
       if (!this.#next.add(this.#output)) this.#at = this.#sorted.length
     }

@@ -80,6 +80,7 @@ export class Top implements Operator {
       if (!slice.goesOn()) return false
       const row = this.#sorted.pop()
       if (row === undefined) return true
+      this.#context.frame.moment.beginRow?.()
       const { values } = this.#options
       const { row: copy } = row
       this.#output.values = copy instanceof StoredRow ? evaluated(values, copy, this.#context.frame) : copy

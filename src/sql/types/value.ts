@@ -39,6 +39,12 @@ export function shortened(text: string): string {
   return text.length > LONGEST_SHORT_TEXT ? `${text.slice(0, LONGEST_SHORT_TEXT)}…` : text
 }
 
+/** The characters of a text, or the bytes of a byte string or an embedding; 0 for other values. */
+export function extentOf(value: Value): number {
+  if (typeof value === 'string') return value.length
+  return ArrayBuffer.isView(value) ? value.byteLength : 0
+}
+
 /** A row as expressions see it. */
 export interface Tuple {
   /** Of a table's row: by the column's id. Of what operators make: by its place, from 0. */

@@ -8,7 +8,7 @@ import { settledCommand } from '../../../engine/tables/changed-since.ts'
 import { assert } from '../../../lib/assert.ts'
 import type { ByteString } from '../../../lib/bytes.ts'
 import { errorCode } from '../../../lib/coded-error.ts'
-import type { Slice } from '../../../lib/slice.ts'
+import { type Slice, WeighedSlice } from '../../../lib/slice.ts'
 import type { ErrorCode } from '../../../protocol/errors.ts'
 import { SqlFailure } from '../../../sql/errors/failure.ts'
 import { compile } from '../../../sql/expression/compile.ts'
@@ -28,7 +28,7 @@ import { livingRows } from './living-rows.ts'
 import { NodeMemory } from './query-memory.ts'
 import { accessRows } from './table-rows.ts'
 import { Turns } from './turns.ts'
-import { type Caller, type Work, WorkTask } from './work.ts'
+import { type Caller, type Work, WorkTask, weighed } from './work.ts'
 
 /** again: the table is not any more what the statement was planned with. */
 export type ReadOutcome =
@@ -93,6 +93,24 @@ export class Reads {
     ).start(begin)
   }
 
+  /** Like run(), but begins within this call: most work on a few rows ends there too. */
+  runAtOnce(caller: Caller, begin: () => Work, done: (outcome: ReadOutcome) => void): void {
+    const { clock } = this.#host
+    const beganMs = clock.monotonicMs()
+    let work: Work
+    let outcome: ReturnType<Work['step']>
+    try {
+      work = begin()
+      outcome = work.step(new WeighedSlice(AT_ONCE_BYTES))
+    } catch (error) {
+      outcome = error as Error
+    }
+    caller.worked(clock.monotonicMs() - beganMs)
+    if (outcome === 'done') done({ kind: 'done' })
+    else if (outcome instanceof Error) done({ kind: 'error', error: this.#errorOf(outcome) })
+    else this.run(caller, () => work, done)
+  }
+
   /** Does what surely takes no longer than a command. */
   runNow({ worked }: Caller, work: () => Work): ReadOutcome {
     const { clock } = this.#host
@@ -123,8 +141,9 @@ export class Reads {
     const { tables } = this.#host.engine
     const memory = this.memory.open()
     const matches = condition === null ? null : compile(condition)
-    const row = new StoredRow()
+    const row = new StoredRow(frame.moment.meter)
     const visitPlaced: VisitPlaced = (placed) => {
+      frame.moment.beginRow?.()
       row.read(table, placed)
       return (matches !== null && matches(row, frame) !== true) || visit(placed.key, row)
     }
@@ -149,7 +168,7 @@ export class Reads {
         const access = chooseAccess(table, wanted)
         const places = TablePlaces.reachedBy(call.actor.owner, table)
         const read = { table, places, access, from, tableRows, frame, memory, visit: visitPlaced }
-        return accessRows(read, pinned, ready)
+        return weighed(accessRows(read, pinned, ready), frame.moment)
       },
       (outcome) => {
         memory.release()
@@ -217,6 +236,8 @@ export class Reads {
 
 /** How often it is looked whether there is room for another pin. */
 const ROOM_MS = 20
+/** The weight of the work that does not wait for a time slice: about two milliseconds. */
+const AT_ONCE_BYTES = 128 * 1024
 const ENDLESS: Slice = { goesOn: () => true }
 
 /** `actor`: whose rows are read. */

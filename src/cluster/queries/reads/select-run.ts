@@ -78,6 +78,11 @@ export class SelectRun {
     return pipeline.open(context, this.#answer, comes === 'by access')
   }
 
+  #beginRow(): void {
+    this.read++
+    this.frame.moment.beginRow?.()
+  }
+
   /** Goes on with the counter of a table that nothing else is asked of. */
   overCount(rows: number): Work {
     const groups = this.#begin('as groups')
@@ -89,7 +94,7 @@ export class SelectRun {
   over(tuples: Iterable<Tuple>, isByAccess = false): Work {
     const rows = this.#begin(isByAccess ? 'by access' : 'by key')
     const visit = (row: Tuple): boolean => {
-      this.read++
+      this.#beginRow()
       return rows.add(row)
     }
     return this.#work(new GivenRows(tuples, visit), rows)
@@ -104,14 +109,14 @@ export class SelectRun {
     if (isDeleted) {
       const row = new DeletedRow()
       const visit: VisitPlaced = ({ key, value }) => {
-        this.read++
+        this.#beginRow()
         return rows.add(row.set(table, key, value))
       }
       return this.#work(deletedRows({ ...read, visit }, state, ready), rows)
     }
-    const row = new StoredRow()
+    const row = new StoredRow(this.frame.moment.meter)
     const visit: VisitPlaced = (placed) => {
-      this.read++
+      this.#beginRow()
       return rows.add(row.read(table, placed))
     }
     return this.#work(accessRows({ ...read, visit }, state, ready), rows)
@@ -127,7 +132,7 @@ export class SelectRun {
   ): Work {
     const rows = this.#begin('by key')
     const visit = (row: Tuple): boolean => {
-      this.read++
+      this.#beginRow()
       return rows.add(row)
     }
     const sources = [

@@ -20,7 +20,6 @@ import { OriginMoment } from '../writes/origin-moment.ts'
 import { fewRows, readFew } from './few-rows.ts'
 import { isCurrent, type ReadOutcome, type Reads } from './reads.ts'
 import { type PreparedSelect, SelectRun } from './select-run.ts'
-import type { Work } from './work.ts'
 
 export type SelectPlans = PlanCache<PreparedSelect>
 
@@ -44,10 +43,9 @@ export function prepare(
   plans: SelectPlans,
   call: StatementCall,
 ): { readonly prepared: PreparedSelect; readonly frame: Frame } {
-  const { plan: prepared, inputs } = plans.get(call)
   const moment = new OriginMoment(host, call.actor.user, reads.ids)
+  const { plan: prepared, inputs } = plans.get(call, moment.meter)
   const values = valuesOf(prepared.plan.taken, { values: inputs.values, moment })
-  moment.beginRows()
   return { prepared, frame: { values, moment } }
 }
 
@@ -117,7 +115,7 @@ function readSource(
     return reads.confirm(call.options, (error) => {
       if (error !== null) end({ kind: 'error', error })
       else if (!isCurrent(table, tables.catalogue)) end({ kind: 'again' })
-      else end(reads.runNow(call, () => run.overCount(tables.rowsOf(table.id))))
+      else reads.runAtOnce(call, () => run.overCount(tables.rowsOf(table.id)), end)
     })
   }
   const tableRows = tables.rowsOf(table.id)
@@ -128,16 +126,10 @@ function readSource(
   readFew(host, source, few, call.options, (outcome) => {
     if (outcome.kind === 'many') readAll()
     else if (outcome.kind === 'rows') {
-      const { rows } = outcome
-      const work = (): Work => run.over(storedRows(source, rows), true)
-      if (rows.reduce((bytes, { value }) => bytes + value.length, 0) > SHORT_BYTES) reads.run(call, work, end)
-      else end(reads.runNow(call, work))
+      reads.runAtOnce(call, () => run.over(storedRows(source, outcome.rows, frame), true), end)
     } else end(outcome)
   })
 }
-
-/** Rows with more bytes may take long, and have turns of their own. */
-const SHORT_BYTES = 64 * 1024
 
 const NO_COLUMNS = new Places()
 
@@ -145,8 +137,8 @@ function* valuesRows(rows: readonly (readonly Expression[])[], frame: Frame): It
   for (const row of rows) yield new Places(row.map((item) => evaluateOnce(item, frame)))
 }
 
-function* storedRows({ table, access }: TableSource, rows: readonly Row[]): Iterable<Tuple> {
-  const stored = new StoredRow()
+function* storedRows({ table, access }: TableSource, rows: readonly Row[], frame: Frame): Iterable<Tuple> {
+  const stored = new StoredRow(frame.moment.meter)
   for (const { key, value } of access.isReverse ? rows.toReversed() : rows) {
     yield stored.set(table, key, value)
   }

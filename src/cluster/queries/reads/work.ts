@@ -6,6 +6,7 @@
 import type { Clock } from '../../../lib/clock.ts'
 import type { Slice } from '../../../lib/slice.ts'
 import { SqlFailure } from '../../../sql/errors/failure.ts'
+import type { Moment } from '../../../sql/expression/expression.ts'
 import type { StatementCall } from '../host.ts'
 import type { Task, Turns } from './turns.ts'
 
@@ -15,6 +16,16 @@ export type Caller = Pick<StatementCall, 'options' | 'worked'>
 /** What is done in slices; an error is GONE or CORRUPT. May throw. */
 export interface Work {
   step(slice: Slice): 'again' | 'waiting' | 'done' | Error
+}
+
+/** `work`, whose time slices are told what its expressions cost. */
+export function weighed(work: Work, moment: Moment): Work {
+  return {
+    step: (slice) => {
+      moment.beginSlice?.(slice)
+      return work.step(slice)
+    },
+  }
 }
 
 export class WorkTask implements Task {

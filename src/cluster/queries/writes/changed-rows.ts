@@ -4,6 +4,7 @@ import type { ByteString } from '../../../lib/bytes.ts'
 import type { Slice } from '../../../lib/slice.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { SqlFailure } from '../../../sql/errors/failure.ts'
+import type { Moment } from '../../../sql/expression/expression.ts'
 import { readChange } from '../../../sql/rows/changes.ts'
 import { ownPart, type TablePlaces } from '../../../sql/rows/places.ts'
 import { StoredRow } from '../../../sql/rows/row-codec.ts'
@@ -27,6 +28,7 @@ export class ChangedRows implements Work {
     places: TablePlaces,
     seq: number,
     matches: (row: StoredRow) => boolean,
+    moment: Moment,
     ready: () => void,
   ) {
     const living: ByteString[] = []
@@ -45,9 +47,10 @@ export class ChangedRows implements Work {
       ready,
     )
     this.#makeRows = () => {
-      const row = new StoredRow()
+      const row = new StoredRow(moment.meter)
       const ranges = living.map((place) => ({ from: place, to: `${place}\0`, reverse: false }))
       const visit = ({ key, value }: { readonly key: ByteString; readonly value: Buffer }): boolean => {
+        moment.beginRow?.()
         if (matches(row.set(table, key, value))) this.matching.push(ownPart(key))
         return true
       }

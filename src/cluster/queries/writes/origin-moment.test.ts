@@ -9,21 +9,21 @@ import { OriginMoment } from './origin-moment.ts'
 test('Q8: a statement computes no more at once than a change may', async () => {
   const node = new SqlNode()
   await node.rows('CREATE TABLE t (k INT PRIMARY KEY, s TEXT)')
-  const digest = "MD5(REPEAT('a', 1000000))"
-  const many = Array.from({ length: 20 }, () => digest).join(' || ')
+  // Charged for the slowest input, and quick with this one.
+  const costly = "LEFT(RTRIM(REPEAT('a', 1000000)), 1)"
+  const many = Array.from({ length: 100 }, () => costly).join(' || ')
   for (const text of [`SELECT ${many}`, `INSERT INTO t VALUES (1, ${many})`]) {
-    await assert.rejects(node.rows(text), /more than 150000000 steps \(limit sqlSteps\)/)
+    await assert.rejects(node.rows(text), { code: 'CPU_LIMIT' })
   }
   // Rows take turns with other work, however many there are.
-  await node.rows(`INSERT INTO t VALUES ${Array.from({ length: 10 }, (_none, k) => `(${k}, 'a')`).join()}`)
-  const rows = await node.rows('SELECT COUNT(MD5(REPEAT(s, 300000))) FROM t')
-  assert.deepEqual(rows, [[10]])
+  await node.rows(`INSERT INTO t VALUES ${Array.from({ length: 100 }, (_none, k) => `(${k}, 'a')`).join()}`)
+  const rows = await node.rows('SELECT COUNT(RTRIM(REPEAT(s, 1000000))) FROM t')
+  assert.deepEqual(rows, [[100]])
 })
 
 test('Q11: what functions of a row take counts for its slice', async () => {
   const { engine } = new SqlNode().executor
   const moment = new OriginMoment({ engine, nowMs: () => 0 } as unknown as QueryHost, 'root')
-  moment.beginRows()
   let weight = 0
   moment.beginSlice({
     goesOn: () => true,
@@ -32,5 +32,5 @@ test('Q11: what functions of a row take counts for its slice', async () => {
     },
   })
   moment.spend(300_000_000)
-  assert.equal(weight, 30_000_000)
+  assert.equal(weight, 20_000_000)
 })

@@ -1,25 +1,21 @@
 /** Q7: time and ids of what a statement has computed at the node that was asked. */
 
 import type { Slice } from '../../../lib/slice.ts'
-import { limits } from '../../../protocol/limits.ts'
 import { SqlFailure } from '../../../sql/errors/failure.ts'
 import type { Moment } from '../../../sql/expression/expression.ts'
+import { QueryMeter } from '../../../sql/expression/query-meter.ts'
+import { STEP_COST } from '../../../sql/functions/costs.ts'
 import type { Integer } from '../../../sql/types/value.ts'
 import type { QueryHost } from '../host.ts'
 import type { NodeIds } from './node-ids.ts'
 
-/** Steps of functions that take as long as a byte of a row that is read. */
-const BYTE_STEPS = 10
-
 export class OriginMoment implements Moment {
   readonly nowMs: number
   readonly user: string
+  readonly meter = new QueryMeter()
 
   readonly #host: QueryHost
   readonly #ids: NodeIds | null
-  /** Steps that functions may still take. */
-  #left: number = limits.sqlSteps
-  #slice: Slice | null = null
 
   /** `ids`: prepared; null where none are made. */
   constructor(host: QueryHost, user: string, ids: NodeIds | null = null) {
@@ -46,20 +42,21 @@ export class OriginMoment implements Moment {
     return this.#madeIds().uniqueBytes()
   }
 
-  /** What is computed before any row is looked at is done at once: a statement may not ask for much of it. */
   spend(steps: number): void {
-    this.#slice?.weigh?.(steps / BYTE_STEPS)
-    this.#left -= steps
-    if (this.#left < 0) throw new SqlFailure('TOO_MANY_STEPS', [`${limits.sqlSteps}`])
+    this.meter.charge(STEP_COST * steps)
   }
 
-  /** From now on it is for rows, which take turns with other work. */
-  beginRows(): void {
-    this.#left = Number.POSITIVE_INFINITY
+  beginRow(): void {
+    this.meter.begin(true)
   }
 
   beginSlice(slice: Slice): void {
-    this.#slice = slice
+    this.meter.slice = slice
+    this.meter.begin(true)
+  }
+
+  beginRows(): void {
+    this.meter.begin(true)
   }
 
   #madeIds(): NodeIds {

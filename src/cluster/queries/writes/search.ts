@@ -16,6 +16,7 @@ import { ownPart, TablePlaces } from '../../../sql/rows/places.ts'
 import type { StoredRow } from '../../../sql/rows/row-codec.ts'
 import { isOwned } from '../../../sql/schema/definition.ts'
 import type { StatementCall } from '../host.ts'
+import { weighed } from '../reads/work.ts'
 import { ChangedRows } from './changed-rows.ts'
 import { type Finder, type FinderDone, type FinderOutcome, failed, type Tools } from './part.ts'
 
@@ -94,6 +95,7 @@ export class Search implements Finder {
     }
     if (++this.#rounds > ROUNDS) return done(failed(new SqlFailure('SEARCH_OVERTAKEN', [table.name])))
     const places = TablePlaces.reachedBy(this.#call.actor.owner, table)
+    const { moment } = this.#frame
     let state = this.#found
     let rows: ChangedRows | null = null
     this.#tools.reads.pinned(
@@ -102,8 +104,8 @@ export class Search implements Finder {
       (pinned, ready) => {
         state = { seq: tables.lastSeq, changes: tables.changesOf(table.id) }
         const matches = (row: StoredRow): boolean => this.#matches(row, this.#frame) === true
-        rows = new ChangedRows(pinned, table, places, this.#found.seq, matches, ready)
-        return rows
+        rows = new ChangedRows(pinned, table, places, this.#found.seq, matches, moment, ready)
+        return weighed(rows, moment)
       },
       (outcome) => {
         if (outcome.kind !== 'done') return done(outcome)

@@ -14,7 +14,7 @@ import { keyTypesOf } from '../../../sql/rows/layout.ts'
 import { kindAt, kinds, ownPart } from '../../../sql/rows/places.ts'
 import { StoredRow } from '../../../sql/rows/row-codec.ts'
 import { DELETED_COLUMN, SEQ_COLUMN, type TableDefinition } from '../../../sql/schema/definition.ts'
-import type { Value } from '../../../sql/types/value.ts'
+import { extentOf, type Value } from '../../../sql/types/value.ts'
 import { folderOf } from '../../../storage/atomic-file.ts'
 import type { JobDisk, JobFile } from '../../../storage/disk.ts'
 import type { JobCatalog, JobGenerator } from '../../../storage/jobs.ts'
@@ -143,12 +143,16 @@ function* groupsOf(
   for (const { key, value } of rowsOf(chunks)) {
     const isDeleted = kindAt(key) === kinds.deleted
     const cell = isDeleted ? deletedCells(table, key, value) : cells(row.set(table, key, value))
+    let valueBytes = 0
     for (let i = 0; i < columns.length; i++) {
       const column = columns[i] as FileColumn
-      ;(group[i] as PhysicalValue[]).push(column.physical(cell(column)))
+      const found = cell(column)
+      valueBytes += extentOf(found)
+      ;(group[i] as PhysicalValue[]).push(column.physical(found))
     }
     count++
-    bytes += key.length + value.length
+    // A row does not store the defaults of columns that were added after it was written.
+    bytes += Math.max(key.length + value.length, valueBytes)
     if (count < GROUP_ROWS && bytes < GROUP_BYTES) continue
     yield group
     group = columns.map(() => [])

@@ -122,6 +122,7 @@ function isWritten(
 const stepJob = internalCommand(38, 'internal|job', {
   syntax: 'step:string',
   does: 'write',
+  isNeverRefused: true,
   level: SQL_LEVEL,
   summary: 'Carries a job on, or ends it.',
   execute: (context, args) => integerReply(applyStep(context, decodeStep(args[0] as Buffer)) ? 1 : 0),

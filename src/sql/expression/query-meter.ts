@@ -1,0 +1,39 @@
+/**
+ * The cost meter of the gateway node. A query may run for as long as its client waits, but each uninterrupted step has
+ * the limits of a command: planning a statement or transaction and computing its constants, or processing one row.
+ */
+
+import type { Slice } from '../../lib/slice.ts'
+import { CostMeter } from '../../protocol/cost-meter.ts'
+import { asSqlFailure } from '../errors/cost-limit.ts'
+
+/** The cost that weighs as much in a time slice as one byte of a row. */
+const BYTE_COST = 30
+
+/** Throws SqlFailure instead of CostLimitExceeded. */
+export class QueryMeter extends CostMeter {
+  /** Is told of all work, so that it looks at the clock after an expensive row. */
+  slice: Slice | null = null
+
+  constructor() {
+    super()
+    this.begin(true)
+  }
+
+  override charge(units: number): void {
+    this.slice?.weigh?.(units / BYTE_COST)
+    try {
+      super.charge(units)
+    } catch (error) {
+      throw asSqlFailure(error)
+    }
+  }
+
+  override hold(bytes: number): void {
+    try {
+      super.hold(bytes)
+    } catch (error) {
+      throw asSqlFailure(error)
+    }
+  }
+}

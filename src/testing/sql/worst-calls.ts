@@ -1,0 +1,264 @@
+/** Builds expensive calls of a SQL function from its signatures, and measures what they take and what they are charged. */
+
+import { getHeapSpaceStatistics, getHeapStatistics } from 'node:v8'
+import type { Random } from '../../lib/random.ts'
+import { CostMeter } from '../../protocol/cost-meter.ts'
+import { SqlFailure } from '../../sql/errors/failure.ts'
+import { callOf } from '../../sql/expression/call.ts'
+import { compile } from '../../sql/expression/compile.ts'
+import type { Expression, Moment } from '../../sql/expression/expression.ts'
+import { inputsOf } from '../../sql/expression/inputs.ts'
+import { STEP_COST } from '../../sql/functions/costs.ts'
+import type { Parameter, Signature, SqlFunction } from '../../sql/functions/function.ts'
+import { FUNCTION } from '../../sql/functions/numbers.ts'
+import { parameterAt } from '../../sql/functions/resolve.ts'
+import { Places } from '../../sql/run/operator.ts'
+import { isCastable } from '../../sql/types/cast.ts'
+import { typeText } from '../../sql/types/print.ts'
+import type { SqlType } from '../../sql/types/sql-type.ts'
+import type { Value } from '../../sql/types/value.ts'
+import { fixedMoment } from './expressions.ts'
+import { randomValue } from './random-values.ts'
+
+export interface WorstCall {
+  readonly name: string
+  readonly expression: Expression
+  /** The arguments, of which the long ones have this length. */
+  readonly rowOf: (length: number) => readonly Value[]
+}
+
+/** Per call. */
+export interface CallCost {
+  readonly charged: number
+  readonly heldBytes: number
+  readonly cpuNs: number
+  readonly allocatedBytes: number
+  /** Of these, what was large or lived long enough to leave the young generation. */
+  readonly survivedBytes: number
+}
+
+const DIMENSIONS = 256
+const VARIADIC_ARGUMENTS = 100
+const ANY_TYPES = [
+  ...'text json bytes bigint double timestamp interval uuid boolean'.split(' ').map((kind) => ({ kind })),
+  { kind: 'decimal', precision: 38, scale: 6 },
+  { kind: 'embedding', dimensions: DIMENSIONS },
+] as readonly SqlType[]
+const CASTS: readonly number[] = [FUNCTION.cast, FUNCTION.tryCast, FUNCTION.castWhole]
+
+/** Long values as a beginning, a repeated part and an end. `#` stands for a counter. */
+type Shape = readonly [first: string, repeated: string, last: string]
+
+const JSON_SHAPES: readonly Shape[] = [
+  ['[', '1,', '1]'],
+  ['[', '#.5e1,', '1]'],
+  ['[', '{},', '[]]'],
+  ['[', '"\\n#",', '1]'],
+  ['{', '"#":1,', '"a":1}'],
+  ['{', '"\\n":[],', '"a":1}'],
+  ['"', '\\ud83d\\ude00', '"'],
+]
+const TEXT_SHAPES: readonly Shape[] = [
+  ...['a', ' ', 'ä', '€', '😀', "'", '\\', '\x01', '%a', '_', '9', 'DD', 'J'].map(
+    (part): Shape => ['', part, ''],
+  ),
+  ['%', 'a', 'b%'],
+  ['{', 'a,', 'a}'],
+  ['{"', 'a', '"}'],
+  ['\\x', '0a', ''],
+  ...JSON_SHAPES,
+]
+const SHORT_TEXTS = [
+  'a',
+  '',
+  '!',
+  '#',
+  ' ',
+  'ä',
+  'hex',
+  'base64',
+  'day',
+  '{a}',
+  '%a_b%',
+  `${'a'.repeat(60)}b`,
+]
+const PARSED_TEXTS = ['2026-03-08 11:15:00.5+01', '1 year 2 days 03:04:05.6', '-12345678901234567890.5e-3']
+
+function textOf([first, repeated, last]: Shape, length: number): string {
+  if (!repeated.includes('#')) return first + repeated.repeat(Math.ceil(length / repeated.length)) + last
+  const parts = Array.from({ length: length / (repeated.length + 3) }, (_none, at) =>
+    repeated.replace('#', `${at}`),
+  )
+  return first + parts.join('') + last
+}
+
+/** A flat copy that shares nothing with `value`. */
+function copyOf(value: Value): Value {
+  return typeof value === 'string' ? Buffer.from(value).toString() : value
+}
+
+/** A value of about the given length, or a short one that ignores it. */
+type Make = (length: number) => Value
+
+export class WorstCalls {
+  readonly #random: Random
+  readonly #texts = new Map<string, string>()
+
+  constructor(random: Random) {
+    this.#random = random
+  }
+
+  /** Every long value in every position of every signature. The other arguments are drawn at random. */
+  *of(callee: SqlFunction): Generator<WorstCall> {
+    for (const signature of callee.signatures) {
+      const isGeneric = signature.parameters.some((one) => one === 'any' || one === 'same')
+      for (const any of isGeneric ? ANY_TYPES : ANY_TYPES.slice(0, 1)) {
+        for (const expression of expressionsOf(callee, signature, any)) yield* this.#calls(callee, expression)
+      }
+    }
+  }
+
+  *#calls({ name, number }: SqlFunction, expression: Expression): Generator<WorstCall> {
+    const types = columnTypes(expression)
+    const call = (args: readonly Make[]): WorstCall => {
+      const shown = args.slice(0, 4).map((make) => JSON.stringify(`${make(12)}`.slice(0, 12)))
+      const what = `${types.slice(0, 4).map(typeText).join()} -> ${typeText(expression.type)}`
+      return {
+        name: `${name} #${number} (${what}) of ${args.length}: ${shown.join()}`,
+        expression,
+        rowOf: (length) => args.map((make) => copyOf(make(length))),
+      }
+    }
+    for (let i = 0; i < 3; i++) yield call(types.map((type) => this.#short(type)))
+    if (types.length >= VARIADIC_ARGUMENTS) return
+    for (const [at, type] of types.entries()) {
+      for (const long of this.#long(type)) {
+        const isRepeated = this.#random.below(3) === 0
+        const other = (one: SqlType): Make => (isRepeated && one.kind === type.kind ? long : this.#short(one))
+        yield call(types.map((one, i) => (i === at ? long : other(one))))
+      }
+    }
+  }
+
+  #long({ kind }: SqlType): readonly Make[] {
+    const shaped =
+      (shape: Shape): Make =>
+      (length) => {
+        const key = `${length} ${shape.join()}`
+        const text = this.#texts.get(key) ?? textOf(shape, length)
+        this.#texts.set(key, text)
+        return text
+      }
+    if (kind === 'bytes') return [(length) => Buffer.alloc(length, 'fe00', 'hex')]
+    if (kind === 'json') return JSON_SHAPES.map(shaped)
+    return kind === 'text' ? [...TEXT_SHAPES.map(shaped), ...PARSED_TEXTS.map((text) => () => text)] : []
+  }
+
+  #short(type: SqlType): Make {
+    const random = this.#random
+    if (type.kind === 'int') {
+      const count = [-2, 1, 7, null][random.below(4)]
+      return (length) => count ?? length
+    }
+    let value: Value
+    if (type.kind === 'text') value = SHORT_TEXTS[random.below(SHORT_TEXTS.length)] as string
+    else if (type.kind === 'embedding')
+      value = Float32Array.from({ length: type.dimensions }, () => random.float())
+    else value = randomValue(random, type)
+    return () => value
+  }
+}
+
+/** Calls whose arguments are columns. Generic parameters have the type `any`. */
+function expressionsOf(callee: SqlFunction, signature: Signature, any: SqlType): readonly Expression[] {
+  const argsOf = (length: number): Expression[] =>
+    Array.from({ length }, (_none, column) => ({
+      kind: 'column',
+      type: typeOf(parameterAt(signature, column), any),
+      column,
+    }))
+  if (CASTS.includes(callee.number)) {
+    const isPossible = (type: SqlType): boolean =>
+      callee.number === FUNCTION.castWhole
+        ? type.kind === 'bigint' && (any.kind === 'double' || any.kind === 'decimal')
+        : isCastable(any, type, 'explicit')
+    return [...ANY_TYPES, { kind: 'file' } as const]
+      .filter(isPossible)
+      .map((type) => ({ kind: 'call', type, function: callee.number, args: argsOf(1) }))
+  }
+  const { length } = signature.parameters
+  // CASE has an odd number of arguments, and its simple form an even one.
+  const odd = callee.number === FUNCTION.case ? 1 : 0
+  const counts = signature.isVariadic ? [length + (length % 2) - odd, VARIADIC_ARGUMENTS + odd] : [length]
+  return counts.flatMap((count) => {
+    try {
+      return callOf([{ ...callee, signatures: [signature] }], argsOf(count), 0, inputsOf([], [])) ?? []
+    } catch (error) {
+      if (error instanceof SqlFailure) return []
+      throw error
+    }
+  })
+}
+
+function typeOf(parameter: Parameter, any: SqlType): SqlType {
+  if (parameter === 'any' || parameter === 'same') return any
+  if (parameter === 'shown') return { kind: 'text' }
+  if (parameter === 'whole') return { kind: 'int' }
+  return ANY_TYPES.find(({ kind }) => kind === parameter) ?? ({ kind: parameter } as SqlType)
+}
+
+function columnTypes(expression: Expression): SqlType[] {
+  if (expression.kind === 'call') return expression.args.flatMap(columnTypes)
+  return expression.kind === 'column' ? [expression.type] : []
+}
+
+class PeakMeter extends CostMeter {
+  peakBytes = 0
+
+  override hold(bytes: number): void {
+    super.hold(bytes)
+    this.peakBytes = Math.max(this.peakBytes, this.heldBytes)
+  }
+}
+
+/** An error ends its statement, so it is paid once: building it is not charged. */
+const ERROR_COST = 50_000
+
+/** Repeats the call until it was charged `units`. A garbage collection in between lowers `allocatedBytes`. */
+export function measureCall({ expression, rowOf }: WorstCall, length: number, units: number): CallCost {
+  const evaluate = compile(expression)
+  const meter = new PeakMeter()
+  const moment: Moment = { ...fixedMoment(), meter, spend: (steps) => meter.charge(STEP_COST * steps) }
+  const row = new Places(rowOf(length))
+  const frame = { values: [], moment }
+  let calls = 0
+  const [bytesBefore, oldBefore, cpuBefore] = [usedBytes(), usedBytes() - youngBytes(), process.cpuUsage()]
+  for (; calls === 0 || (meter.cost < units && calls < units / 100); calls++) {
+    try {
+      const value = evaluate(row, frame)
+      // V8 joins strings when they are first read.
+      if (typeof value === 'string') value.charCodeAt(0)
+    } catch (error) {
+      if (!(error instanceof SqlFailure)) throw error
+      meter.charge(ERROR_COST)
+    }
+    meter.release(meter.heldBytes)
+  }
+  const { user, system } = process.cpuUsage(cpuBefore)
+  return {
+    charged: meter.cost / calls,
+    heldBytes: meter.peakBytes,
+    cpuNs: (1_000 * (user + system)) / calls,
+    allocatedBytes: (usedBytes() - bytesBefore) / calls,
+    survivedBytes: (usedBytes() - youngBytes() - oldBefore) / calls,
+  }
+}
+
+function usedBytes(): number {
+  const statistics = getHeapStatistics()
+  return statistics.used_heap_size + statistics.external_memory
+}
+
+function youngBytes(): number {
+  return getHeapSpaceStatistics().find(({ space_name }) => space_name === 'new_space')?.space_used_size ?? 0
+}
