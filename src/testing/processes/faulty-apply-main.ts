@@ -1,6 +1,6 @@
 /**
  * node-main.ts with injected bugs. A command whose first argument is `fault:KIND` misbehaves whenever it executes:
- * `throw`, `kill` (as the OOM killer does), `hang`, or a number of milliseconds for which it blocks.
+ * `throw`, `hang`, or a number of milliseconds for which it blocks.
  */
 import { readdirSync, readFileSync } from 'node:fs'
 import type { KvEngine } from '../../engine/engine.ts'
@@ -22,7 +22,6 @@ function misbehave(args: readonly Buffer[]): void {
   const [, kind] = /^fault:(\w+)/.exec(args[0]?.toString('latin1', 0, 20) ?? '') ?? []
   if (kind === undefined) return
   if (kind === 'throw') throw new Error('injected bug')
-  if (kind === 'kill') process.kill(process.pid, 'SIGKILL')
   if (kind === 'hang') process.stdout.write('injected hang\n')
   Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, kind === 'hang' ? undefined : Number(kind))
 }

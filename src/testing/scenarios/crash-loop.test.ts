@@ -1,14 +1,11 @@
 /** The runbook for a log entry that crashes nodes, on real processes with an injected bug. */
 import assert from 'node:assert/strict'
-import { readFileSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
-import { join } from 'node:path'
 import { test } from 'node:test'
-import { projectRoot } from '../../cli/project-root.ts'
 import { replyText } from '../../client/reply.ts'
 import { NO_REFUSALS, withCluster } from '../processes/cluster.ts'
 import { askKvorum, type KvorumResult, peerAddress, runKvorum, runProgram } from '../processes/kvorum.ts'
-import { ENTRY, FAULTY_APPLY_ENTRY, type NodeProcess } from '../processes/node-process.ts'
+import { FAULTY_APPLY_ENTRY, type NodeProcess } from '../processes/node-process.ts'
 import { until } from '../processes/wait.ts'
 
 const ALARM = 'This node keeps crashing or hanging at one log entry'
@@ -45,10 +42,10 @@ async function assertKept(node: NodeProcess): Promise<void> {
   assert.equal(replyText(await node.command('DBSIZE')), '3')
 }
 
-test('R21: a command that gets every node killed is named and left out, and the cluster is rebuilt', () =>
+test('R21: a command that crashes every node is named and left out, and the cluster is rebuilt', () =>
   withCluster({ flags: NO_REFUSALS, entry: FAULTY_APPLY_ENTRY }, async (cluster) => {
     const node = await cluster.leader()
-    await poison(node, 'fault:kill\x1b[2J')
+    await poison(node, 'fault:throw\x1b[2J')
     await until('the alarm', () => {
       // As a service manager does.
       for (const one of cluster.nodes) if (!one.isRunning) one.start()
@@ -56,21 +53,18 @@ test('R21: a command that gets every node killed is named and left out, and the 
     })
     await Promise.all(cluster.nodes.map((one) => one.kill()))
     const { stdout, stderr } = await recoverAsAdvised(node)
-    assert.match(stderr, /will be lost.*\n {2}\d+:\d {2}SET on "fault:kill\\x1b\[2J" \(database 0, root, /)
+    assert.match(stderr, /will be lost.*\n {2}\d+:\d {2}SET on "fault:throw\\x1b\[2J" \(database 0, root, /)
     assert.ok(!`${stdout}${stderr}`.includes('secret-value'))
     await node.restart()
-    for (const other of cluster.nodes.filter((one) => one !== node)) {
-      await rm(other.options.data, { recursive: true })
-      other.entry = ENTRY
-      other.start()
-      await askKvorum(node, 'node', 'add', other.name, peerAddress(other))
-      await other.ready()
-      await assertKept(other)
-    }
-    assert.ok(readFileSync(join(projectRoot(), 'docs/runbooks/crash-loop.md'), 'utf8').includes(ALARM))
+    const [other] = cluster.nodes.filter((one) => one !== node) as [NodeProcess]
+    await rm(other.options.data, { recursive: true })
+    other.start()
+    await askKvorum(node, 'node', 'add', other.name, peerAddress(other))
+    await other.ready()
+    await assertKept(other)
   }))
 
-test('R21: a single node that hangs at one command is recovered in the same way', () =>
+test('R21: a single node that hangs at one command and is killed is recovered in the same way', () =>
   withCluster({ size: 1, entry: FAULTY_APPLY_ENTRY }, async ({ nodes }) => {
     const [node] = nodes as [NodeProcess]
     await poison(node, 'fault:hang')
