@@ -59,3 +59,5 @@ export const ALTER_SEQ_LEVEL = 10
 export const ATOMIC_SCHEMA_LEVEL = 10
 /** From this level on replicas compute RETURNING and the SELECTs of a transaction, and store answers for repeats. */
 export const RESULTS_LEVEL = 10
+/** From this level on replicated error texts have their current wording (protocol/legacy-errors.ts). */
+export const ERROR_TEXTS_LEVEL = 10

@@ -6,8 +6,7 @@ import { EngineClient, type Word } from '../../../testing/engine/engine-client.t
 import { script } from '../../../testing/engine/engine-script.ts'
 import { kvDelete, kvGet, kvPut, runKv } from '../../../testing/engine/kv-requests.ts'
 import { bytesIn } from '../../../testing/engine/sent-reply.ts'
-import { ERROR_TEXTS_LEVEL } from '../../legacy-errors.ts'
-import { LEASES_LEVEL } from '../../level.ts'
+import { ERROR_TEXTS_LEVEL, LEASES_LEVEL } from '../../level.ts'
 
 const FIELDS = Array.from({ length: 2_000 }, (_, i) => [`field ${i}`, 'v'.repeat(i % 400)]).flat()
 
