@@ -24,7 +24,7 @@ export function isStale({ table, usedColumns }: LiveForm, earlier: TableDefiniti
   return usedColumns === null && before.size > 0
 }
 
-/** Whether a copy from `seq` is still valid: the table was neither truncated since nor altered in a way that it shows. */
+/** Whether a copy from `seq` is still valid: no TRUNCATE or ALTER TABLE since then affects it. */
 export function canResume(form: LiveForm, tables: QueryHost['engine']['tables'], seq: number): boolean {
   const { id, createdMs } = form.table
   const versions = tables.catalogue.versionsOf(id).filter((version) => version.id === id)

@@ -103,7 +103,7 @@ test('a listing that is an error, cut off or truncated is never taken for comple
   assert.deepEqual(await list(), [{ name: 'log/a', size: 7 }])
 })
 
-test('a PUT is repeated after 400 RequestTimeout and after a 200 with an error, but not after another 400', async () => {
+test('a PUT is retried after RequestTimeout or a 200 with an error, but not after another 400', async () => {
   const put = (): Promise<void> => call((done) => writeObject(target, 'a', Buffer.from('x'), done))
   const error = (status: number, code: string): Answer => ({
     status,

@@ -106,9 +106,9 @@ export interface TableDefinition {
   readonly checks: readonly CheckDefinition[]
   readonly options: TableOptions
   /**
-   * The last `_seq` when the table was made or emptied: changes up to it are not of these rows. From cluster version 10,
-   * a change of the table's name or columns takes a `_seq` and sets it here, so that live queries can tell which version
-   * a client last saw.
+   * The last `_seq` when the table was made or emptied: changes up to it are not of these rows. From cluster
+   * version 10, a change of the table's name or columns takes a `_seq` and sets it here, so that live queries can
+   * tell which version a client last saw.
    */
   readonly floorSeq: number
   /** Of a stream: rows up to this `_seq` had expired when it was last altered, and no longer TTL brings them back. */

@@ -111,7 +111,7 @@ class ArchiveReader implements ArchivedEntries {
 
   #shortened(last: number): Error {
     const { place } = this.#options.target
-    const what = `The log in ${place} now ends at entry ${last}, but an earlier listing reached entry ${this.#lastListed}`
+    const what = `The log in ${place} ends at entry ${last}, but was listed up to ${this.#lastListed}`
     return new PlaceError('INCOMPLETE', `${what}: files were deleted, or the listing is incomplete`)
   }
 
