@@ -28,8 +28,7 @@ export interface ResultQuery {
 
 /** The plan of a RETURNING list. */
 export function projection(items: readonly Expression[]): PipelinePlan {
-  const clauses = { where: null, grouping: null, distinct: null, order: [], limit: null, offset: null }
-  return { ...clauses, items, isSortedLast: false, isInOrder: false }
+  return { where: null, grouping: null, items, distinct: null, order: [], isSortedLast: false, isInOrder: false, limit: null, offset: null }
 }
 
 /**
@@ -37,13 +36,29 @@ export function projection(items: readonly Expression[]): PipelinePlan {
  * applied it. Returns null if replicas may not run one of the functions (Q2). Throws SqlFailure.
  */
 export function encodeResultQuery(plan: PipelinePlan, width: number, frame: Frame): Buffer | null {
-  const encoder = new QueryEncoder()
-  const { writer } = encoder
-  writer.u32(width)
-  encoder.plan(plan)
-  if (!encoder.isFrozen) return null
-  writeValues(writer, valuesOf(encoder.taken, frame))
+  const { bytes, taken } = encoded.get(plan) ?? encodePlan(plan, width)
+  if (bytes === null) return null
+  const writer = new ByteWriter()
+  writer.raw(bytes)
+  writeValues(writer, valuesOf(taken, frame))
   return writer.finish()
+}
+
+interface EncodedPlan {
+  readonly bytes: Buffer | null
+  readonly taken: readonly Expression[]
+}
+
+/** A cached plan is encoded once. */
+const encoded = new WeakMap<PipelinePlan, EncodedPlan>()
+
+function encodePlan(plan: PipelinePlan, width: number): EncodedPlan {
+  const encoder = new QueryEncoder()
+  encoder.writer.u32(width)
+  encoder.plan(plan)
+  const made = { bytes: encoder.isFrozen ? Buffer.from(encoder.writer.finish()) : null, taken: encoder.taken }
+  encoded.set(plan, made)
+  return made
 }
 
 class QueryEncoder {

@@ -10,7 +10,6 @@
 import { ByteReader } from '../../lib/byte-reader.ts'
 import { ByteWriter } from '../../lib/byte-writer.ts'
 import { limits } from '../../protocol/limits.ts'
-import { arrayReply, bulkReply } from '../../protocol/reply.ts'
 import { readValue, writeValue } from '../types/codec.ts'
 import type { Value } from '../types/value.ts'
 import { readOptional, writeOptional } from './codec.ts'
@@ -27,6 +26,8 @@ export interface ResultsReply {
 export const NO_MEMO: Buffer = Buffer.alloc(0)
 
 const HEAD = '*1\r\n$'
+const [ARRAY, NEWLINE] = [0x2a, 0x0a] as const
+const LINE_END = Buffer.from('\r\n')
 const LONG_COUNT = 255
 
 /** Leaves the rows and the memo out if the reply would be too large to be stored. */
@@ -36,7 +37,9 @@ export function encodeResultsReply(reply: ResultsReply): Buffer {
 
 /** Null: it would be too large to be stored. */
 export function wholeResultsReply(reply: ResultsReply): Buffer | null {
-  if (leastBytes(reply.results?.flat() ?? []) + reply.memo.length > limits.keptReplyBytes) return null
+  let least = reply.memo.length
+  for (const rows of reply.results ?? []) least += leastBytes(rows)
+  if (least > limits.keptReplyBytes) return null
   const bytes = encode(reply)
   return bytes.length <= limits.keptReplyBytes ? bytes : null
 }
@@ -49,13 +52,14 @@ function encode({ counts, memo, results }: ResultsReply): Buffer {
   })
   writer.bytes(memo)
   writeOptional(writer, results, (all) => writer.list(all, (rows) => writeRows(writer, rows)))
-  return arrayReply([bulkReply(writer.finish())])
+  const body = writer.finish()
+  return Buffer.concat([Buffer.from(`${HEAD}${body.length}\r\n`, 'latin1'), body, LINE_END])
 }
 
-/** Returns null for any other kind of reply. */
+/** Returns null for the other replies of a write plan, none of which is an array. */
 export function decodeResultsReply(reply: Buffer): ResultsReply | null {
-  if (reply.toString('latin1', 0, HEAD.length) !== HEAD) return null
-  const reader = new ByteReader(reply.subarray(reply.indexOf('\n', HEAD.length) + 1, -2))
+  if (reply[0] !== ARRAY) return null
+  const reader = new ByteReader(reply.subarray(reply.indexOf(NEWLINE, HEAD.length) + 1, -2))
   return {
     counts: reader.list(() => {
       const count = reader.u8()
@@ -90,5 +94,9 @@ export function writeRows(writer: ByteWriter, rows: ResultRows): void {
 
 export function readRows(reader: ByteReader): ResultRows {
   const length = reader.u32()
-  return reader.list(() => Array.from({ length }, () => readValue(reader)))
+  return reader.list(() => {
+    const row: Value[] = []
+    while (row.length < length) row.push(readValue(reader))
+    return row
+  })
 }

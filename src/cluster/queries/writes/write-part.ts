@@ -3,7 +3,7 @@
 import { must } from '../../../lib/assert.ts'
 import { SqlFailure } from '../../../sql/errors/failure.ts'
 import { mapRows } from '../../../sql/errors/rows.ts'
-import type { Moment } from '../../../sql/expression/expression.ts'
+import type { Frame, Moment } from '../../../sql/expression/expression.ts'
 import type { Inputs } from '../../../sql/expression/inputs.ts'
 import type { PlanContext } from '../../../sql/plan/relation.ts'
 import { evaluateAll, keysOf, type WritePlan } from '../../../sql/program/plan.ts'
@@ -15,7 +15,7 @@ import type { QueryHost, StatementCall } from '../host.ts'
 import { PlanCache, type Planned } from '../plan-cache.ts'
 import type { ReadOutcome } from '../reads/reads.ts'
 import { ComputedFinder } from './computed-rows.ts'
-import type { Part, Step, Tools } from './part.ts'
+import type { Output, Part, Step, Tools } from './part.ts'
 import { Returning } from './returning.ts'
 import { Search } from './search.ts'
 
@@ -47,13 +47,7 @@ export function writePart(
 ): Part {
   const given = { values: inputs.values, moment }
   const wantsRows = plan.returning.length > 0
-  const output = wantsRows
-    ? {
-        columns: plan.returning.map(({ shown }) => shown),
-        plan: projection(plan.returning.map(({ expression }) => expression)),
-        frame: given,
-      }
-    : null
+  const output = wantsRows ? outputOf(plan, given) : null
   const step = { template: plan.template, output, rows: plan.rows }
   return {
     step: { ...step, ...inputsOf(tools, plan, call, inputs, moment) },
@@ -75,6 +69,18 @@ export function writePart(
       else tools.reads.run(call, () => returning, end)
     },
   }
+}
+
+const outputs = new WeakMap<WritePlan, Omit<Output, 'frame'>>()
+
+function outputOf(write: WritePlan, frame: Frame): Output {
+  let known = outputs.get(write)
+  if (known === undefined) {
+    const { returning } = write
+    known = { columns: returning.map(({ shown }) => shown), plan: projection(returning.map(({ expression }) => expression)) }
+    outputs.set(write, known)
+  }
+  return { columns: known.columns, plan: known.plan, frame }
 }
 
 function inputsOf(
