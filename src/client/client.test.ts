@@ -184,9 +184,9 @@ describe('keys', () => {
     assert.equal(await client.command(['INCR', 'big']), 2n ** 62n + 1n)
   })
 
-  test('R16: a script that fails may have written', async () => {
+  test('R16: a script that fails after a write says so', async () => {
     const script = "redis.call('INCR', 'half') return redis.call('HGET', 'half', 'x')"
-    await assert.rejects(client.command(['EVAL', script, 0]), { outcome: 'unknown' })
+    await assert.rejects(client.command(['EVAL', script, 0]), { outcome: 'partial' })
     assert.equal(await client.get('half'), '1')
   })
 })

@@ -73,7 +73,7 @@ export type StatementError = (
   readonly effect?: Effect
 }
 
-/** What a failed request left behind. `partial`: some of its changes are committed, and the rest never ran or was undone. */
+/** What a failed request left behind. `partial`: some changes are committed, and the rest took no effect. */
 export type Effect = 'none' | 'unknown' | 'applied' | 'partial'
 
 export interface SqlAnswer {

@@ -108,7 +108,8 @@ export class StepRecord {
       if (!canStore) return this.#marks === null ? done(own) : this.#marks.put('done', () => done(own))
       const memo = memoOf(outcome.results)
       return this.#store((memo && storedReply(memo)) ?? NOT_KEPT, NOT_KEPT, (stored) => {
-        // The step has succeeded even if its answer cannot be stored, but no later one may run under another request's key.
+        // The step has succeeded even if its answer cannot be stored.
+        // But no later step may run under a key that belongs to another request.
         const isFinal = stored === null || Buffer.isBuffer(stored) || isReuse(stored)
         done((isFinal && this.#outcomeOf(stored)) || own)
       })

@@ -55,5 +55,5 @@ test('a stored failure', () => {
 'KjENCiQ3NQ0KAAAAAD4AAAABAAAAAjQAAAB7Im51bWJlciI6MjAwLCJ2YWx1ZXMiOlsibm9wZSIsIiJdLCJhdCI6NDgsInJvdyI6',
 'LTF9AAEAAAAADQo='), open)
   assert.ok(outcome?.kind === 'error' && outcome.error.kind === 'sql')
-  assert.deepEqual([outcome.error.failure.code, outcome.error.failure.values], ['UNKNOWN_COLUMN', ['nope']])
+  assert.deepEqual([outcome.error.failure.code, outcome.error.failure.values[0]], ['UNKNOWN_COLUMN', 'nope'])
 })

@@ -15,8 +15,8 @@ const NOT_KEPT = errorCodeReply('REPLY_NOT_KEPT')
 const DISK_FULL = errorCodeReply('DISK_FULL')
 
 /**
- * An error that changed nothing is not remembered, because a repeat may fare better, and its reply is not wrapped. With
- * an empty key nothing is ever remembered: the caller only learns from the wrapping whether a failed script has written.
+ * An error that changed nothing is not remembered, because a repeat may fare better, and its reply is not wrapped.
+ * With an empty key nothing is remembered: the caller only learns from the wrapping whether a failed script wrote.
  */
 export const once = internalCommand(13, 'internal|once', {
   work: 'others',
@@ -41,7 +41,7 @@ export const once = internalCommand(13, 'internal|once', {
   },
 })
 
-/** Stores a reply that the gateway made, unless the key has one. `short` replaces a reply for which there is no room. */
+/** Stores a reply that the gateway made, unless the key has one. `short` replaces it when there is no room. */
 export const remember = internalCommand(16, 'internal|remember', {
   syntax: 'idempotency:string reply:string short:string',
   does: 'write',
@@ -56,7 +56,7 @@ export const remember = internalCommand(16, 'internal|remember', {
   },
 })
 
-/** Stands for `once` where that is refused for want of space (R6): only a repeat gets a reply. It also serves as a lookup. Never logged. */
+/** Looks a key up, and stands for `once` where that is refused for want of space (R6). Never logged. */
 export const onceRefused = internalCommand(14, 'internal|oncerefused', {
   syntax: 'idempotency:string command:string',
   does: 'read',

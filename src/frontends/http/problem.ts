@@ -26,8 +26,8 @@ export interface Problem {
   /** What went wrong this time, when there is more to say than the title. */
   readonly detail?: string
   /**
-   * `none`: certainly not applied. `unknown`: it may or may not have been applied. `applied`: it was. `partial`: a script
-   * failed after it had written, and those writes stay.
+   * `none`: certainly not applied. `unknown`: it may or may not have been applied. `applied`: it was. `partial`:
+   * a script failed after it had written, and those writes stay.
    */
   readonly effect: 'none' | 'unknown' | 'applied' | 'partial'
   /** Sending it again may help and cannot apply it twice. */
