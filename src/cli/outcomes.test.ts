@@ -1,11 +1,11 @@
 /** The effect that errors state over HTTP, and what the client and the command line make of it. */
 import assert from 'node:assert/strict'
 import { after, before, test } from 'node:test'
+import { connect } from '../client/client.ts'
+import { statementFailure } from '../frontends/http/sql/failures.ts'
+import { type DoorFixture, openFixture } from '../testing/doors/door-fixture.ts'
 import { exitCodes } from './exit.ts'
 import { exitStatusOf, outcomeOf } from './sql/answer.ts'
-import { connect } from '../client/client.ts'
-import { type DoorFixture, openFixture } from '../testing/doors/door-fixture.ts'
-import { statementFailure } from '../frontends/http/sql/failures.ts'
 
 let fixture: DoorFixture
 let url: string

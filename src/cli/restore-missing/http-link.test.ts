@@ -7,7 +7,8 @@ import { afterEach, beforeEach, test } from 'node:test'
 import { HttpLink } from './http-link.ts'
 import { Persistence } from './persistence.ts'
 
-const FULL = '{"status":"error","results":[],"error":{"code":"DISK_FULL","message":"OOM the disks are full","effect":"none"}}'
+const FULL =
+  '{"status":"error","results":[],"error":{"code":"DISK_FULL","message":"OOM the disks are full","effect":"none"}}'
 
 /** Idempotency keys of the requests. */
 let keys: unknown[]

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
 import { describe, test } from 'node:test'
+import { errorCodeReply } from '../../protocol/reply.ts'
 import { TestAccount } from '../../testing/queries/accounts.ts'
 import { type RowList, SqlNode } from '../../testing/queries/sql-node.ts'
 import type { ExecuteOptions } from '../execute.ts'
@@ -99,7 +100,8 @@ test('a SELECT gives the same rows inside a transaction as outside', async () =>
   for (const query of [
     'SELECT DISTINCT n FROM t ORDER BY n DESC NULLS LAST LIMIT 2 OFFSET 1',
     'SELECT DISTINCT ON (s) id FROM t ORDER BY s, id DESC',
-    "SELECT s, COUNT(*), AVG(n), STRING_AGG(id::TEXT, '-' ORDER BY id DESC) FROM t GROUP BY s HAVING MAX(id) > 1 ORDER BY 1",
+    `SELECT s, COUNT(*), AVG(n), STRING_AGG(id::TEXT, '-' ORDER BY id DESC) FROM t
+     GROUP BY s HAVING MAX(id) > 1 ORDER BY 1`,
     'SELECT COUNT(DISTINCT n) FILTER (WHERE id > 1), MIN(id), PERCENTILE_CONT(0.5) WITHIN GROUP (ORDER BY n) FROM t',
     "SELECT id, 1.50 * n, INTERVAL '1 day', CASE WHEN id = 1 THEN VERSION() END FROM t WHERE n < 6 ORDER BY s, id",
     'SELECT MAX(n) FROM t WHERE id = 77',
@@ -137,7 +139,8 @@ describe('R13: a repeat gets the first answer and changes nothing', () => {
     `SELECT n, RANDOM() FROM t; ${DEBIT}; BEGIN; ${DEBIT}; SELECT n FROM t; ROLLBACK; ${DEBIT}`,
     'INSERT INTO t (id, n) VALUES (3, 3) RETURNING n; SELECT n FROM t; ALTER TABLE t RENAME COLUMN n TO m',
     'INSERT INTO t (id, n) VALUES (3, 3); DROP TABLE t',
-    'CREATE NAMESPACE a; USE a; CREATE TABLE u (id INT PRIMARY KEY); INSERT INTO u VALUES (1); DROP NAMESPACE a CASCADE',
+    `CREATE NAMESPACE a; USE a; CREATE TABLE u (id INT PRIMARY KEY); INSERT INTO u VALUES (1);
+     DROP NAMESPACE a CASCADE`,
     `CREATE USER TABLE u (id INT PRIMARY KEY); CREATE USER bob PASSWORD 'x';
      EXECUTE AS USER 'bob' (INSERT INTO u VALUES (1) RETURNING id); DROP USER bob`,
   ]) {
@@ -204,6 +207,27 @@ describe('R13: a repeat gets the first answer and changes nothing', () => {
       assert.equal(summary(await ask(node, text as string, `${key}`)), wanted)
     }
     assert.deepEqual(await node.rows('SELECT n FROM t WHERE id = 1'), [[-3]])
+  })
+
+  test('a reply that the dedupe table has dropped is not taken for a success', async (t) => {
+    const node = await withRows()
+    const { executor } = node
+    const execute = executor.execute.bind(executor)
+    t.mock.method(executor, 'execute', (...[command, options, done]: Parameters<typeof execute>) =>
+      execute(command, options, (result) =>
+        done(
+          command.spec.name === 'internal|once'
+            ? { error: null, reply: errorCodeReply('REPLY_NOT_KEPT') }
+            : result,
+        ),
+      ),
+    )
+    assert.equal(
+      summary(await ask(node, `INSERT INTO t VALUES (1); ${DEBIT}`, 'a')),
+      'REPLY_NOT_KEPT 1 unknown',
+    )
+    assert.equal(summary(await ask(node, `${DEBIT} RETURNING n`, 'b')), 'ok applied')
+    assert.deepEqual(await node.rows('SELECT n FROM t WHERE id = 1'), [[0]])
   })
 
   test('and a key that another request has used runs nothing', async () => {

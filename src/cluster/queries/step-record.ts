@@ -13,7 +13,7 @@
 import { recallCommand, rememberCommand } from '../../engine/kv/once-command.ts'
 import { RESULTS_LEVEL } from '../../engine/level.ts'
 import type { Command } from '../../protocol/commands.ts'
-import { errors } from '../../protocol/errors.ts'
+import { type ErrorCode, errors } from '../../protocol/errors.ts'
 import type { KvIdempotency } from '../../protocol/kv.ts'
 import { errorCodeOf } from '../../protocol/kv-reply.ts'
 import { decodeOnceReply } from '../../protocol/once.ts'
@@ -110,12 +110,14 @@ export class StepRecord {
       return this.#store((memo && storedReply(memo)) ?? NOT_KEPT, NOT_KEPT, (stored) => {
         // The step has succeeded even if its answer cannot be stored.
         // But no later step may run under a key that belongs to another request.
-        const isFinal = stored === null || Buffer.isBuffer(stored) || isReuse(stored)
+        const isFinal = stored === null || Buffer.isBuffer(stored) || hasCode(stored, 'IDEMPOTENCY_REUSED')
         done((isFinal && this.#outcomeOf(stored)) || own)
       })
     }
     const settle = (stored: Stored): void => done(this.#outcomeOf(stored) ?? outcome)
-    if (effectOfError(outcome.error) !== 'none') done(outcome)
+    if (hasCode(outcome.error, 'REPLY_NOT_KEPT')) {
+      this.lookUp((stored) => done(Buffer.isBuffer(stored) ? this.replay(stored) : outcome))
+    } else if (effectOfError(outcome.error) !== 'none') done(outcome)
     else if (canStore && !isFirst && isLasting(outcome.error)) {
       this.#store(storedReply([outcome]) ?? LOST_FAILURE, LOST_FAILURE, settle)
     } else if (this.#marks !== null) this.#marks.put('failed', () => done(outcome))
@@ -155,8 +157,8 @@ function isRefusal(error: StatementError): boolean {
   return error.kind === 'cluster' && (errors[error.code].retryable || error.code === 'UNAUTHENTICATED')
 }
 
-function isReuse(error: StatementError): boolean {
-  return error.kind === 'cluster' && error.code === 'IDEMPOTENCY_REUSED'
+function hasCode(error: StatementError, code: ErrorCode): boolean {
+  return error.kind === 'cluster' && error.code === code
 }
 
 function isLasting(error: StatementError): boolean {

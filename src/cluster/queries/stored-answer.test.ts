@@ -17,9 +17,12 @@ const bytes = (...lines: string[]) => Buffer.from(lines.join(''), 'base64')
 const open = (columns: RowList['columns']) => new RowList(columns)
 
 test('a result query', () => {
-  const { plan, width, values } = decodeResultQuery(bytes(
-'AQAAAAEBAAAAAgcCAAAAAQAAAAUAAABjb3VudAQAAAAAAAAAAAAAAAEAAAAEBB4AAAACAAAAAgQBAAAAAQMAAAAAAQEAAAAAAAAA',
-'AQAAAAIEAAAAAAEBAQEBBAEAAAAAAgAAAAMCAAAAAwEAAAA='))
+  const { plan, width, values } = decodeResultQuery(
+    bytes(
+      'AQAAAAEBAAAAAgcCAAAAAQAAAAUAAABjb3VudAQAAAAAAAAAAAAAAAEAAAAEBB4AAAACAAAAAgQBAAAAAQMAAAAAAQEAAAAAAAAA',
+      'AQAAAAIEAAAAAAEBAQEBBAEAAAAAAgAAAAMCAAAAAwEAAAA=',
+    ),
+  )
   const memory = { take() {} }
   const result = open([])
   const context = { frame: { values, moment: {} as Moment }, memory }
@@ -30,10 +33,15 @@ test('a result query', () => {
 })
 
 test('the stored answer of a transaction', () => {
-  const outcome = replayed(parse(TRANSACTION), bytes(
-'KjENCiQxODANCgMAAAABAQCOAAAABQAAAAAaAAAAVHJhbnNhY3Rpb24gc3RhcnRlZCAoYjEtMSkAAAAAAAAAAAEBAAAAAQAAAHMH',
-'AAAAAAEBAAAAAQAAAG4DAAAAAQEAAAABAAAAAwcAAAABAQAAAAEAAABjBAAAAAAAHAAAAFRyYW5zYWN0aW9uIGNvbW1pdHRlZCAo',
-'YjEtMSkAAAAAAAAAAAECAAAAAQAAAAEAAAAGAQAAAGEAAAAAAAAAAA0K'), open)
+  const outcome = replayed(
+    parse(TRANSACTION),
+    bytes(
+      'KjENCiQxODANCgMAAAABAQCOAAAABQAAAAAaAAAAVHJhbnNhY3Rpb24gc3RhcnRlZCAoYjEtMSkAAAAAAAAAAAEBAAAAAQAAAHMH',
+      'AAAAAAEBAAAAAQAAAG4DAAAAAQEAAAABAAAAAwcAAAABAQAAAAEAAABjBAAAAAAAHAAAAFRyYW5zYWN0aW9uIGNvbW1pdHRlZCAo',
+      'YjEtMSkAAAAAAAAAAAECAAAAAQAAAAEAAAAGAQAAAGEAAAAAAAAAAA0K',
+    ),
+    open,
+  )
   assert.ok(outcome?.kind === 'results')
   const shown = outcome.results.map((result) => {
     if (result.kind === 'done') return result.message
@@ -51,9 +59,14 @@ test('the stored answer of a transaction', () => {
 })
 
 test('a stored failure', () => {
-  const outcome = replayed(parse('SELECT nope'), bytes(
-'KjENCiQ3NQ0KAAAAAD4AAAABAAAAAjQAAAB7Im51bWJlciI6MjAwLCJ2YWx1ZXMiOlsibm9wZSIsIiJdLCJhdCI6NDgsInJvdyI6',
-'LTF9AAEAAAAADQo='), open)
+  const outcome = replayed(
+    parse('SELECT nope'),
+    bytes(
+      'KjENCiQ3NQ0KAAAAAD4AAAABAAAAAjQAAAB7Im51bWJlciI6MjAwLCJ2YWx1ZXMiOlsibm9wZSIsIiJdLCJhdCI6NDgsInJvdyI6',
+      'LTF9AAEAAAAADQo=',
+    ),
+    open,
+  )
   assert.ok(outcome?.kind === 'error' && outcome.error.kind === 'sql')
   assert.deepEqual([outcome.error.failure.code, outcome.error.failure.values[0]], ['UNKNOWN_COLUMN', 'nope'])
 })

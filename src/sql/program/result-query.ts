@@ -28,7 +28,17 @@ export interface ResultQuery {
 
 /** The plan of a RETURNING list. */
 export function projection(items: readonly Expression[]): PipelinePlan {
-  return { where: null, grouping: null, items, distinct: null, order: [], isSortedLast: false, isInOrder: false, limit: null, offset: null }
+  return {
+    where: null,
+    grouping: null,
+    items,
+    distinct: null,
+    order: [],
+    isSortedLast: false,
+    isInOrder: false,
+    limit: null,
+    offset: null,
+  }
 }
 
 /**

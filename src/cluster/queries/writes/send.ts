@@ -17,6 +17,8 @@ import type { QueryHost, StatementCall, StepOutcome } from '../host.ts'
 import type { StatementError } from '../request.ts'
 
 const NOT_KEPT = errorCodeReply('REPLY_NOT_KEPT')
+/** The dedupe table may also have dropped an error. Only a stored answer proves that the write succeeded. */
+const REPLY_LOST: StatementError = { kind: 'cluster', code: 'REPLY_NOT_KEPT', detail: '', effect: 'unknown' }
 
 export interface SentPrograms {
   readonly programs: readonly Program[]
@@ -88,6 +90,7 @@ export function sendPrograms(
   // What is rolled back can be done again.
   const once = isKept ? record : null
   execute(once === null ? command : onceCommand(once.idempotency, command), options, ({ error, reply }) => {
+    if (reply.equals(NOT_KEPT)) return done({ kind: 'error', error: REPLY_LOST, statement: 0 })
     if (error !== null) {
       return done({ kind: 'error', error: { kind: 'cluster', code: error, detail: '' }, statement: 0 })
     }
@@ -95,8 +98,7 @@ export function sendPrograms(
     if (once === null) return done(outcomeOf(reply, returned))
     once.isChecked = true
     const inner = decodeOnceReply(reply)
-    if (inner.isReplay || reply.equals(NOT_KEPT))
-      done({ kind: 'replayed', outcome: once.replay(inner.reply) })
+    if (inner.isReplay) done({ kind: 'replayed', outcome: once.replay(inner.reply) })
     else done(outcomeOf(inner.reply, returned))
   })
 }

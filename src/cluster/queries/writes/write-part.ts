@@ -77,7 +77,10 @@ function outputOf(write: WritePlan, frame: Frame): Output {
   let known = outputs.get(write)
   if (known === undefined) {
     const { returning } = write
-    known = { columns: returning.map(({ shown }) => shown), plan: projection(returning.map(({ expression }) => expression)) }
+    known = {
+      columns: returning.map(({ shown }) => shown),
+      plan: projection(returning.map(({ expression }) => expression)),
+    }
     outputs.set(write, known)
   }
   return { columns: known.columns, plan: known.plan, frame }
