@@ -15,6 +15,10 @@ const MiB = 1024 * 1024
 /** Less than V8 allows a process that was always busy. Beyond 64 MiB of new buffers it collects whatever this says. */
 const GROWTH_PERCENT = 200
 
+/** One command can fill the heap while no timer runs, so with little memory V8 itself must collect early. */
+const SMALL_MEMORY_BYTES = 1024 * MiB
+const SMALL_GROWTH_PERCENT = 15
+
 /** With less than this left the process is near its bound. */
 const NEAR_BYTES = 96 * MiB
 /** So much may be garbage, or a collection is not worth its time. */
@@ -31,6 +35,7 @@ export function letHeapGrow(): void {
 
 /** Collects when the process, which may take `memory` bytes, comes near that. */
 export function collectWithin(memory: number): void {
+  if (memory < SMALL_MEMORY_BYTES) setFlagsFromString(`--heap-growing-percent=${SMALL_GROWTH_PERCENT}`)
   const need = new CollectionNeed(memory)
   let collect: (() => void) | null = null
   const look = (): void => {

@@ -69,6 +69,8 @@ export class Work {
   command(args: readonly Buffer[]): void {
     let bytes = 0
     for (const { length } of args) bytes += length
+    // The node that received them has a second view of each.
+    this.hold(2 * args.length * VIEW_BYTES)
     this.charge(PRICE.command + args.length * PRICE.argument + bytes * PRICE.argumentByte)
   }
 

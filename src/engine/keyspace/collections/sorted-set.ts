@@ -112,7 +112,7 @@ export class SortedSet {
 
   /** Gives a new one all of its members, which differ and are in order, in one step. */
   fill(members: readonly { readonly member: Buffer; readonly score: number }[]): void {
-    this.#context.work.objects(members.length)
+    this.#context.work.objects(2 * members.length)
     this.#context.work.allocate(2 * members.reduce((sum, { member }) => sum + member.length, 0))
     const entries = members.map(({ member, score }) => entryOf(member, scoreBytes(score)))
     this.#order.fill(Buffer.concat(entries), members.length)

@@ -7,7 +7,7 @@ import { RecordType } from '../../keyspace/records.ts'
 import { bytesOf, grown, readString } from '../string/strings.ts'
 
 const FIRST_SOURCE = 2
-const BYTE_PRICE = 3
+const BYTE_PRICE = 2.5
 const ONE_SOURCE = errorReply('ERR BITOP NOT must be called with a single source key.')
 
 /** Changes `into` by the bytes of a further source. */

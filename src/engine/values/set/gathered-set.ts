@@ -36,7 +36,8 @@ export class GatheredSet {
     const { work } = this.#context
     const name = work.keyOf(member)
     if (this.#members.has(name)) return
-    work.objects(1)
+    // Its view, and its name with a slot in the map.
+    work.objects(2)
     work.hold(member.length)
     const encoding = encodingWith(this.#context, this.encoding, member, this.size + 1, () => this.#longest())
     if (encoding !== this.encoding) {
