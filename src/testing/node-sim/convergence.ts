@@ -55,6 +55,7 @@ export class Convergence {
       ...messengers,
       ...tellers,
       ...this.#simulation.migrators,
+      ...this.#simulation.leaseHolders,
       ...liveWriters,
       ...persons,
       ...registrars,
@@ -245,7 +246,7 @@ export class Convergence {
 
   /**
    * Equal engine state and equal records at equal applied index, on all members, until nothing is left of collections
-   * that are gone.
+   * that are gone, or of leases.
    */
   #becomeEqual(): void {
     const { world } = this.#simulation
@@ -267,11 +268,11 @@ export class Convergence {
         }
         const { faults, waiting } = judgeCollections(contents[0]?.records ?? [])
         check(faults.length === 0, () => `Collections: ${faults.join('; ')}`)
-        if (waiting === 0) return
+        if (waiting === 0 && this.#simulation.leases.haveEnded(contents[0]?.records ?? [])) return
       }
       check(
         world.nowMs < deadlineMs,
-        () => 'The members never come to rest, or collections are never removed',
+        () => 'The members never come to rest, or collections or leases are never removed',
       )
       const restMs = world.nowMs + 200
       this.#await(1_000, 'rest', () => world.nowMs >= restMs)

@@ -64,6 +64,8 @@ export interface NodeSimParams {
   readonly tellers: number
   /** Clients that change a table by ALTER TABLE with many actions. */
   readonly migrators: number
+  /** Clients that take leases and put keys under them. */
+  readonly leaseHolders: number
   /** Clients that keep copies of live queries. */
   readonly mirrors: number
   /** Names of accounts that come, change and go, each with rows of its own. */
@@ -119,6 +121,7 @@ const WITHOUT_FURTHER = {
   collectors: 0,
   tellers: 0,
   migrators: 0,
+  leaseHolders: 0,
   mirrors: 0,
   people: 0,
   liveTtlSeconds: 0,
@@ -229,6 +232,7 @@ function drawFurther(random: Random): Pick<NodeSimParams, keyof typeof WITHOUT_F
     liveTtlSeconds: pick(0, 0, 1, 3),
     workers: pick(0, 0, 0, 2, 5),
     migrators: pick(0, 0, 0, 0, 0, 2),
+    leaseHolders: pick(0, 0, 0, 0, 2),
   }
 }
 

@@ -17,6 +17,7 @@ import { Distances } from './distances.ts'
 import { Faults } from './faults.ts'
 import { IdempotentWriter } from './idempotent-writer.ts'
 import { Invariants } from './invariants.ts'
+import { LeaseHolder, Leases } from './lease-holder.ts'
 import { LiveClient } from './live-client.ts'
 import { LiveTruth } from './live-truth.ts'
 import { LiveWriter } from './live-writer.ts'
@@ -89,6 +90,8 @@ class Simulation {
   readonly tellers: Teller[] = []
   readonly migrations = new Migrations()
   readonly migrators: Migrator[] = []
+  readonly leases = new Leases()
+  readonly leaseHolders: LeaseHolder[] = []
   readonly liveTruth = new LiveTruth()
   readonly liveClients: LiveClient[] = []
   readonly liveWriters: LiveWriter[] = []
@@ -165,6 +168,10 @@ class Simulation {
     }
     for (let i = 0; i < params.migrators; i++)
       this.migrators.push(new Migrator(shared, this.migrations, this.#watcherRandom.fork(`migrator ${i}`)))
+    for (let i = 0; i < params.leaseHolders; i++)
+      this.leaseHolders.push(
+        new LeaseHolder(shared, this.leases, this.#watcherRandom.fork(`lease holder ${i}`)),
+      )
     this.faults.begin()
     this.backups?.begin()
     const endMs = params.faultyMs
@@ -245,6 +252,7 @@ class Simulation {
         this.writtenRows.follow(node, name)
         if (this.params.messengers > 0) this.messageOrder.follow(node, name)
         if (this.params.mirrors > 0) this.liveTruth.follow(node)
+        if (this.params.leaseHolders > 0) this.leases.follow(node)
         if (this.params.people > 0) this.people.follow(node)
       },
       ...(backups === null || this.params.backupEveryMs === 0
@@ -302,6 +310,7 @@ export function runNodeSeed(seed: number, options: NodeSimOptions = {}): NodeSim
       ...(simulation.params.mirrors === 0 ? {} : simulation.liveTruth.counts),
       ...simulation.people.counts,
       ...(simulation.params.workers === 0 ? {} : simulation.workshop.counts),
+      ...(simulation.params.leaseHolders === 0 ? {} : simulation.leases.counts),
       ...simulation.backups?.counts,
     },
     violation,
