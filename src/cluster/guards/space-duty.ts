@@ -16,6 +16,7 @@ const NO_SUCCESSOR = 3
 const LOW = SPACE_STATES.indexOf('low')
 const FULL = SPACE_STATES.indexOf('full')
 const RECLAIM_INTERVAL_MS = 10_000
+const GARBAGE_INTERVAL_MS = 20_000
 
 export interface SpaceDutyOptions {
   readonly disk: Disk
@@ -37,6 +38,7 @@ export class SpaceDuty {
   readonly watch: SpaceWatch
   readonly #options: SpaceDutyOptions
   #nextReclaimMs = 0
+  #nextGarbageMs = 0
   #isProposed = false
 
   constructor(options: SpaceDutyOptions) {
@@ -55,6 +57,7 @@ export class SpaceDuty {
     this.watch.tick(nowMs)
     this.#judge()
     this.#reclaim(nowMs)
+    this.#reviewGarbage(nowMs)
   }
 
   /** Tells the leader, with every acknowledgement from now on. */
@@ -69,6 +72,13 @@ export class SpaceDuty {
     if (this.watch.state === 'ok' || nowMs < this.#nextReclaimMs) return
     this.#nextReclaimMs = nowMs + RECLAIM_INTERVAL_MS
     this.#options.replica.sealEarly()
+  }
+
+  /** G12: deleted data leaves the disk even if nothing is written after it. */
+  #reviewGarbage(nowMs: number): void {
+    if (nowMs < this.#nextGarbageMs) return
+    this.#nextGarbageMs = nowMs + GARBAGE_INTERVAL_MS
+    if (this.#options.store.reviewGarbage()) this.#options.replica.sealEarly()
   }
 
   #changed(state: SpaceState, freeBytes: number): void {

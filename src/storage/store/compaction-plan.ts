@@ -122,7 +122,12 @@ export function compactSpec(plan: CompactionPlan, version: Version, options: Spe
     runs: runs.map((run, i) => {
       const { from, to } = inputs[i] as InputRange
       const parts = run.parts.slice(from, to)
-      return parts.map(({ table, lower }) => ({ path: table.path, size: table.info.size, lower }))
+      return parts.map(({ table, lower }) => ({
+        path: table.path,
+        size: table.info.size,
+        lower,
+        smallest: table.info.smallest,
+      }))
     }),
     outputBytes,
     drops: manifest.drops,

@@ -17,23 +17,27 @@ export interface JobTable {
   readonly path: string
   readonly size: number
   readonly lower: ByteString
+  readonly smallest?: ByteString
 }
 
 export class JobPart implements RunPart {
   readonly lower: ByteString
+  readonly smallest: ByteString | undefined
   readonly #disk: JobDisk
   readonly #table: JobTable
   #file: JobFile | null = null
   #index: TableIndex | null = null
   #ahead: Buffer = Buffer.alloc(0)
   #aheadOffset = 0
-  /** Bytes of blocks handed out. */
-  bytesRead = 0
+  /** Bytes of blocks that all parts of the job have handed out. */
+  readonly #input: { bytes: number }
 
-  constructor(disk: JobDisk, table: JobTable) {
+  constructor(disk: JobDisk, table: JobTable, input = { bytes: 0 }) {
     this.#disk = disk
     this.#table = table
+    this.#input = input
     this.lower = table.lower
+    this.smallest = table.smallest
   }
 
   get blockCount(): number {
@@ -50,7 +54,7 @@ export class JobPart implements RunPart {
     const offset = tableIndex.offset(index)
     const bytes = this.#read(index, offset, tableIndex.blockSize(index))
     if (blockChecksum(bytes) !== tableIndex.crc(index)) throw new CorruptError(path, offset, 'block checksum')
-    this.bytesRead += bytes.length
+    this.#input.bytes += bytes.length
     return new Block(bytes)
   }
 

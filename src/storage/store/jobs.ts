@@ -105,17 +105,19 @@ function* compactJob(spec: CompactSpec, disk: JobDisk): JobGenerator<CompactOutp
 }
 
 function* compact(spec: CompactSpec, disk: JobDisk): JobGenerator<CompactOutput> {
-  const parts = spec.runs.map((run) => run.map((table) => new JobPart(disk, table)))
+  const input = { bytes: 0 }
+  const parts = spec.runs.map((run) => run.map((table) => new JobPart(disk, table, input)))
   const outputs = new TableOutputs(disk, spec.output)
   try {
     const sources = parts.map((run, age) => new RunSource(age, run)).filter((source) => source.seek(''))
     const merge = new Merge(sources, true)
     const write = new Writing(merge, outputs, new DropSet(spec.drops), spec.bottom)
     const target = parts.length - 1
-    const inputMax = 2 * spec.outputBytes
-    for (let records = 0; merge.top !== null; records++) {
+    // The seeks do not count: with large records they alone could end every stretch before its first key.
+    const inputMax = input.bytes + 2 * spec.outputBytes
+    while (merge.top !== null) {
       const onlyTarget = target > 0 && merge.sources === 1 && merge.top.age === target
-      const full = outputs.bytes >= spec.outputBytes || (records % 64 === 0 && bytesRead(parts) >= inputMax)
+      const full = outputs.bytes >= spec.outputBytes || input.bytes >= inputMax
       if (onlyTarget || full) break
       if (write.one()) yield
     }
@@ -176,12 +178,6 @@ class Writing {
     this.#bytes = this.#outputs.bytes
     return true
   }
-}
-
-function bytesRead(parts: readonly (readonly JobPart[])[]): number {
-  let bytes = 0
-  for (const run of parts) for (const part of run) bytes += part.bytesRead
-  return bytes
 }
 
 interface ArenaRecord {

@@ -198,7 +198,7 @@ export class LiveScan {
 
   #sources(): Source[] {
     const sources = this.#state.memtableSources(this.#cursor, this.#to)
-    for (const source of this.#state.runSources(this.#cursor, this.#block)) {
+    for (const source of this.#state.runSources(this.#cursor, this.#to, this.#block)) {
       try {
         if (source.seek(this.#cursor)) sources.push(source)
       } catch (error) {

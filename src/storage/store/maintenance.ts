@@ -64,6 +64,8 @@ export class Maintenance {
   #failures: Record<JobKind, number> = { flush: 0, compact: 0 }
   #retry: Record<JobKind, Timer | null> = { flush: null, compact: null }
   #reclaiming = false
+  /** compactAll() was called, and that compaction has not begun. */
+  #wantsAll = false
   flushes = 0
   compactions = 0
   bytesFlushed = 0
@@ -80,8 +82,9 @@ export class Maintenance {
     if (this.#busy || this.#paused) return
     const { sealed, version } = this.#options.state
     const oldest = sealed[0]
-    const plan =
-      this.#retry.compact === null ? planCompaction(version, this.#options, this.#reclaiming) : null
+    const isEager = this.#reclaiming || this.#wantsAll
+    const plan = this.#retry.compact === null ? planCompaction(version, this.#options, isEager) : null
+    if (plan === null) this.#wantsAll = false
     const mustCompact = plan !== null && version.runs.length >= RUNS_MAX
     if (oldest !== undefined && !mustCompact && this.#retry.flush === null) this.#flush(oldest)
     else if (plan !== null) this.#compact(plan)
@@ -90,6 +93,12 @@ export class Maintenance {
   /** While on, deleted data is merged away at once instead of when it is worth it. */
   reclaim(on: boolean): void {
     this.#reclaiming = on
+    this.kick()
+  }
+
+  /** Merges all runs into one, once. After its first stretch the manifest says that it is under way. */
+  compactAll(): void {
+    this.#wantsAll = true
     this.kick()
   }
 
@@ -160,6 +169,7 @@ export class Maintenance {
   #compact(plan: CompactionPlan): void {
     this.#busy = true
     const { state } = this.#options
+    if (plan.group.first === 0 && plan.group.last === state.version.runs.length - 1) this.#wantsAll = false
     const reserved = this.#reserve(plan.outputBytes + this.#options.tableBytes)
     const spec = compactSpec(plan, state.version, { ...this.#options, ...reserved })
     this.#job = this.#options.jobs.run(spec, (error, output) => {

@@ -24,6 +24,8 @@ export class Memtable {
   readonly #high = new OrderedKeys(this.#arena)
   #keys = 0
   #charged = 0
+  /** Tombstones that may hide a record in an older memtable or a table. */
+  deletions = 0
   /** While pinned: places of records up to #pinnedIndex that were overwritten since, oldest first. */
   #older: Map<ByteString, number[]> | null = null
   #pinnedIndex = -1
@@ -49,6 +51,7 @@ export class Memtable {
     const before = this.#index.set(key, hash, place)
     if (before === -1) {
       this.#keys++
+      if (value === null) this.deletions++
       const ordered = key < LOW_END ? this.#low : this.#high
       ordered.add(place)
     } else if (this.#older !== null) {

@@ -212,7 +212,7 @@ export class PinnedScan {
           if (source.seek(this.#cursor)) sources.push(source)
         } else {
           const from = this.#cursor ?? ''
-          const source = new RunSource(age, runParts(run, from, this.#block))
+          const source = new RunSource(age, runParts(run, from, this.#to, this.#block))
           if (source.seek(from)) sources.push(source)
         }
       } catch (error) {

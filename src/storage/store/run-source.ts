@@ -11,11 +11,15 @@ import type { Source } from './merge.ts'
 export interface RunPart {
   /** Keys below are not visible. */
   readonly lower: ByteString
+  /** Its lowest key, if the reader wants no block to be read before a record of it is needed. */
+  readonly smallest?: ByteString | undefined
   readonly blockCount: number
   /** The only block that may hold `key`. */
   findBlock(key: ByteString): number
   /** A checked block; may throw MISS. */
   block(index: number): Block
+  /** The source has moved past it. */
+  close?(): void
 }
 
 export class RunSource implements Source {
@@ -37,6 +41,14 @@ export class RunSource implements Source {
     const part = this.#parts[this.#part]
     if (part === undefined) return false
     const target = higherKey(from, part.lower)
+    if (part.smallest !== undefined && target <= part.smallest) {
+      // A block may be one large record, and a merge has one source for each run.
+      this.#blockIndex = 0
+      this.#block = null
+      this.#position = 0
+      this.key = part.smallest
+      return true
+    }
     this.#blockIndex = part.findBlock(target)
     this.#block = part.block(this.#blockIndex)
     this.#position = this.#block.seek(target)
@@ -48,7 +60,7 @@ export class RunSource implements Source {
   }
 
   next(): boolean {
-    const block = this.#block as Block
+    const { block } = this
     if (++this.#position < block.count) {
       this.key = block.key(this.#position)
       return true
@@ -58,7 +70,8 @@ export class RunSource implements Source {
 
   /** The block that it stands in, and where. */
   get block(): Block {
-    return this.#block as Block
+    this.#block ??= (this.#parts[this.#part] as RunPart).block(0)
+    return this.#block
   }
 
   get position(): number {
@@ -72,17 +85,18 @@ export class RunSource implements Source {
   }
 
   version(): number {
-    return (this.#block as Block).version(this.#position)
+    return this.block.version(this.#position)
   }
 
   value(): Buffer | null {
-    return (this.#block as Block).value(this.#position)
+    return this.block.value(this.#position)
   }
 
   /** The first record of the next block: the one before holds no key >= any lower bound of its part. */
   #nextBlock(from: ByteString): boolean {
     const part = this.#parts[this.#part] as RunPart
     if (++this.#blockIndex >= part.blockCount) {
+      part.close?.()
       this.#part++
       return this.seek(from)
     }

@@ -119,8 +119,8 @@ export class State {
   }
 
   /** One source per run of tables, not yet standing anywhere. */
-  runSources(from: ByteString, block: BlockReader): RunSource[] {
-    return this.version.runs.map((run, age) => new RunSource(age, runParts(run, from, block)))
+  runSources(from: ByteString, to: ByteString | null, block: BlockReader): RunSource[] {
+    return this.version.runs.map((run, age) => new RunSource(age, runParts(run, from, to, block)))
   }
 
   #valueAt(memtable: Memtable, place: number, key: ByteString): Buffer | null {

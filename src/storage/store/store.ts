@@ -13,6 +13,7 @@ import type { Callback } from '../disk.ts'
 import { DropSet } from './drops.ts'
 import { CorruptError } from './errors.ts'
 import { Fetches } from './fetches.ts'
+import { Garbage } from './garbage.ts'
 import { hashKey } from './hash.ts'
 import { LiveScan } from './live-scan.ts'
 import { LiveScans } from './live-scans.ts'
@@ -51,6 +52,7 @@ const TABLES_PER_MEMTABLE = 2
 const TABLE_BYTES_MIN = 1024 * 1024
 /** Sealed memtables that may wait for their flush. */
 const SEALED_MAX = 2
+const OVERSHOOT_BYTES = 32 * 1024 * 1024
 /** A dropped range counts as this much memtable: their number stays small because seals come sooner. */
 const DROP_CHARGE = 256 * 1024
 /** Rows in front of and between the gaps that a listing has looked for. */
@@ -94,6 +96,7 @@ class LogStructuredStore implements Store {
   readonly #maintenance: Maintenance
   readonly #transfer: Transfer
   readonly #patrol: Patrol
+  readonly #garbage: Garbage
   readonly #scans: LiveScans
   #onManifest: (index: number) => void = () => {}
   /** The last ended entry. */
@@ -125,6 +128,7 @@ class LogStructuredStore implements Store {
     })
     this.#transfer = new Transfer({ ...options, tables: this.#tables })
     this.#patrol = new Patrol(this.#state, options.clock)
+    this.#garbage = new Garbage(this.#state, options.tableBytes / 2)
     this.#maintenance.kick()
   }
 
@@ -168,8 +172,10 @@ class LogStructuredStore implements Store {
   put(key: ByteString, value: Buffer | null): void {
     this.#inEntry = true
     const { active, gaps } = this.#state
-    const place = active.put(key, hashKey(key), this.#index + 1, value)
-    if (value !== null) gaps.onPut(key)
+    const hash = hashKey(key)
+    const place = active.put(key, hash, this.#index + 1, value)
+    if (value === null) this.#garbage.onDelete(key, hash)
+    else gaps.onPut(key)
     if (!this.#scans.areIdle) this.#scans.onPut(key, active.value(place))
   }
 
@@ -246,18 +252,24 @@ class LogStructuredStore implements Store {
 
   shouldSeal(logBytes: number, appliedMs = 0): boolean {
     const { active, sealed } = this.#state
-    if (active.bytes >= this.#options.memtableBytes) return true
+    if (active.bytes >= this.#options.memtableBytes || this.#isOverfull) return true
     const isLong = logBytes >= this.#options.memtableLogBytes || appliedMs >= limits.memtableApplyMs
     return isLong && sealed.length === 0 && this.#index > this.manifestIndex
   }
 
   get stalled(): boolean {
-    return this.#state.sealed.length >= SEALED_MAX
+    return this.#state.sealed.length >= SEALED_MAX || this.#isOverfull
+  }
+
+  /** One entry has made a memtable far larger than planned: nothing more is applied until that is flushed. */
+  get #isOverfull(): boolean {
+    const most = this.#options.memtableBytes + OVERSHOOT_BYTES
+    return this.#state.sealed.some(({ memtable }) => memtable.bytes > most)
   }
 
   seal(meta: Buffer): void {
     assert(!this.#inEntry, 'Cannot seal inside an entry')
-    assert(!this.stalled, () => `Cannot seal: ${SEALED_MAX} sealed memtables wait for their flush`)
+    assert(!this.stalled, 'Cannot seal: sealed memtables wait for their flush')
     const { active, sealed, drops } = this.#state
     this.#state.sealed = [
       ...sealed,
@@ -278,6 +290,12 @@ class LogStructuredStore implements Store {
   reclaim(on: boolean): void {
     if (on) this.#statePins.clear()
     this.#maintenance.reclaim(on)
+  }
+
+  reviewGarbage(): boolean {
+    const remedy = this.#garbage.review()
+    if (remedy === 'compact') this.#maintenance.compactAll()
+    return remedy === 'flush'
   }
 
   onManifest(handler: (index: number) => void): void {

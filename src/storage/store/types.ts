@@ -214,6 +214,11 @@ export interface Store extends StateView {
   /** R6: while on (space is short), what was deleted is merged away at once, at the price of more rewriting. */
   reclaim(on: boolean): void
   /**
+   * G12: called at intervals, it compacts when much of the tables is deleted and deleting has died down. True when the
+   * caller should seal first, because the deletions are still in the memtable.
+   */
+  reviewGarbage(): boolean
+  /**
    * Called whenever a durable manifest has a new applied index (R9: log up to there may go, minus the
    * window). Not for install(): its own callback says so.
    */

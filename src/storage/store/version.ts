@@ -165,16 +165,23 @@ export function findIn(block: Block, key: ByteString): Found {
   return position < 0 ? ABSENT : { kind: 'found', block, position }
 }
 
-/** A part as a source of a merge; blocks come from `block`, which throws MISS when it has none. */
+/**
+ * The parts of a run that may hold keys of [from, to), as a source of a merge. Blocks come from `block`, which throws
+ * MISS when it has none. No block after the range is read: it may be one large record.
+ */
 export function runParts(
   run: Run,
   from: ByteString,
+  to: ByteString | null,
   block: (table: Table, index: number) => Block,
 ): RunPart[] {
-  return run.parts.slice(run.firstFrom(from)).map(({ table, lower }) => ({
-    lower,
-    blockCount: table.blockCount,
-    findBlock: (key) => table.findBlock(key),
-    block: (index) => block(table, index),
-  }))
+  const parts = run.parts.slice(run.firstFrom(from), to === null ? undefined : run.firstFrom(to) + 1)
+  return parts
+    .filter(({ start }) => to === null || start < to)
+    .map(({ table, lower }) => ({
+      lower,
+      blockCount: to === null || to > table.info.largest ? table.blockCount : table.findBlock(to) + 1,
+      findBlock: (key) => table.findBlock(key),
+      block: (index) => block(table, index),
+    }))
 }
