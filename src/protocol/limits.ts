@@ -29,7 +29,7 @@ export const limits = {
   entryBytes: 1 * MiB,
   entryCommands: 1_000,
   /** What the commands of one entry may write together, in bytes: small commands can write large values. */
-  entryWriteBytes: 256 * MiB,
+  entryWriteBytes: 128 * MiB,
   /** The CPU cost of one command, transaction, script or SQL write, in units of about a nanosecond. */
   commandCost: 5_000_000_000,
   /** The memory that one command, transaction, script or SQL write may hold, in bytes. */

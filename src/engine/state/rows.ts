@@ -19,8 +19,15 @@ const NO_KEYS: readonly ByteString[] = []
 
 /** In units of the cost meter. A change includes its later copy into the memtable. */
 const COST = { lookup: 150, change: 500, changedRow: 3_000, keyByte: 3, valueByte: 1 } as const
+/**
+ * Memory per written byte. The commit copies the overlay into the memtable, and the commands' own buffers are garbage by
+ * then. At this weight the largest permitted write fits into --memory 512mb.
+ */
+const WRITE_WEIGHT = 1.25
+/** How far the command that fills an entry may exceed limits.entryWriteBytes. */
+const ENTRY_SLACK = 2 * limits.valueBytes
 /** The limit on an entry's writes below COST_METER_LEVEL. It counts values only, also those that were replaced. */
-const LEGACY_ENTRY_BYTES = 256 * 1024 * 1024
+export const LEGACY_ENTRY_BYTES = 256 * 1024 * 1024
 
 /** One object serves all commands of an engine, one after the other. */
 export class Rows {
@@ -52,9 +59,10 @@ export class Rows {
     this.#legacyEntryBytes = 0
   }
 
-  /** R20: earlier commands of the entry have written as much as one entry may. */
+  /** R20: earlier commands of the entry have left no room for this command's writes. */
   get entryIsFull(): boolean {
-    return this.#entryBytes >= limits.entryWriteBytes
+    const room = limits.entryWriteBytes - this.#entryBytes
+    return room <= 0 || (this.#entryBytes > 0 && this.#stagedBytes > room + ENTRY_SLACK)
   }
 
   /** The same below COST_METER_LEVEL, where this command's writes count too. */
@@ -229,7 +237,7 @@ export class Rows {
     this.#meter.charge(
       (isNew ? COST.changedRow : 0) + COST.change + COST.keyByte * key.length + COST.valueByte * bytes,
     )
-    this.#meter.hold(added + (isNew ? VALUE_OVERHEAD : 0))
+    this.#meter.hold(WRITE_WEIGHT * added + (isNew ? VALUE_OVERHEAD : 0))
     return !isNew
   }
 }

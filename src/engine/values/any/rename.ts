@@ -1,4 +1,3 @@
-import { limits } from '../../../protocol/limits.ts'
 import { errorCodeReply, errorReply, integerReply, OK_REPLY } from '../../../protocol/reply.ts'
 import { databaseOf, optionWord, SYNTAX_ERROR } from '../../commands/arguments.ts'
 import { type CommandRow, command } from '../../commands/command.ts'
@@ -7,6 +6,7 @@ import { giveRowsTo } from '../../keyspace/collections/collection.ts'
 import { decodeHead, hasOrder, membersOf } from '../../keyspace/collections/head.ts'
 import { type KeyRecord, RecordType } from '../../keyspace/records.ts'
 import { CommandAborted } from '../../state/abort.ts'
+import { LEGACY_ENTRY_BYTES } from '../../state/rows.ts'
 import { putCollection, readWhole } from './whole.ts'
 
 const FIRST_OPTION = 2
@@ -14,7 +14,7 @@ const NO_SUCH_KEY = errorReply('ERR no such key')
 const SAME_OBJECT = errorReply('ERR source and destination objects are the same')
 const TOO_LARGE = errorCodeReply(
   'TOO_LARGE',
-  `the key holds more than ${limits.entryWriteBytes} bytes: read it and write it in parts`,
+  `the key holds more than ${LEGACY_ENTRY_BYTES} bytes: read it and write it in parts`,
 )
 
 /** RENAME key newkey: replaces what `newkey` held. */
@@ -103,7 +103,7 @@ function putInto(
   if (isTaken && !replace) return false
   if (record.type !== RecordType.string) context.work.legacy?.expectChanges(membersOf(record.value))
   // Rows say nothing of long elements, which every node would hold in its memory at once.
-  if (hasOrder(record.type) && decodeHead(record.type, record.value).bytes > limits.entryWriteBytes) {
+  if (hasOrder(record.type) && decodeHead(record.type, record.value).bytes > LEGACY_ENTRY_BYTES) {
     throw new CommandAborted(TOO_LARGE)
   }
   const whole = readWhole(context, source, record)

@@ -1,10 +1,13 @@
 /** MGET, MSET and MSETNX: several strings in one step. */
 import { limits } from '../../../protocol/limits.ts'
-import { arrayReply, bulkReply, integerReply, NULL_REPLY, OK_REPLY } from '../../../protocol/reply.ts'
+import { integerReply, NULL_REPLY, OK_REPLY } from '../../../protocol/reply.ts'
 import { REPLY_TOO_LARGE, wrongArity } from '../../commands/arguments.ts'
 import { command } from '../../commands/command.ts'
 import type { CommandContext } from '../../context.ts'
 import { RecordType } from '../../keyspace/records.ts'
+
+/** The most that a bulk string takes besides its value. With it the reply's buffer never has to grow. */
+const BULK_FRAME_BYTES = 13
 
 /** A key that is absent or no string gives null. */
 export const mget = command(206, 'mget', {
@@ -15,7 +18,7 @@ export const mget = command(206, 'mget', {
   since: '1.0.0',
   summary: 'Gives the strings of several keys.',
   execute: (context, args) => {
-    const items: Buffer[] = []
+    const values: (Buffer | null)[] = []
     let bytes = 0
     for (const key of args) {
       const record = context.read(key)
@@ -23,11 +26,15 @@ export const mget = command(206, 'mget', {
       // One key may be named a million times: the values must not be copied before they are counted.
       bytes += isString ? record.value.length : 0
       if (bytes > limits.multipleReplyBytes) return REPLY_TOO_LARGE
-      // Its own reply, and its part of the whole.
-      context.work.allocate(isString ? 2 * record.value.length : 0)
-      items.push(isString ? bulkReply(record.value) : NULL_REPLY)
+      values.push(isString ? record.value : null)
     }
-    return arrayReply(items)
+    const writer = context.work.replyWriter(bytes + BULK_FRAME_BYTES * (args.length + 2))
+    writer.header('*', values.length)
+    for (const value of values) {
+      if (value === null) writer.reply(NULL_REPLY)
+      else writer.bulk(value)
+    }
+    return writer.finish()
   },
 })
 
