@@ -19,6 +19,8 @@ export interface ResultColumn {
 
 /** Takes the rows of one result as they are found, so that the node holds what a door needs and no more. */
 export interface RowSink {
+  /** The answer has no room for any more results. */
+  readonly isOver?: boolean
   /** `row` is used again for the next one. Returns the bytes that it takes now; they count for the query. */
   add(row: readonly Value[]): number
 }

@@ -8,12 +8,14 @@ import { CostLimitExceeded, type CostMeter } from '../../protocol/cost-meter.ts'
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { Evaluate, Expression, Moment } from '../../sql/expression/expression.ts'
+import { outputCost } from '../../sql/functions/costs.ts'
 import { decodeResultQuery, type ResultQuery } from '../../sql/program/result-query.ts'
 import { lengthOf, type ResultRows } from '../../sql/program/results-reply.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
 import { sizeOfValues } from '../../sql/run/kept-values.ts'
 import type { Operator, Places } from '../../sql/run/operator.ts'
 import { Pipeline } from '../../sql/run/pipeline.ts'
+import { escapeBytes } from '../../sql/types/kalam-json.ts'
 import type { Value } from '../../sql/types/value.ts'
 import { compileGuarded } from './guarded.ts'
 import type { ReturnedRow } from './returned-rows.ts'
@@ -28,10 +30,11 @@ interface Rate {
 const PROJECTED: Rate = { value: 300, length: 12 }
 /** Sorting compares a value about 13 times, and aggregates may convert it to JSON. */
 const ARRANGED: Rate = { value: 1_200, length: 50 }
+/** DISTINCT and aggregates print each number of an embedding. */
+const PRINTED: Rate = { ...ARRANGED, length: outputCost('embedding') }
 const QUERY_COST = 25_000
 const QUERY_BYTE_COST = 100
 const ROW_COST = 500
-const [NEWLINE, SPACE, QUOTE, BACKSLASH] = [0x0a, 0x20, 0x22, 0x5c] as const
 
 export class Results {
   /** One for each query that has run. */
@@ -75,7 +78,7 @@ export class Results {
     }
     const isArranged = plan.grouping !== null || plan.distinct !== null || plan.order.length > 0
     const compile = (expression: Expression): Evaluate =>
-      this.#compile(expression, isArranged ? ARRANGED : PROJECTED)
+      this.#compile(expression, !isArranged ? PROJECTED : expression.type.kind === 'embedding' ? PRINTED : ARRANGED)
     const frame = { values, moment: this.#moment }
     const input = new Pipeline(plan, compile).open({ frame, memory }, output, false)
     const row = new StoredRow(meter)
@@ -158,14 +161,4 @@ function jsonBytes(value: Value): number {
   if (typeof value !== 'object' || value === null) return 12
   if (Buffer.isBuffer(value)) return 3 + 4 * value.length
   return value instanceof Float32Array ? 3 + 12 * value.length : 40
-}
-
-function escapeBytes(text: string): number {
-  let bytes = 0
-  for (let at = 0; at < text.length; at++) {
-    const code = text.charCodeAt(at)
-    if (code === QUOTE || code === BACKSLASH || code === NEWLINE) bytes += 1
-    else if (code < SPACE) bytes += 5
-  }
-  return bytes
 }

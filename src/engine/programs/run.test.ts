@@ -18,8 +18,8 @@ type Named = Pick<TableDefinition['columns'][number], 'type'> & { readonly colum
 const PEOPLE = `CREATE TABLE people (id BIGINT PRIMARY KEY, name TEXT NOT NULL, age INT DEFAULT 7 CHECK (age >= 0),
   seen TIMESTAMP DEFAULT NOW(), ticket BIGINT DEFAULT SNOWFLAKE_ID())`
 
-function people(): { sql: SqlEngine; table: ReturnType<SqlEngine['create']> } {
-  const sql = new SqlEngine()
+function people(level?: number): { sql: SqlEngine; table: ReturnType<SqlEngine['create']> } {
+  const sql = new SqlEngine(new MapStore(), level)
   return { sql, table: sql.create(PEOPLE) }
 }
 
@@ -215,8 +215,8 @@ test('ON CONFLICT does not rest on an index that is not filled yet', () => {
   })
 })
 
-test('Q8: a program that would make too much is refused before it has made all of it', () => {
-  const { sql, table } = people()
+test('Q8: below the cluster version of the cost meter, steps and rows limit a write plan', () => {
+  const { sql, table } = people(9)
   const rows = Array.from({ length: 1000 }, (_none, id) => `(${id}, 'x')`)
   assert.deepEqual(result(sql.run(`INSERT INTO people (id, name) VALUES ${rows.join()}`)), [1000])
   const cases = [

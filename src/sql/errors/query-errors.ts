@@ -22,6 +22,13 @@ export const queryErrors = {
     hint: 'change fewer rows per statement or transaction, or use long values fewer times in one row',
     isOfStatement: true,
   },
+  WRITE_TOO_LARGE: {
+    number: 542,
+    state: '54000',
+    text: 'the values and keys of the statement or transaction total more than {0} bytes (limit requestBytes)',
+    hint: 'change fewer rows per statement or transaction; a parameter counts each time that it is used',
+    isOfStatement: true,
+  },
   STATEMENT_TOO_LONG: {
     number: 501,
     state: '54000',

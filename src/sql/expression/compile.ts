@@ -19,6 +19,7 @@ import { LONG_KINDS } from '../types/sql-type.ts'
 import type { Tuple, Value } from '../types/value.ts'
 import { isWithin } from './coerce.ts'
 import type { CallExpression, Evaluate, Expression, Frame } from './expression.ts'
+import { nodesOf } from './plan-size.ts'
 
 /** Puts something around the closure of each call. */
 type Around = (evaluate: Evaluate, call: CallExpression) => Evaluate
@@ -183,9 +184,14 @@ const watched: Around =
     }
   }
 
+const COMPILED_NODE_COST = 1_500
+
 /** The value of an expression without columns. */
 export function evaluateOnce(expression: Expression, frame: Frame): Value {
-  if (expression.kind !== 'value') return compileOutput(expression)(NO_ROW, frame)
+  if (expression.kind !== 'value') {
+    frame.moment.meter?.charge(COMPILED_NODE_COST * nodesOf(expression))
+    return compileOutput(expression)(NO_ROW, frame)
+  }
   const value = frame.values[expression.index] as Value
   if (typeof value === 'string') frame.moment.meter?.hold(value.length)
   return value

@@ -1,7 +1,10 @@
 /** The end of a pipeline: hands the answer's rows out, and counts what they take there. */
 
-import type { Value } from '../types/value.ts'
+import { escapeBytes } from '../types/kalam-json.ts'
+import { extentOf, type Value } from '../types/value.ts'
 import type { Memory, Operator, Places } from './operator.ts'
+
+const LONG_ROW_BYTES = 4 * 1024 * 1024
 
 /** Takes a row, which is used again for the next one; gives the bytes that it takes from now on. */
 export interface TakeRow {
@@ -23,9 +26,20 @@ export class Answer implements Operator<Places> {
 
   add({ values }: Places): boolean {
     const shown = values.length === this.#columns ? values : values.slice(0, this.#columns)
+    this.#checkSize(shown)
     this.#memory.take(this.#rows.add(shown), 'The answer')
     this.count++
     return true
+  }
+
+  /** Refuses a row that is too large before it is encoded, which can take six times its length. */
+  #checkSize(values: readonly Value[]): void {
+    let bytes = 0
+    for (const value of values) bytes += extentOf(value)
+    if (bytes < LONG_ROW_BYTES) return
+    for (const value of values) if (typeof value === 'string') bytes += escapeBytes(value)
+    this.#memory.take(bytes, 'The answer')
+    this.#memory.take(-bytes, 'The answer')
   }
 
   finish(): boolean {

@@ -70,3 +70,16 @@ export function jsonCell(value: Value, type: SqlType): string {
       return String(value)
   }
 }
+
+const [NEWLINE, SPACE, QUOTE, BACKSLASH] = [0x0a, 0x20, 0x22, 0x5c] as const
+
+/** How much longer escapes make a text in JSON, at most. */
+export function escapeBytes(text: string): number {
+  let bytes = 0
+  for (let at = 0; at < text.length; at++) {
+    const code = text.charCodeAt(at)
+    if (code === QUOTE || code === BACKSLASH || code === NEWLINE) bytes += 1
+    else if (code < SPACE) bytes += 5
+  }
+  return bytes
+}

@@ -4,6 +4,8 @@ import type { KeyRange } from '../../../engine/keyspace/keys.ts'
 import type { Row } from '../../../engine/types.ts'
 import { must } from '../../../lib/assert.ts'
 import type { Slice } from '../../../lib/slice.ts'
+import { limits } from '../../../protocol/limits.ts'
+import { SqlFailure } from '../../../sql/errors/failure.ts'
 import type { Frame } from '../../../sql/expression/expression.ts'
 import type { SelectPlan, TableSource } from '../../../sql/plan/plan.ts'
 import { DeletedRow } from '../../../sql/rows/changes.ts'
@@ -64,6 +66,7 @@ export class SelectRun {
     memory.release()
     this.read = 0
     const sink = this.call.rows(plan.columns)
+    if (sink.isOver === true) throw new SqlFailure('QUERY_TOO_LARGE', ['The answer', `${limits.queryBytes}`])
     const weighed: TakeRow = {
       add: (row) => {
         const bytes = sink.add(row)

@@ -49,6 +49,7 @@ export class ComputedFinder implements Finder {
     const call = { ...this.#call, parsed, rows: () => rows.clear() }
     const { plan: prepared, inputs } = selects.get(call)
     const moment = this.#moment
+    moment.beginRow?.()
     const values = valuesOf(prepared.plan.taken, { values: inputs.values, moment })
     runSelect(host, reads, call, prepared, { values, moment }, (outcome) => {
       if (outcome.kind !== 'result') return done(outcome)

@@ -55,10 +55,6 @@ export class OriginMoment implements Moment {
     this.meter.begin(true)
   }
 
-  beginRows(): void {
-    this.meter.begin(true)
-  }
-
   #madeIds(): NodeIds {
     if (this.#ids !== null) return this.#ids
     throw new SqlFailure('NOT_SUPPORTED', ['An id made in RETURNING', 'return the column that has it'])

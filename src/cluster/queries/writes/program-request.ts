@@ -3,9 +3,11 @@
  * that found again when too much had changed by the time it was applied.
  */
 
+import { limits } from '../../../protocol/limits.ts'
 import { SqlFailure } from '../../../sql/errors/failure.ts'
 import type { ResultsSection } from '../../../sql/program/codec.ts'
 import type { Inputs, Program } from '../../../sql/program/program.ts'
+import { extentOf, type Value } from '../../../sql/types/value.ts'
 import type { StatementCall } from '../host.ts'
 import type { StatementError } from '../request.ts'
 import type { OriginMoment } from './origin-moment.ts'
@@ -37,6 +39,9 @@ export class ProgramRequest {
   readonly #done: (outcome: RequestOutcome) => void
   /** Null until it is found. */
   readonly #inputs: (Omit<Inputs, 'values'> | null)[]
+  /** The size of each step as far as it is known, and their sum. */
+  readonly #sizes: number[] = []
+  #size = 0
 
   constructor(options: RequestOptions, steps: readonly Step[], done: (outcome: RequestOutcome) => void) {
     this.#options = options
@@ -46,6 +51,7 @@ export class ProgramRequest {
   }
 
   begin(): void {
+    if (!this.#steps.every((_step, at) => this.#fits(at))) return
     this.#find(0, (finder, done) => finder.begin(done))
   }
 
@@ -59,7 +65,7 @@ export class ProgramRequest {
       if (outcome.kind === 'error') return this.#done({ ...outcome, statement: next })
       if (outcome.kind === 'again') return this.#done(outcome)
       this.#inputs[next] = outcome.inputs
-      this.#find(next + 1, look)
+      if (this.#fits(next)) this.#find(next + 1, look)
     }
     try {
       look((this.#steps[next] as Step).inputs as Finder, take)
@@ -69,6 +75,17 @@ export class ProgramRequest {
       if (isTaken || !(error instanceof SqlFailure)) throw error
       take(failed(error))
     }
+  }
+
+  /** Counts step `at`, and ends the request if the log entry would be too large: a parameter can be used many times. */
+  #fits(at: number): boolean {
+    const size = sizeOf((this.#steps[at] as Step).values, this.#inputs[at] ?? null)
+    this.#size += size - (this.#sizes[at] ?? 0)
+    this.#sizes[at] = size
+    if (this.#size <= limits.requestBytes) return true
+    const failure = new SqlFailure('WRITE_TOO_LARGE', [`${limits.requestBytes}`])
+    this.#done({ kind: 'error', error: { kind: 'sql', failure }, statement: at })
+    return false
   }
 
   #send(): void {
@@ -93,4 +110,23 @@ export class ProgramRequest {
       else this.#find(0, (finder, done) => finder.follow(done))
     })
   }
+}
+
+/** The memory of a key, or of a value, beside its bytes. */
+const KEY_OVERHEAD = 64
+const VALUE_OVERHEAD = 8
+
+function sizeOf(values: readonly Value[], inputs: Omit<Inputs, 'values'> | null): number {
+  let size = sizeOfValues(values)
+  for (const row of inputs?.rows ?? []) size += sizeOfValues(row.values)
+  for (const key of inputs?.keys ?? []) size += KEY_OVERHEAD + key.length
+  return size
+}
+
+function sizeOfValues(values: readonly Value[]): number {
+  let size = 0
+  for (const value of values) {
+    size += VALUE_OVERHEAD + (typeof value === 'string' ? Buffer.byteLength(value) : extentOf(value))
+  }
+  return size
 }

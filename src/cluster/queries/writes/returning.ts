@@ -5,7 +5,7 @@
 
 import type { ReturnedRow } from '../../../engine/programs/returned-rows.ts'
 import type { Slice } from '../../../lib/slice.ts'
-import { compile } from '../../../sql/expression/compile.ts'
+import { compileOutput } from '../../../sql/expression/compile.ts'
 import type { Evaluate, Frame } from '../../../sql/expression/expression.ts'
 import type { WritePlan } from '../../../sql/program/plan.ts'
 import { TablePlaces } from '../../../sql/rows/places.ts'
@@ -28,7 +28,7 @@ export class Returning implements Work {
   readonly #evaluates: readonly Evaluate[]
   readonly #frame: Frame
   readonly #rows: readonly ReturnedRow[]
-  readonly #row = new StoredRow()
+  readonly #row: StoredRow
   readonly #cells: Value[] = []
   #at = 0
 
@@ -42,8 +42,9 @@ export class Returning implements Work {
     this.result = { columns, sink: call.rows(columns), count: rows.length }
     this.#table = table
     this.#places = TablePlaces.reachedBy(call.actor.owner, table)
-    this.#evaluates = returning.map(({ expression }) => compile(expression))
+    this.#evaluates = returning.map(({ expression }) => compileOutput(expression))
     this.#frame = frame
+    this.#row = new StoredRow(frame.moment.meter)
     this.#rows = rows
   }
 
@@ -52,6 +53,7 @@ export class Returning implements Work {
     while (slice.goesOn()) {
       const next = this.#rows[this.#at++]
       if (next === undefined) return 'done'
+      this.#frame.moment.beginRow?.()
       this.#row.set(this.#table, this.#places.row(next.key), next.bytes)
       this.#evaluates.forEach((evaluate, i) => {
         this.#cells[i] = evaluate(this.#row, this.#frame)

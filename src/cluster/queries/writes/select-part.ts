@@ -45,7 +45,7 @@ export function selectPart(tools: Tools, prepared: PreparedSelect, call: Stateme
     },
     answer: (applied, done) => {
       if (applied === null || applied.rows === null) throw new SqlFailure('ROWS_GONE', ['0'])
-      const tuples = storedRows(table, call.actor.owner, applied.rows)
+      const tuples = storedRows(table, call.actor.owner, applied.rows, run.frame)
       reads.run(
         call,
         () => run.over(tuples),
@@ -57,13 +57,11 @@ export function selectPart(tools: Tools, prepared: PreparedSelect, call: Stateme
 
 /** NOW() is among the values already, so it stays that of the transaction. */
 function momentWithIds({ host, reads }: Tools, { actor }: StatementCall): OriginMoment {
-  const moment = new OriginMoment(host, actor.user, reads.ids)
-  moment.beginRows()
-  return moment
+  return new OriginMoment(host, actor.user, reads.ids)
 }
 
-function* storedRows(table: TableDefinition, owner: string, rows: readonly ReturnedRow[]): Iterable<Tuple> {
-  const row = new StoredRow()
+function* storedRows(table: TableDefinition, owner: string, rows: readonly ReturnedRow[], frame: Frame): Iterable<Tuple> {
+  const row = new StoredRow(frame.moment.meter)
   const places = TablePlaces.reachedBy(owner, table)
   for (const { key, bytes } of rows) yield row.set(table, places.row(key), bytes)
 }

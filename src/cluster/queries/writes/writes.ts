@@ -52,7 +52,7 @@ export class Writes {
 
   readonly run: RunStatement = (call, done) => {
     const moment = new OriginMoment(this.#tools.host, call.actor.user)
-    const planned = this.#plans.get(call)
+    const planned = this.#plans.get(call, moment.meter)
     const part = writePart(this.#tools, planned, call, moment)
     this.#execute([part], { call, moment, isKept: true, messages: null }, (outcome) => {
       if (outcome.kind === 'error') {
@@ -89,7 +89,6 @@ export class Writes {
         throw error instanceof SqlFailure ? error.placedAt(call.parsed.statement.at) : error
       }
     })
-    moment.beginRows()
     // A SELECT that reads no table runs first, so that its failure prevents the commit.
     const early = parts.filter(({ step }) => step === null)
     const makers = early.map(
@@ -112,7 +111,7 @@ export class Writes {
   /** `written`: tables that the statements before it change. */
   #partOf(call: StatementCall, moment: OriginMoment, written: Set<number>): Part {
     if (call.parsed.statement.kind !== 'select') {
-      const planned = this.#plans.get(call)
+      const planned = this.#plans.get(call, moment.meter)
       const { table, computed } = planned.plan
       if (computed !== null && computed.table !== null && written.has(computed.table.id)) {
         // It is computed before the transaction, which would not see itself.
@@ -125,7 +124,7 @@ export class Writes {
       written.add(table.id)
       return writePart(this.#tools, planned, call, moment)
     }
-    const { plan, inputs } = this.#tools.selects.get(call)
+    const { plan, inputs } = this.#tools.selects.get(call, moment.meter)
     return selectPart(this.#tools, plan, call, { values: inputs.values, moment })
   }
 
@@ -136,7 +135,6 @@ export class Writes {
     done: (outcome: TransactionOutcome) => void,
   ): void {
     const { call, moment, isKept, messages } = execution
-    moment.beginRows()
     const steps = parts.flatMap((part) => ('step' in part && part.step !== null ? [part.step] : []))
     const answer = (applied: AppliedPrograms): void => {
       const changed = isKept ? applied.counts.reduce((sum, count) => sum + count, 0) : 0

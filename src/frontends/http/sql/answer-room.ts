@@ -6,6 +6,8 @@ import type { Answers } from '../answers/answers.ts'
 import { NO_ROOM } from '../call.ts'
 import { type Failure, failureOf, statementFailure } from './failures.ts'
 
+const TOO_LARGE = `the results of one request may total ${limits.queriesBytes} bytes (limit queriesBytes): send fewer statements in each`
+
 export class AnswerRoom {
   readonly #answers: Answers
   readonly #response: ServerResponse
@@ -25,6 +27,8 @@ export class AnswerRoom {
   /** The answer is to hold so many bytes more. False: it cannot be given any more, and nothing of it is kept. */
   grow(bytes: number): boolean {
     this.#bytes += bytes
+    // An answer that is alone is admitted at any size, and a request can have thousands of results.
+    if (this.#bytes > limits.queriesBytes) this.#isFull = true
     if (!this.#isFull) this.#isFull = !this.#answers.admit(this.#response, this.#bytes, this.#overdraft)
     return !this.#isFull
   }
@@ -32,13 +36,9 @@ export class AnswerRoom {
   /** Null: the answer is whole. */
   failure({ effect, failed }: SqlAnswer): Failure | null {
     if (!this.#isFull || effect === 'unknown') return null
-    if (effect !== 'partial')
-      return failureOf(effect === 'applied' ? 'REPLY_NOT_KEPT' : 'OVERLOADED', NO_ROOM)
-    return statementFailure(
-      { kind: 'cluster', code: 'OVERLOADED', detail: NO_ROOM },
-      failed,
-      this.#text,
-      effect,
-    )
+    const isTooLarge = this.#bytes > limits.queriesBytes
+    const [code, detail] = isTooLarge ? (['TOO_LARGE', TOO_LARGE] as const) : (['OVERLOADED', NO_ROOM] as const)
+    if (effect !== 'partial') return failureOf(effect === 'applied' ? 'REPLY_NOT_KEPT' : code, detail)
+    return statementFailure({ kind: 'cluster', code, detail }, failed, this.#text, effect)
   }
 }

@@ -4,16 +4,15 @@
  */
 import type { ResultColumn, RowSink } from '../../../cluster/queries/request.ts'
 import { jsonCell, kalamType } from '../../../sql/types/kalam-json.ts'
-import type { SqlType } from '../../../sql/types/sql-type.ts'
 import type { Value } from '../../../sql/types/value.ts'
 
 /** So much text becomes one buffer. */
 const PIECE_CHARACTERS = 64 * 1024
+/** What a column takes in the schema of an answer, about. */
+const COLUMN_BYTES = 48
 
 export class JsonRows implements RowSink {
-  /** Of the columns, as JSON. */
-  readonly schema: string
-  readonly #types: readonly SqlType[]
+  readonly #columns: readonly ResultColumn[]
   /** Is told how many bytes more there are; false: there is no room for them. */
   readonly #grow: (bytes: number) => boolean
   #pieces: Buffer[] = []
@@ -23,22 +22,44 @@ export class JsonRows implements RowSink {
   #isOver = false
 
   constructor(columns: readonly ResultColumn[], grow: (bytes: number) => boolean) {
-    this.schema = schemaJson(columns)
-    this.#types = columns.map(({ type }) => type)
+    this.#columns = columns
     this.#grow = grow
   }
 
+  /** Of the columns, as JSON. */
+  get schema(): string {
+    return schemaJson(this.#columns)
+  }
+
   add(row: readonly Value[]): number {
-    const { length } = this.#text
     let before = this.#text === '' && this.#pieceBytes === 0 ? '[' : ',['
-    for (const [at, type] of this.#types.entries()) {
-      this.#text += before + jsonCell(row[at] as Value, type)
+    let bytes = 0
+    for (const [at, { type }] of this.#columns.entries()) {
+      if (this.#isOver) break
+      bytes += this.#append(before + jsonCell(row[at] as Value, type))
       before = ','
     }
-    this.#text += before === ',' ? ']' : `${before}]`
-    const bytes = this.#text.length - length
-    if (this.#text.length >= PIECE_CHARACTERS) this.#seal()
+    bytes += this.#append(before === ',' ? ']' : `${before}]`)
     return this.#isOver ? Number.POSITIVE_INFINITY : bytes
+  }
+
+  get isOver(): boolean {
+    return this.#isOver
+  }
+
+  /** The sink for the next result of the same request. Small results are counted too, since there may be thousands. */
+  next(columns: readonly ResultColumn[]): JsonRows {
+    if (this.#text !== '') this.#seal()
+    if (!this.#grow(COLUMN_BYTES * this.#columns.length)) this.#isOver = true
+    const rows = new JsonRows(columns, this.#grow)
+    rows.#isOver = this.#isOver
+    return rows
+  }
+
+  #append(text: string): number {
+    this.#text += text
+    if (this.#text.length >= PIECE_CHARACTERS) this.#seal()
+    return text.length
   }
 
   /** Once: what was given is let go. */

@@ -38,8 +38,11 @@ async function query(call: Call): Promise<void> {
   call.query = parseQuery(call.request.originalUrl, PARAMETERS)
   const { text, parameters, namespace } = sqlBodyOf(call)
   const room = new AnswerRoom(door.httpReplies, reply.raw, text)
-  const rows = (columns: readonly ResultColumn[]): JsonRows =>
-    new JsonRows(columns, (bytes) => room.grow(bytes))
+  let last: JsonRows | null = null
+  const rows = (columns: readonly ResultColumn[]): JsonRows => {
+    last = last?.next(columns) ?? new JsonRows(columns, (bytes) => room.grow(bytes))
+    return last
+  }
   const answered = beginLongRequest(call)
   const answer = await call
     .runSql({ text, parameters, namespace, idempotency: idempotencyOf(call), rows }, readingOf(call))

@@ -1,0 +1,44 @@
+/** The SQL requests that take the most CPU time or memory while they stay just within the limits. */
+
+export interface SqlCase {
+  readonly name: string
+  /** Requests that run first, one after the other. */
+  readonly setup: readonly string[]
+  readonly request: string
+}
+
+function list(length: number, item: (at: number) => string, separator = ', '): string {
+  return Array.from({ length }, (_none, at) => item(at)).join(separator)
+}
+
+const DOCUMENT = "CAST('[' || REPEAT('1,', 500000) || '1]' AS JSON)"
+
+export const SQL_CASES: readonly SqlCase[] = [
+  {
+    name: 'UPDATE that removes an element from a JSON array of 1 MB, 76 times',
+    setup: ['CREATE TABLE documents (id INT PRIMARY KEY, body JSON, n INT)', `INSERT INTO documents VALUES (1, ${DOCUMENT}, 0)`],
+    request: `UPDATE documents SET n = ${list(76, (at) => `(body - ${at} IS NULL)::INT`, ' + ')} WHERE id = 1`,
+  },
+  {
+    name: 'UPDATE of 5 000 rows with 64 indexes of 3 columns each',
+    setup: [
+      `CREATE TABLE indexed (id INT PRIMARY KEY, n INT, ${list(30, (at) => `c${at} INT DEFAULT ${at}`)})`,
+      ...Array.from({ length: 64 }, (_none, at) => `CREATE INDEX ON indexed (c${at % 30}, c${(at + 1 + Math.floor(at / 30)) % 30}, id)`),
+      ...[0, 2_500].map((from) => `INSERT INTO indexed (id) VALUES ${list(2_500, (at) => `(${from + at})`)}`),
+    ],
+    request: 'UPDATE indexed SET n = 1',
+  },
+  {
+    name: 'UPDATE that builds 10 copies of a 15 MB column',
+    setup: [
+      'CREATE TABLE large (id INT PRIMARY KEY, big TEXT, n INT)',
+      "INSERT INTO large VALUES (1, REPEAT('x', 15000000), 0)",
+    ],
+    request: `UPDATE large SET n = LENGTH(GREATEST(${list(10, () => 'big')})) WHERE id = 1`,
+  },
+  {
+    name: 'SELECT of 420 times * from a table of 900 columns',
+    setup: [`CREATE TABLE wide (${list(900, (at) => `c${at} INT`)})`, 'INSERT INTO wide (c0) VALUES (1)'],
+    request: `SELECT ${list(420, () => '*')} FROM wide`,
+  },
+]
