@@ -78,7 +78,10 @@ export class Results {
     }
     const isArranged = plan.grouping !== null || plan.distinct !== null || plan.order.length > 0
     const compile = (expression: Expression): Evaluate =>
-      this.#compile(expression, !isArranged ? PROJECTED : expression.type.kind === 'embedding' ? PRINTED : ARRANGED)
+      this.#compile(
+        expression,
+        !isArranged ? PROJECTED : expression.type.kind === 'embedding' ? PRINTED : ARRANGED,
+      )
     const frame = { values, moment: this.#moment }
     const input = new Pipeline(plan, compile).open({ frame, memory }, output, false)
     const row = new StoredRow(meter)

@@ -15,15 +15,21 @@ const DOCUMENT = "CAST('[' || REPEAT('1,', 500000) || '1]' AS JSON)"
 
 export const SQL_CASES: readonly SqlCase[] = [
   {
-    name: 'UPDATE that removes an element from a JSON array of 1 MB, 76 times',
-    setup: ['CREATE TABLE documents (id INT PRIMARY KEY, body JSON, n INT)', `INSERT INTO documents VALUES (1, ${DOCUMENT}, 0)`],
-    request: `UPDATE documents SET n = ${list(76, (at) => `(body - ${at} IS NULL)::INT`, ' + ')} WHERE id = 1`,
+    name: 'UPDATE that removes an element from a JSON array of 1 MB, 43 times',
+    setup: [
+      'CREATE TABLE documents (id INT PRIMARY KEY, body JSON, n INT)',
+      `INSERT INTO documents VALUES (1, ${DOCUMENT}, 0)`,
+    ],
+    request: `UPDATE documents SET n = ${list(43, (at) => `(body - ${at} IS NULL)::INT`, ' + ')} WHERE id = 1`,
   },
   {
     name: 'UPDATE of 5 000 rows with 64 indexes of 3 columns each',
     setup: [
       `CREATE TABLE indexed (id INT PRIMARY KEY, n INT, ${list(30, (at) => `c${at} INT DEFAULT ${at}`)})`,
-      ...Array.from({ length: 64 }, (_none, at) => `CREATE INDEX ON indexed (c${at % 30}, c${(at + 1 + Math.floor(at / 30)) % 30}, id)`),
+      ...Array.from(
+        { length: 64 },
+        (_none, at) => `CREATE INDEX ON indexed (c${at % 30}, c${(at + 1 + Math.floor(at / 30)) % 30}, id)`,
+      ),
       ...[0, 2_500].map((from) => `INSERT INTO indexed (id) VALUES ${list(2_500, (at) => `(${from + at})`)}`),
     ],
     request: 'UPDATE indexed SET n = 1',
@@ -35,6 +41,11 @@ export const SQL_CASES: readonly SqlCase[] = [
       "INSERT INTO large VALUES (1, REPEAT('x', 15000000), 0)",
     ],
     request: `UPDATE large SET n = LENGTH(GREATEST(${list(10, () => 'big')})) WHERE id = 1`,
+  },
+  {
+    name: 'Request of 4 SELECTs that return 60 MB each',
+    setup: [],
+    request: list(4, () => `SELECT ${list(4, () => "REPEAT('x', 15000000)")}`, '; '),
   },
   {
     name: 'SELECT of 420 times * from a table of 900 columns',

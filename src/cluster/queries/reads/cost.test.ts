@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { LiveNode, until } from '../../../testing/live/live-node.ts'
 import { SqlNode } from '../../../testing/queries/sql-node.ts'
 
 const list = (length: number, item: (at: number) => string, separator = ',') =>
@@ -85,4 +86,25 @@ test('Q11: a short text cannot make a huge plan', async () => {
       text.slice(0, 40),
     )
   }
+})
+
+test('Q8: values that would not fit into a log entry are refused before it is built', async () => {
+  const node = await withRows(0, 0)
+  const text = `INSERT INTO t VALUES ${list(100, (k) => `(${k}, $1)`)}`
+  await assert.rejects(node.rows(text, 'x'.repeat(1_000_000)), { code: 'WRITE_TOO_LARGE' })
+})
+
+test('Q11: a row is refused before escapes make it too large for the answer', async () => {
+  await assert.rejects(new SqlNode().rows('SELECT REPEAT(CHR(1), 12000000)'), { code: 'QUERY_TOO_LARGE' })
+})
+
+test('Q13: a live query whose row exceeds the limits ends, and the write and other queries go on', async () => {
+  const node = new LiveNode()
+  await node.rows('CREATE TABLE t (k INT PRIMARY KEY, big TEXT)')
+  const costly = await node.subscribed(`SELECT ${list(900, () => 'big')} FROM default.t`)
+  const cheap = await node.subscribed('SELECT k FROM default.t')
+  await node.rows("INSERT INTO t VALUES (1, REPEAT('x', 1000000))")
+  await until(() => cheap.changes.length === 1)
+  assert.equal(costly.changes.length, 0)
+  assert.equal(costly.heard.at(-1), 'INVALID_SQL')
 })

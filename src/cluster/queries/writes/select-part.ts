@@ -60,7 +60,12 @@ function momentWithIds({ host, reads }: Tools, { actor }: StatementCall): Origin
   return new OriginMoment(host, actor.user, reads.ids)
 }
 
-function* storedRows(table: TableDefinition, owner: string, rows: readonly ReturnedRow[], frame: Frame): Iterable<Tuple> {
+function* storedRows(
+  table: TableDefinition,
+  owner: string,
+  rows: readonly ReturnedRow[],
+  frame: Frame,
+): Iterable<Tuple> {
   const row = new StoredRow(frame.moment.meter)
   const places = TablePlaces.reachedBy(owner, table)
   for (const { key, bytes } of rows) yield row.set(table, places.row(key), bytes)

@@ -37,7 +37,9 @@ export class AnswerRoom {
   failure({ effect, failed }: SqlAnswer): Failure | null {
     if (!this.#isFull || effect === 'unknown') return null
     const isTooLarge = this.#bytes > limits.queriesBytes
-    const [code, detail] = isTooLarge ? (['TOO_LARGE', TOO_LARGE] as const) : (['OVERLOADED', NO_ROOM] as const)
+    const [code, detail] = isTooLarge
+      ? (['TOO_LARGE', TOO_LARGE] as const)
+      : (['OVERLOADED', NO_ROOM] as const)
     if (effect !== 'partial') return failureOf(effect === 'applied' ? 'REPLY_NOT_KEPT' : code, detail)
     return statementFailure({ kind: 'cluster', code, detail }, failed, this.#text, effect)
   }
