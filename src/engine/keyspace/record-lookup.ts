@@ -4,14 +4,15 @@ import type { Rows } from '../state/rows.ts'
 import { ValuePrefix } from '../state/value-prefix.ts'
 import type { Databases } from './databases.ts'
 import { recordKey } from './keys.ts'
-import { KeyHeader, KeyRecord } from './records.ts'
+import { type KeyHeader, KeyRecord } from './records.ts'
 
 export class RecordLookup {
   readonly #rows: Rows
   readonly #databases: Databases
   #key: Buffer | null = null
   #database = 0
-  #found: KeyHeader | null = null
+  #found: KeyRecord | null = null
+  #hasValue = false
   /** Of the last lookup. */
   physicalKey: ByteString = ''
   /** The sizes of the records that the command looked up, each time. It limits scripts below COST_METER_LEVEL. */
@@ -31,12 +32,13 @@ export class RecordLookup {
   /** The record as it is stored, due or not. */
   record(database: number, key: Buffer): KeyRecord | null {
     const isLast = key === this.#key && database === this.#database
-    if (isLast && (this.#found === null || this.#found instanceof KeyRecord)) return this.#found
+    if (isLast && (this.#found === null || this.#hasValue)) return this.#found
     const physicalKey = isLast ? this.physicalKey : recordKey(this.#databases.prefixOf(database), key)
     const bytes = this.#rows.get(physicalKey)
     const record = bytes === null ? null : new KeyRecord(bytes)
     if (isLast) this.#found = record
     else this.#remember(database, key, physicalKey, record)
+    this.#hasValue = true
     return record
   }
 
@@ -46,12 +48,13 @@ export class RecordLookup {
     const physicalKey = recordKey(this.#databases.prefixOf(database), key)
     const row = this.#rows.getPrefix(physicalKey)
     const header =
-      row === null ? null : new KeyHeader(row instanceof ValuePrefix ? row.bytes : row, row.length)
+      row === null ? null : new KeyRecord(row instanceof ValuePrefix ? row.bytes : row, row.length)
     this.#remember(database, key, physicalKey, header)
+    this.#hasValue = false
     return header
   }
 
-  #remember(database: number, key: Buffer, physicalKey: ByteString, found: KeyHeader | null): void {
+  #remember(database: number, key: Buffer, physicalKey: ByteString, found: KeyRecord | null): void {
     this.readBytes += found?.size ?? 0
     this.#key = key
     this.#database = database

@@ -52,10 +52,10 @@ export function typeOf(record: Buffer): RecordType {
   return record[1] as RecordType
 }
 
-/** A stored record without its value; its fields are decoded when asked for. */
-export class KeyHeader implements Readonly<RecordHeader> {
+/** A record read from the store; its fields are decoded when asked for. */
+export class KeyRecord implements Readonly<RecordHeader> {
   /** The record, or at least its first PREFIX_BYTES. */
-  protected readonly bytes: Buffer
+  readonly #bytes: Buffer
   /** Bytes of the whole row's value. */
   readonly size: number
 
@@ -66,12 +66,12 @@ export class KeyHeader implements Readonly<RecordHeader> {
       bytes[0] === PLAIN || bytes[0] === WITH_CONTENT_TYPE,
       () => `Record has unknown format ${bytes[0]}`,
     )
-    this.bytes = bytes
+    this.#bytes = bytes
     this.size = size
   }
 
   get type(): RecordType {
-    return typeOf(this.bytes)
+    return typeOf(this.#bytes)
   }
 
   /** The type as TYPE answers it. */
@@ -80,56 +80,57 @@ export class KeyHeader implements Readonly<RecordHeader> {
   }
 
   get createRevision(): number {
-    return readU48(this.bytes, 2)
+    return readU48(this.#bytes, 2)
   }
 
   get modRevision(): number {
-    return readU48(this.bytes, 8)
+    return readU48(this.#bytes, 8)
   }
 
   get version(): number {
-    return readU48(this.bytes, 14)
+    return readU48(this.#bytes, 14)
   }
 
   get createdAt(): number {
-    return readU48(this.bytes, 20)
+    return readU48(this.#bytes, 20)
   }
 
   get updatedAt(): number {
-    return readU48(this.bytes, 26)
+    return readU48(this.#bytes, 26)
   }
 
   get expiresAt(): number {
-    return readU64(this.bytes, 32)
+    return readU64(this.#bytes, 32)
+  }
+
+  /** A view of the record: valid and unchanged for as long as it is referenced. */
+  get value(): Buffer {
+    assert(this.#bytes.length === this.size, 'Only the header of the record was read')
+    return this.#bytes.subarray(this.#valueAt)
   }
 
   get valueLength(): number {
-    return this.size - this.valueAt
+    return this.size - this.#valueAt
   }
 
   /** A view of the first `length` bytes of the value. They must lie within PREFIX_BYTES of the record. */
   valueStart(length: number): Buffer {
-    return this.bytes.subarray(this.valueAt, this.valueAt + length)
+    return this.#bytes.subarray(this.#valueAt, this.#valueAt + length)
   }
 
   /** The bytes of the content type that came with the value, or null; a view of the record. */
   get contentType(): Buffer | null {
-    return this.bytes[0] === PLAIN ? null : this.bytes.subarray(RECORD_HEADER_SIZE + 1, this.valueAt)
+    return this.#bytes[0] === PLAIN ? null : this.#bytes.subarray(RECORD_HEADER_SIZE + 1, this.#valueAt)
   }
 
-  protected get valueAt(): number {
-    if (this.bytes[0] === PLAIN) return RECORD_HEADER_SIZE
-    return RECORD_HEADER_SIZE + 1 + (this.bytes[RECORD_HEADER_SIZE] as number)
+  get #valueAt(): number {
+    if (this.#bytes[0] === PLAIN) return RECORD_HEADER_SIZE
+    return RECORD_HEADER_SIZE + 1 + (this.#bytes[RECORD_HEADER_SIZE] as number)
   }
 }
 
-/** A stored record with its value. */
-export class KeyRecord extends KeyHeader {
-  /** A view of the record: valid and unchanged for as long as it is referenced. */
-  get value(): Buffer {
-    return this.bytes.subarray(this.valueAt)
-  }
-}
+/** A record of which only the first PREFIX_BYTES may be in memory. */
+export type KeyHeader = Omit<KeyRecord, 'value'>
 
 /** The row's value, in memory of `pad`; copies `value` and `contentType` (at most 255 bytes). */
 export function encodeRecord(

@@ -5,8 +5,8 @@ import { type KeyHeader, KeyRecord, RecordType, typeOf } from '../keyspace/recor
 import type { WallTime } from '../keyspace/wall-time.ts'
 
 /**
- * The item of a record, or null for none. Its value is a view of the record; a header has none. C12: the content of a
- * collection is left out.
+ * The item of a record, or null for none. `withValue` requires a whole record, and the value is a view of it. C12: the
+ * content of a collection is left out.
  */
 export function itemOf(record: KeyHeader, withValue: boolean, wallTime: WallTime): KvItem
 export function itemOf(record: KeyHeader | null, withValue: boolean, wallTime: WallTime): KvItem | null
@@ -15,7 +15,7 @@ export function itemOf(record: KeyHeader | null, withValue: boolean, wallTime: W
   const { createRevision, modRevision, version, createdAt, updatedAt, expiresAt } = record
   const isString = record.type === RecordType.string
   return {
-    value: withValue && isString && record instanceof KeyRecord ? record.value : null,
+    value: withValue && isString ? (record as KeyRecord).value : null,
     collection: isString
       ? null
       : { type: record.typeName, members: membersOf(record.valueStart(HEAD_START_SIZE)) },
