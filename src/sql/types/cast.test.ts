@@ -96,7 +96,11 @@ describe('values', () => {
       ['boolean', 'maybe', /invalid input/],
       ['json', '{"a":}', /invalid input/],
       ['json', '["\\ud83d", "\\ude00"]', /invalid input/],
-      ['json', '['.repeat(1001) + ']'.repeat(1001), /deeper than 1000 \(limit sqlJsonDepth\)/],
+      [
+        'json',
+        '['.repeat(1001) + ']'.repeat(1001),
+        /nested more than 1000 levels deep \(limit sqlJsonDepth\)/,
+      ],
       ['timestamp', '2026-02-30', /out of range: "2026-02-30"/],
       ['timestamp', 'tomorrow', /invalid input/],
       ['timestamp', '17729640000000', /invalid input/],

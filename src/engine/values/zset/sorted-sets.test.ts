@@ -158,7 +158,7 @@ test('R20: names end where keys do, and few members do not make a reply without 
   assert.equal(client.run('ZCARD', 'a'), ':1\r\n')
   assert.match(client.run('ZRANDMEMBER', 'a', -5_000), /^-.*the reply exceeds/)
   client.run('ZADD', 'b', 1, 'x')
-  assert.match(client.run('ZRANDMEMBER', 'b', -65_537), /^-.*more than 65536 entries drawn/)
+  assert.match(client.run('ZRANDMEMBER', 'b', -65_537), /^-.*may select at most 65536 elements/)
 })
 
 test('C13, before the cost meter: a key that is named again and again is no work without end', () => {
