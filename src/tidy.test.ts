@@ -26,7 +26,7 @@ const LAYERS: Readonly<Record<string, readonly string[]>> = {
   lib: [],
   protocol: ['lib'],
   raft: ['lib', 'protocol'],
-  lua: ['lib'],
+  lua: ['lib', 'protocol'],
   sql: ['lib', 'protocol'],
   engine: ['lib', 'protocol', 'lua', 'sql'],
   storage: ['lib', 'protocol', 'raft', 'engine'],

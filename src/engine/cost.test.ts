@@ -1,4 +1,6 @@
-/** C13: the cost meter refuses what would stop every replica, lets ordinary work through, and is the same everywhere. */
+/**
+ * C13: the cost meter refuses what would stop every replica, lets ordinary work through, and is the same everywhere.
+ */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { must } from '../lib/assert.ts'
@@ -126,7 +128,14 @@ test('charges do not depend on misses, listeners or the node that the client tal
       }
     }),
   )
-  const tiny = { smallBytes: 300, splitBytes: 96, joinBytes: 32, entryBytes: 64, endBytes: 60, elementBytes: 8 }
+  const tiny = {
+    smallBytes: 300,
+    splitBytes: 96,
+    joinBytes: 32,
+    entryBytes: 64,
+    endBytes: 60,
+    elementBytes: 8,
+  }
   const open = (store: MapStore) => new EngineClient(store, 1_000, ENGINE_LEVEL, new CollectionIds(tiny))
   const gateway = open(new MapStore())
   gateway.engine.onEffects(() => {})

@@ -1,6 +1,7 @@
 /** What stands between the engine and the code of a command: the refusals that hold for all of them. */
 import { assert } from '../lib/assert.ts'
 import type { DecodedCommand } from '../protocol/commands.ts'
+import { limits } from '../protocol/limits.ts'
 import { errorCodeReply, errorReply, isErrorReply } from '../protocol/reply.ts'
 import { wrongArity } from './commands/arguments.ts'
 import { hasArity } from './commands/check-command.ts'
@@ -17,13 +18,19 @@ const DISK_FULL = errorCodeReply('DISK_FULL')
 const ENTRY_FULL = errorCodeReply('OVERLOADED', 'too much would be written at once')
 const NOT_IN_TRANSACTION = errorReply('ERR command is not possible inside MULTI')
 
+/** A larger DEL reaches the log only if its gateway could not split it, as under an idempotency key. */
+export function isExemptFromMeter(row: CommandRow, args: readonly Buffer[]): boolean {
+  return row.isNeverRefused && args.length <= limits.atomicDeleteKeys
+}
+
 /** Inside a transaction: one of its commands, which may fail without harm to the others. */
 export function runInner(context: CommandContext, command: DecodedCommand): Buffer {
   const row = commandRow(command.code)
   // Programs of SQL take effect once under a key, as what clients send does.
   const isClients = row.code > INTERNAL_CODE_MAX || PROGRAM_CODES.includes(row.code)
   if (!isClients) return NOT_IN_TRANSACTION
-  if (context.spec === internalCommands.once && row.isNeverRefused) context.meter.begin(false)
+  if (context.spec === internalCommands.once && isExemptFromMeter(row, command.args))
+    context.meter.begin(false)
   context.spec = row
   context.database = command.database
   context.work.legacy?.nextCommand()

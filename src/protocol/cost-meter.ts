@@ -6,8 +6,8 @@
  * Invariants:
  * - Work is charged before it is done, in the primitive that does it.
  * - A charge depends only on the command, the replicated state and the cluster version. It never depends on time,
- *   caches, earlier attempts, listeners, the node's settings or the node that the client talks to. All replicas therefore
- *   refuse the same commands. For the same reason, the charges of a released cluster version never change.
+ *   caches, earlier attempts, listeners, the node's settings or the node that the client talks to. All replicas
+ *   therefore refuse the same commands. For the same reason, the charges of a released cluster version never change.
  */
 import { limits } from './limits.ts'
 

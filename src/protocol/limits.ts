@@ -34,6 +34,8 @@ export const limits = {
   commandCost: 5_000_000_000,
   /** The memory that one command, transaction, script or SQL write may hold, in bytes. */
   commandMemoryBytes: 192 * MiB,
+  /** Keys that one DEL or UNLINK deletes atomically; more are deleted in batches. */
+  atomicDeleteKeys: 200_000,
   /** The largest entry a node accepts from a peer: one command of the largest request plus its framing. */
   entryBytesMax: 68 * MiB,
   /**

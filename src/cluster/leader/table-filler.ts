@@ -1,7 +1,8 @@
 /**
  * Index backfill: the leader's job that validates existing rows for schema changes and removes the entries of dropped
- * indexes. It scans its own store and proposes the keys in batches, one table after another in rotation. When all passes
- * have succeeded or a row has failed one, it proposes the end of the change (Q18). A new leader starts the passes again.
+ * indexes. It scans its own store and proposes the keys in batches, one table after another in rotation. When all
+ * passes have succeeded or a row has failed one, it proposes the end of the change (Q18). A new leader starts the
+ * passes again.
  */
 
 import { internalCommands } from '../../engine/commands/command-table.ts'

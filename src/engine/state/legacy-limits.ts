@@ -1,6 +1,6 @@
 /**
- * The limits on rows and entries that applied before the cost meter. A cluster below COST_METER_LEVEL, and the replay of
- * its log, must refuse exactly what those versions refused, so neither the numbers nor the texts may change.
+ * The limits on rows and entries that applied before the cost meter. A cluster below COST_METER_LEVEL, and the replay
+ * of its log, must refuse exactly what those versions refused, so neither the numbers nor the texts may change.
  */
 import { errorCodeReply } from '../../protocol/reply.ts'
 import type { WorkSize } from '../commands/command.ts'

@@ -32,6 +32,7 @@ import type { CommandStats } from '../stats/command-stats.ts'
 import { Denials } from '../stats/denials.ts'
 import type { TurnClock } from '../stats/turn-clock.ts'
 import { ByteBudget, type Holder, type Share } from './byte-budget.ts'
+import { deleteInBatches, needsBatches } from './delete-batches.ts'
 import { InFlight, type Ticket } from './in-flight.ts'
 import { denialOf, denialReply, innerDenialOf, judgedAgain, type KeyRange, mayReadRange } from './judge.ts'
 import { Pause } from './pause.ts'
@@ -119,12 +120,12 @@ export class Gate {
   /** For RESP connections, which judge, time and hold back commands by themselves. Allocates nothing. */
   give(command: Command, options: ExecuteOptions, ticket: Ticket, done: ExecuteDone): void {
     this.inFlight.enter(ticket, argumentBytes(command))
-    this.#executor.execute(command, options, judgedAgain(command, options, done))
+    this.#send(command, options, judgedAgain(command, options, done))
   }
 
   /** For what local commands ask: these are timed and held back as a whole. */
   ask(command: Command, options: ExecuteOptions, done: ExecuteDone): void {
-    this.#executor.execute(command, options, judgedAgain(command, options, this.#counted(command, done)))
+    this.#send(command, options, judgedAgain(command, options, this.#counted(command, done)))
   }
 
   /** For other clients: the call is judged, counted and timed here, too. `peer` is whom the slow log names. */
@@ -153,7 +154,7 @@ export class Gate {
     this.whenAllowed(spec, options, (allowed) => {
       // Rights may have ended while CLIENT PAUSE held it; what it writes would count with those that are left.
       const ended = allowed === options ? null : innerDenialOf(principal, spec, args)
-      if (ended === null) return this.#executor.execute(command, allowed, judged)
+      if (ended === null) return this.#send(command, allowed, judged)
       counted({ reply: this.#refused({ principal, peer }, ended, 'toplevel'), error: 'FORBIDDEN' })
     })
   }
@@ -244,6 +245,11 @@ export class Gate {
     this.pause.pass(spec, options.session, () => {
       go({ ...options, deadlineMs: clock.monotonicMs() + timeoutMs })
     })
+  }
+
+  #send(command: Command, options: ExecuteOptions, done: ExecuteDone): void {
+    if (!needsBatches(command)) return this.#executor.execute(command, options, done)
+    deleteInBatches(command, (batch, batchDone) => this.#executor.execute(batch, options, batchDone), done)
   }
 
   /** The command is in execution from now on, until what this returns is called. */

@@ -1,7 +1,6 @@
 /** Runs the generated calls of every Redis command, and compares their CPU time with what the cost meter charged. */
 import type { CommandRow } from '../../engine/commands/command.ts'
 import { must } from '../../lib/assert.ts'
-import type { ByteString } from '../../lib/bytes.ts'
 import { SeededRandom } from '../../lib/random.ts'
 import { CostMeter } from '../../protocol/cost-meter.ts'
 import { isErrorReply } from '../../protocol/reply.ts'
@@ -33,25 +32,16 @@ const TIMINGS = 6
 /** Further calls are generated, up to this many, until one is not an error. */
 const CALLS_MAX = 12
 
-/** Once frozen it ignores changes, so that every call meets the same data. */
-class FreezableStore extends MapStore {
-  isFrozen = false
-
-  override put(key: ByteString, value: Buffer | null): void {
-    if (!this.isFrozen) super.put(key, value)
-  }
-
-  override dropRange(): void {}
-}
-
 export function measureCommands(
   { seed, shape, callsPerCommand, allowedNs }: CostRun,
   rows: readonly CommandRow[],
 ): Measurement[] {
-  const store = new FreezableStore()
+  const store = new MapStore()
   const client = new EngineClient(store)
   fill(client, shape)
-  store.isFrozen = true
+  // Changes are ignored from here on, so that every call meets the same data.
+  store.put = () => {}
+  store.dropRange = () => {}
   const state = client.engine.save()
   let meter = new CostMeter()
   const undo = patch(CostMeter.prototype, 'begin', (begin) => {

@@ -1,4 +1,6 @@
-/** The Redis requests that take the most CPU time or memory, each by a size that can be reduced until it is permitted. */
+/**
+ * The Redis requests that take the most CPU time or memory, each by a size that can be reduced until it is permitted.
+ */
 import { limits } from '../../protocol/limits.ts'
 import type { Word } from '../engine/engine-client.ts'
 

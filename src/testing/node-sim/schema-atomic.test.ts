@@ -50,7 +50,7 @@ function setUp(options: SmallClusterOptions = {}) {
   return { cluster, run, send, beginPaused, untilSettled }
 }
 
-test('a refused ALTER TABLE keeps the columns and constraints that it would have dropped', () => {
+test('Q18: a refused ALTER TABLE keeps the columns and constraints that it would have dropped', () => {
   const { run } = setUp()
   assert.throws(
     () => run('ALTER TABLE t DROP COLUMN note, ADD CONSTRAINT pos CHECK (n > 0)'),

@@ -17,10 +17,13 @@ import {
   encodeEntry,
   findEntry,
   nameIn,
+  replaced,
+  sizeOf,
   spliced,
   textSize,
   type VisitEntry,
   visitEntry,
+  visitPlace,
 } from './entries.ts'
 import type { Head } from './head.ts'
 import { bucketOf, endOfInterval, partnerOf, reverseBits } from './linear-hashing.ts'
@@ -215,7 +218,7 @@ export class Dictionary {
       })
       this.#needBuckets(drawn.map(({ number }) => number))
       for (const { number, place } of drawn) {
-        if (left > 0 && this.#visitPlace(this.#bucket(number).entries, place, visit)) left--
+        if (left > 0 && visitPlace(this.#bucket(number).entries, place, this.#form, visit)) left--
       }
     }
   }
@@ -388,28 +391,8 @@ export class Dictionary {
     }
   }
 
-  /** False when the place is behind the last name. */
-  #visitPlace(entries: Buffer, place: number, visit: VisitEntry): boolean {
-    let at = 0
-    for (let left = place; left > 0 && at < entries.length; left--)
-      at = visitEntry(entries, at, this.#form, null)
-    if (at >= entries.length) return false
-    visitEntry(entries, at, this.#form, visit)
-    return true
-  }
-
   #rest(entries: Buffer, at: number, name: Buffer): Buffer {
     const nameEnd = at + textSize(name.length)
     return entries.subarray(nameEnd, this.#form.end(entries, nameEnd))
   }
-}
-
-function sizeOf(name: Buffer, rest: Buffer): number {
-  return textSize(name.length) + rest.length
-}
-
-/** `entry` in the place of what stands at `at`, or at the end when that is -1. */
-function replaced(entries: Buffer, at: number, name: Buffer, before: Buffer | null, entry: Buffer): Buffer {
-  if (before === null) return Buffer.concat([entries, entry])
-  return spliced(entries, at, at + sizeOf(name, before), entry)
 }

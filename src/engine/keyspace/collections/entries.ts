@@ -183,8 +183,33 @@ export function spliced(entries: Buffer, start: number, end: number, middle: Buf
   return out
 }
 
+export function sizeOf(name: Buffer, rest: Buffer): number {
+  return textSize(name.length) + rest.length
+}
+
+/** `entry` in the place of what stands at `at`, or at the end when that is -1. */
+export function replaced(
+  entries: Buffer,
+  at: number,
+  name: Buffer,
+  before: Buffer | null,
+  entry: Buffer,
+): Buffer {
+  if (before === null) return Buffer.concat([entries, entry])
+  return spliced(entries, at, at + sizeOf(name, before), entry)
+}
+
+/** Visits the entry that is `place` entries after the first; false when there are fewer. */
+export function visitPlace(entries: Buffer, place: number, form: EntryForm, visit: VisitEntry): boolean {
+  let at = 0
+  for (let left = place; left > 0 && at < entries.length; left--) at = visitEntry(entries, at, form, null)
+  if (at >= entries.length) return false
+  visitEntry(entries, at, form, visit)
+  return true
+}
+
 /** Most names differ early, or in their last bytes. */
-function isSame(entries: Buffer, start: number, name: Buffer): boolean {
+export function isSame(entries: Buffer, start: number, name: Buffer): boolean {
   for (let i = name.length - 1; i >= 0; i--) if (entries[start + i] !== name[i]) return false
   return true
 }

@@ -138,6 +138,33 @@ export interface Run {
   readonly count: number
 }
 
+/** Splits a run so that its first part has at most `keptBytes`, and at least one entry. */
+export function splitKeepingFirst(form: OrderForm, run: Run, keptBytes: number): [Run, Run] {
+  let at = entryEnd(form, run.bytes, 0)
+  let first = 1
+  for (let next = entryEnd(form, run.bytes, at); next <= keptBytes; first++) {
+    at = next
+    next = entryEnd(form, run.bytes, at)
+  }
+  return splitAt(run, at, first)
+}
+
+/** The same for its last part. */
+export function splitKeepingLast(form: OrderForm, run: Run, keptBytes: number): [Run, Run] {
+  const { bytes, count } = run
+  let at = entryEnd(form, bytes, 0)
+  let first = 1
+  for (; first < count - 1 && bytes.length - at > keptBytes; first++) at = entryEnd(form, bytes, at)
+  return splitAt(run, at, first)
+}
+
+function splitAt({ bytes, count }: Run, at: number, first: number): [Run, Run] {
+  return [
+    { bytes: bytes.subarray(0, at), count: first },
+    { bytes: bytes.subarray(at), count: count - first },
+  ]
+}
+
 /**
  * Cuts entries into runs of about equal size, near `full` bytes each, and none above `max` unless it is one entry.
  */

@@ -254,9 +254,8 @@ export class OrderTree {
     const groups = cutChildren(bytes, fullBytes)
     if (groups.length === 1) return [self]
     return groups.map((group, i) => {
-      const children = group.map((child, place) => {
-        return { ...child, separator: place === 0 ? NOTHING : separatorIn(bytes, child) }
-      })
+      const separatorAt = (child: Child): Buffer => (child === group[0] ? NOTHING : separatorIn(bytes, child))
+      const children = group.map((child) => ({ ...child, separator: separatorAt(child) }))
       const part = nodeOf(bytes[0] as number, children)
       return {
         number: i === 0 ? this.#set(node, part) : this.#newNode(part).number,
@@ -362,8 +361,8 @@ export class OrderTree {
   }
 
   #node(number: number): Node {
-    const node =
-      this.#nodes.get(number) ?? this.#keep(number, must(this.#rows.get(RowKind.node, number), 'node'), true)
+    const known = this.#nodes.get(number)
+    const node = known ?? this.#keep(number, must(this.#rows.get(RowKind.node, number), 'node'), true)
     this.#rows.work.charge(PRICE.visitedNode + node.bytes.length)
     return node
   }

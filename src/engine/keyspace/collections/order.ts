@@ -21,6 +21,8 @@ import {
   type OrderForm,
   type Run,
   skipEntries,
+  splitKeepingFirst,
+  splitKeepingLast,
   takenOut,
   type VisitOrdered,
   visitEntries,
@@ -282,9 +284,8 @@ export class Order {
   /** A search by key goes through both ends. */
   #chargeEnds(): void {
     const entries = this.#front.count + this.#back.count
-    this.#work.charge(
-      PRICE.object + entries * PRICE.skippedEntry + this.#front.bytes.length + this.#back.bytes.length,
-    )
+    const bytes = this.#front.bytes.length + this.#back.bytes.length
+    this.#work.charge(PRICE.object + entries * PRICE.skippedEntry + bytes)
   }
 
   #isInFront(rank: number): boolean {
@@ -303,35 +304,24 @@ export class Order {
   }
 
   #shedFront(stays: number): void {
-    const { bytes, count } = this.#front
-    let at = entryEnd(this.#form, bytes, 0)
-    let kept = 1
-    for (let next = entryEnd(this.#form, bytes, at); next <= stays; kept++) {
-      at = next
-      next = entryEnd(this.#form, bytes, at)
-    }
-    Object.assign(this.#front, { bytes: bytes.subarray(0, at), count: kept })
-    const runs = this.#cutGiven({ bytes: bytes.subarray(at), count: count - kept })
+    const [kept, given] = splitKeepingFirst(this.#form, this.#front, stays)
+    Object.assign(this.#front, kept)
+    const runs = this.#cutGiven(given)
     if (this.#back.count === 0) Object.assign(this.#back, runs.pop())
     if (runs.length > 0) this.#tree.give(true, runs)
   }
 
   #shedBack(stays: number): void {
-    const { bytes, count } = this.#back
-    let at = entryEnd(this.#form, bytes, 0)
-    let given = 1
-    for (; given < count - 1 && bytes.length - at > stays; given++) at = entryEnd(this.#form, bytes, at)
-    Object.assign(this.#back, { bytes: bytes.subarray(at), count: count - given })
-    const runs = this.#cutGiven({ bytes: bytes.subarray(0, at), count: given })
+    const [given, kept] = splitKeepingLast(this.#form, this.#back, stays)
+    Object.assign(this.#back, kept)
+    const runs = this.#cutGiven(given)
     if (this.#front.count === 0) Object.assign(this.#front, runs.shift())
     if (runs.length > 0) this.#tree.give(false, runs)
   }
 
-  #cutGiven({ bytes, count }: Run): Run[] {
+  #cutGiven(run: Run): Run[] {
     const { fullBytes, nodeBytes } = this.#ids.shape
-    return bytes.length <= nodeBytes
-      ? [{ bytes, count }]
-      : cutEntries(this.#form, bytes, fullBytes, nodeBytes)
+    return run.bytes.length <= nodeBytes ? [run] : cutEntries(this.#form, run.bytes, fullBytes, nodeBytes)
   }
 
   /** Takes `count` entries out of an end. */

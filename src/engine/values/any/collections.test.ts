@@ -71,7 +71,7 @@ test('COPY and MOVE leave two hashes that know nothing of each other', () => {
   removeAll(client, 'h')
 })
 
-test('C13, before the cost meter: what one command cannot copy is refused by name, and nothing is left of the attempt', () => {
+test('C13, before the cost meter: what one command cannot copy is refused, and leaves nothing', () => {
   const client = new EngineClient(undefined, undefined, LEASES_LEVEL)
   for (let part = 0; part < 3; part++) {
     const fields = Array.from({ length: 25_000 }, (_, i) => [`${part}-${i}`, ''])
@@ -88,7 +88,7 @@ test('C13, before the cost meter: what one command cannot copy is refused by nam
   assert.equal(client.run('RENAME', 'h', 'other'), '+OK\r\n')
 })
 
-test('C13, before the cost meter: small collections, which are no rows, count by the entries that are gone through', () => {
+test('C13, before the cost meter: small collections count by the entries that are visited', () => {
   const client = new EngineClient(undefined, undefined, LEASES_LEVEL)
   const members = Array.from({ length: 1_000 }, (_, i) => i.toString(36))
   const keys = Array.from({ length: 20 }, (_, i) => `s${i}`)

@@ -1,4 +1,6 @@
 /** DEL, UNLINK, EXISTS, TOUCH and TYPE: keys of any type. */
+import { grouped } from '../../../lib/grouped.ts'
+import { limits } from '../../../protocol/limits.ts'
 import { integerReply, simpleReply } from '../../../protocol/reply.ts'
 import { type CommandRow, command } from '../../commands/command.ts'
 import type { CommandContext } from '../../context.ts'
@@ -20,6 +22,7 @@ const deleting = {
   does: 'write',
   uses: 'RM delete',
   isNeverRefused: true,
+  note: `more than ${grouped(limits.atomicDeleteKeys)} keys are deleted in batches, not atomically`,
   execute: del,
 } as const
 

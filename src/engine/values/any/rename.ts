@@ -1,3 +1,4 @@
+/** RENAME, RENAMENX, COPY and MOVE: a key's value and expiry in another place. */
 import { errorCodeReply, errorReply, integerReply, OK_REPLY } from '../../../protocol/reply.ts'
 import { databaseOf, optionWord, SYNTAX_ERROR } from '../../commands/arguments.ts'
 import { type CommandRow, command } from '../../commands/command.ts'

@@ -160,7 +160,7 @@ describe('beside other commands', () => {
     assert(store.misses > 0)
   })
 
-  test('C13, before the cost meter: KEYS of more than a transaction looks at is refused by name, and nothing of it stays', () => {
+  test('C13, before the cost meter: KEYS over too many keys undoes its transaction', () => {
     const client = new EngineClient(undefined, undefined, LEASES_LEVEL)
     for (let i = 0; i <= LEGACY_LIMITS.transactionRows; i += 5_000) {
       const pairs = Array.from({ length: 5_000 }, (_, j) => [`k${i + j}`, 'x'])

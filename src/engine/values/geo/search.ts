@@ -1,3 +1,4 @@
+/** GEOSEARCH and GEOSEARCHSTORE: members within a circle or a box; and GEORADIUS, which came before them. */
 import { limits } from '../../../protocol/limits.ts'
 import { arrayReply, bulkReply, EMPTY_ARRAY_REPLY, integerReply } from '../../../protocol/reply.ts'
 import { REPLY_TOO_LARGE, refuseLongNames } from '../../commands/arguments.ts'

@@ -4,7 +4,7 @@ import { limits } from '../../../protocol/limits.ts'
 import { errorCodeReply } from '../../../protocol/reply.ts'
 import type { CommandContext } from '../../context.ts'
 import { Collection, openCollection } from '../../keyspace/collections/collection.ts'
-import { longText, readText, rowOfText, textsOf } from '../../keyspace/collections/entries.ts'
+import { isSame, longText, readText, rowOfText, textsOf } from '../../keyspace/collections/entries.ts'
 import type { Encoding } from '../../keyspace/collections/head.ts'
 import { RowKind } from '../../keyspace/collections/row-keys.ts'
 import { RecordType } from '../../keyspace/records.ts'
@@ -100,9 +100,9 @@ export function eachEqual(
     const rank = isBackwards ? order.length - 1 - passed : passed
     passed++
     if (Math.floor(readVarint(entries, at) / 2) === length) {
-      context.work.charge(PRICE.comparison)
       const row = rowOfText(entries, at)
-      if (row !== 0 || element.compare(entries, end - length, end) === 0) alike.push({ rank, row })
+      context.work.charge(PRICE.skippedEntry + (row === 0 ? length : 0))
+      if (row !== 0 || isSame(entries, end - length, element)) alike.push({ rank, row })
     }
     if (passed < partEnd && alike.length * length < BYTES_TOGETHER) return true
     partEnd = passed + Math.max(FIRST_PART, passed / PASSED_PER_PART)

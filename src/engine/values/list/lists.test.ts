@@ -137,7 +137,7 @@ test('R20, before the cost meter: more than one reply may tell is neither told, 
     ['LMPOP', 1, 'a', 'RIGHT', 'COUNT', many],
   ]
   for (const line of commands) assert.match(client.run(...line), /the reply exceeds/, String(line[0]))
-  assert.match(client.run('LREM', 'a', 0, value), /bytes of list elements/)
+  assert.match(client.run('LREM', 'a', 0, value), /bytes of elements to compare/)
   assert.match(client.run('COPY', 'a', 'b'), /the key holds more than/)
   assert.match(client.run('MOVE', 'a', 1), /the key holds more than/)
   assert.equal(client.run('LLEN', 'a'), `:${many}\r\n`)

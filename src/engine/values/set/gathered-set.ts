@@ -1,3 +1,7 @@
+/**
+ * A set that is no key, or not yet: what SUNION and its like find, one member after the other. Order and encoding are
+ * those that Redis comes to when it does the same.
+ */
 import type { CommandContext } from '../../context.ts'
 import { Encoding } from '../../keyspace/collections/head.ts'
 import { encodingWith, intsetMax, isInteger, sortIntegers } from './encoding.ts'

@@ -1,3 +1,4 @@
+/** SPOP and SRANDMEMBER: members by chance. */
 import {
   bulkReply,
   EMPTY_ARRAY_REPLY,

@@ -1,3 +1,4 @@
+/** ZUNION, ZINTER, ZDIFF, ZINTERCARD, and the forms that store what they find. */
 import { limits } from '../../../protocol/limits.ts'
 import { errorReply, integerReply } from '../../../protocol/reply.ts'
 import { NOT_AN_INTEGER, optionWord, REPLY_TOO_LARGE, SYNTAX_ERROR } from '../../commands/arguments.ts'

@@ -1,3 +1,4 @@
+/** What ZUNION and its like take: sorted sets, and sets, whose members have the score 1. */
 import { limits } from '../../../protocol/limits.ts'
 import { errorCodeReply } from '../../../protocol/reply.ts'
 import { WRONG_TYPE } from '../../commands/arguments.ts'

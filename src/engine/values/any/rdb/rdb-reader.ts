@@ -1,3 +1,4 @@
+/** Reads the bytes of a dump, which may be anything: what is damaged or cut off ends with an error. */
 import { mapKey } from '../../../../lib/map-key.ts'
 import { limits } from '../../../../protocol/limits.ts'
 import { errorCodeReply, errorReply } from '../../../../protocol/reply.ts'
