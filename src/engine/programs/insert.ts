@@ -23,13 +23,21 @@ export function insertRows(
 ): Effect {
   const rows = tables.open(program.table, program.version)
   if (program.basis !== null) tables.checkUnchanged(program.basis, inputs)
-  const made = makeRows(tables, rows, program, inputs, frame)
+  const { meter } = rows
+  const found = program.source === null ? [] : tables.find(program.source, inputs, frame)
+  const held = meter.heldBytes
+  const made = makeRows(tables, rows, program, inputs, found, frame)
+  const madeBytes = meter.heldBytes - held
   mapRows(made, (row) => checkRow(row, rows.shape, frame.moment))
-  if (program.conflict === null) {
-    const changed = rows.change(made.map((after) => ({ before: null, after })))
-    return { changed, returned: changed }
-  }
-  return new Upsert(rows, program.conflict, frame).run(made)
+  const effect = program.conflict === null ? insertAll(rows, made) : new Upsert(rows, program.conflict, frame).run(made)
+  // Only the encoded rows outlive the statement.
+  meter.release(madeBytes)
+  return effect
+}
+
+function insertAll(rows: TableRows, made: readonly NewRow[]): Effect {
+  const changed = rows.change(made.map((after) => ({ before: null, after })))
+  return { changed, returned: changed }
 }
 
 function makeRows(
@@ -37,6 +45,7 @@ function makeRows(
   { shape, meter }: TableRows,
   { forms, source }: CompiledInsert,
   inputs: Inputs,
+  found: readonly ReturnedRow[],
   frame: Frame,
 ): readonly NewRow[] {
   if (source === null) {
@@ -47,7 +56,6 @@ function makeRows(
       }),
     )
   }
-  const found = tables.find(source, inputs, frame)
   const { shape: from, places } = tables.open(source.table, source.version)
   const row = new StoredRow(meter)
   const form = forms[0] as readonly CompiledAssignment[]
