@@ -1,3 +1,4 @@
+/** A map of long strings keeps its keys apart at the borders of their pieces. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { StringMap } from './string-map.ts'

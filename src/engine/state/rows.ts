@@ -11,7 +11,7 @@ import { limits } from '../../protocol/limits.ts'
 import { databaseRange } from '../keyspace/keys.ts'
 import type { EngineStore, FetchPlan, Row, RowRange } from '../types.ts'
 import { Overlay } from './overlay.ts'
-import { KEY_OVERHEAD, StoredRows, VALUE_OVERHEAD } from './stored-rows.ts'
+import { KEY_OVERHEAD, StoredRows } from './stored-rows.ts'
 import type { ValuePrefix } from './value-prefix.ts'
 import type { Work } from './work.ts'
 
@@ -20,10 +20,12 @@ const NO_KEYS: readonly ByteString[] = []
 /** In units of the cost meter. A change includes its later copy into the memtable. */
 const COST = { lookup: 150, change: 500, changedRow: 3_000, keyByte: 3, valueByte: 1 } as const
 /**
- * Memory per written byte. The commit copies the overlay into the memtable, and the commands' own buffers are garbage by
- * then. At this weight the largest permitted write fits into --memory 512mb.
+ * Memory per written byte. The commit copies the overlay into the memtable, and the commands' own buffers are garbage
+ * by then. At this weight the largest permitted write fits into --memory 512mb.
  */
 const WRITE_WEIGHT = 1.25
+/** The objects that a changed row needs besides its key: in the overlay, in the effects and in the memtable. */
+const CHANGE_OVERHEAD = 100
 /** How far the command that fills an entry may exceed limits.entryWriteBytes. */
 const ENTRY_SLACK = 2 * limits.valueBytes
 /** The limit on an entry's writes below COST_METER_LEVEL. It counts values only, also those that were replaced. */
@@ -237,7 +239,7 @@ export class Rows {
     this.#meter.charge(
       (isNew ? COST.changedRow : 0) + COST.change + COST.keyByte * key.length + COST.valueByte * bytes,
     )
-    this.#meter.hold(WRITE_WEIGHT * added + (isNew ? VALUE_OVERHEAD : 0))
+    this.#meter.hold(WRITE_WEIGHT * added + (isNew ? CHANGE_OVERHEAD : 0))
     return !isNew
   }
 }

@@ -13,7 +13,7 @@ import { PREFIX_BYTES, type ValuePrefix } from './value-prefix.ts'
 const COST = { absentRow: 1_000, row: 3_000, range: 10_000, rangeRow: 700, byte: 1 } as const
 /** The memory of the objects that refer to a key, and of those that refer to its value, in bytes. */
 export const KEY_OVERHEAD = 100
-export const VALUE_OVERHEAD = 100
+const VALUE_OVERHEAD = 100
 
 export class StoredRows {
   readonly #store: EngineStore

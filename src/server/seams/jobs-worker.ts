@@ -6,6 +6,7 @@ import { parentPort, workerData } from 'node:worker_threads'
 import { must } from '../../lib/assert.ts'
 import { codedError, errorCode, isBug } from '../../lib/coded-error.ts'
 import type { JobCatalog } from '../../storage/jobs.ts'
+import { collector } from '../collector.ts'
 import type { JobAnswer, JobRequest } from './jobs-protocol.ts'
 import { RealJobDisk } from './real-job-disk.ts'
 
@@ -43,4 +44,13 @@ function answerOf(request: JobRequest): JobAnswer {
   }
 }
 
-port.on('message', (request: JobRequest) => port.postMessage(answerOf(request)))
+/**
+ * A thread without work collects no garbage, and V8 does not count shared memory: the memtable of a flush and the
+ * buffers of a compaction would stay in memory until some later job.
+ */
+const collect = collector()
+
+port.on('message', (request: JobRequest) => {
+  port.postMessage(answerOf(request))
+  setImmediate(() => collect())
+})

@@ -16,6 +16,8 @@ import { ByteWriter } from './varint.ts'
 
 /** A block is ended when it reaches this size. Whoever reads one goes by the index: tables may have others. */
 export const BLOCK_BYTES = 4 * 1024
+/** A longer value gets a block of its own. */
+export const LARGE_BYTES = 2 * BLOCK_BYTES
 const TRAILER_SIZE = 8
 
 export class BlockBuilder {

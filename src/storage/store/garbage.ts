@@ -7,11 +7,10 @@
  * deleted.
  */
 import type { ByteString } from '../../lib/bytes.ts'
-import { BLOCK_BYTES } from './block.ts'
+import { BLOCK_BYTES, LARGE_BYTES } from './block.ts'
 import { hashKey } from './hash.ts'
 import type { State } from './state.ts'
 
-const LARGE_BYTES = 2 * BLOCK_BYTES
 /** The memory for the keys of large deleted records, and what each takes besides its bytes. */
 const KEYS_BYTES = 4 * 1024 * 1024
 const KEY_OVERHEAD = 64

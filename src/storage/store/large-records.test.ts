@@ -84,6 +84,15 @@ test('a range does not read the large record after its end', () => {
   assert.deepEqual(large.store.range('a', 'b', 10), [])
 })
 
+test('a small record does not share its block with a large one', () => {
+  const fixture = new StoreFixture()
+  const store = fixture.open()
+  fixture.entry(1, { a: 'small', k: 'v'.repeat(100 * KiB) })
+  fixture.flush(1)
+  fixture.rows('a', 'b')
+  assert.equal(store.range('a', 'b', 10).length, 1)
+})
+
 test('compaction makes progress when the first records of its runs exceed the size of a stretch', () => {
   const { fixture, store, keys } = filled(40, 100 * KiB, 1, 64 * KiB)
   assert.ok(store.status().sortedRuns < 10, `${store.status().sortedRuns} runs`)

@@ -31,8 +31,8 @@ export class PinnedKey {
   }
 
   /**
-   * Smaller values are copied out: the pin does not hold their whole block, and none lies in a buffer that the next read
-   * overwrites (G2).
+   * Smaller values are copied out: the pin does not hold their whole block, and none lies in a buffer that the next
+   * read overwrites (G2).
    */
   keep(value: Buffer | null): void {
     if (value === null) this.value = null

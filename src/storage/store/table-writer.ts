@@ -7,7 +7,7 @@ import type { ByteString } from '../../lib/bytes.ts'
 import { crc32 } from '../../lib/crc32.ts'
 import type { JobDisk, JobFile } from '../disk.ts'
 import { partBytes } from '../sync-parts.ts'
-import { BLOCK_BYTES, BlockBuilder } from './block.ts'
+import { BLOCK_BYTES, BlockBuilder, LARGE_BYTES } from './block.ts'
 import { buildFilter } from './bloom.ts'
 import { tableName } from './file-names.ts'
 import { hashKey } from './hash.ts'
@@ -120,6 +120,8 @@ class TableWriter {
 
   add(key: ByteString, version: number, value: Buffer | null): void {
     assert(this.#smallest === null || key > this.#largest, 'Keys of a table must ascend')
+    // Whoever reads a small record must not have to read a large one with it.
+    if (this.#block.count > 0 && value !== null && value.length > LARGE_BYTES) this.#endBlock()
     if (this.#block.count === 0) {
       this.#separators.push(this.#smallest === null ? '' : separatorBetween(this.#largest, key))
     }
