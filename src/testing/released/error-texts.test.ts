@@ -1,5 +1,6 @@
 /** R7: error texts have their old wording below ERROR_TEXTS_LEVEL, wherever they can be seen. */
 import assert from 'node:assert/strict'
+import { resolve } from 'node:path'
 import { test } from 'node:test'
 import { fileURLToPath } from 'node:url'
 import { onceCommand } from '../../engine/kv/once-command.ts'
@@ -80,7 +81,7 @@ test('R7: an error that a script makes up is never converted', () => {
 
 test('R7: every reworded text converts, and is still the one in the source', () => {
   const prefixes = [`${errors.TOO_LARGE.resp}: `, `${errors.OVERLOADED.resp}: `, 'SQLERROR 215 {} ["', '"]']
-  const source = readSources(fileURLToPath(new URL('../../..', import.meta.url)))
+  const source = readSources(resolve(fileURLToPath(new URL('../../..', import.meta.url))))
     .filter(({ isTest, path }) => !isTest && !path.endsWith('legacy-errors.ts'))
     .map(({ text }) => text.replace(/\$\{[^}]*\}/g, '{}'))
     .join('')
