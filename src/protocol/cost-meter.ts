@@ -23,6 +23,9 @@ export class CostLimitExceeded extends Error {
   }
 }
 
+/** What code that only charges needs of a meter. */
+export type Meter = Pick<CostMeter, 'charge' | 'hold' | 'release' | 'heldBytes'>
+
 export class CostMeter {
   #cost = 0
   #heldBytes = 0

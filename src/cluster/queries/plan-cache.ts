@@ -4,7 +4,7 @@
  * bounds.
  */
 
-import type { CostMeter } from '../../protocol/cost-meter.ts'
+import type { Meter } from '../../protocol/cost-meter.ts'
 import {
   fitsInputs,
   type Inputs,
@@ -52,7 +52,7 @@ export class PlanCache<Plan> {
   }
 
   /** `meter` is charged for planning; the statements of a transaction share one. */
-  get(call: PlannedCall, meter?: CostMeter): Planned<Plan> {
+  get(call: PlannedCall, meter?: Meter): Planned<Plan> {
     const { parsed, parameters, catalogue, namespace } = call
     const inputs = inputsOf(parsed.literals, parameters, meter)
     if (catalogue !== this.#catalogue || this.#keptBytes > KEPT_BYTES) {

@@ -1,7 +1,7 @@
 /** Q15: rows of a stream whose time is over, and all that leads to them. */
 
 import type { ByteString } from '../../lib/bytes.ts'
-import type { CostMeter } from '../../protocol/cost-meter.ts'
+import type { Meter } from '../../protocol/cost-meter.ts'
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { TablePlaces } from '../../sql/rows/places.ts'
@@ -46,7 +46,7 @@ function placeOf(
   index: IndexShape,
   row: StoredRow,
   key: ByteString,
-  meter: CostMeter,
+  meter: Meter,
 ): IndexPlace | null {
   // Known without decoding: many indexes may name the same long column.
   const bytes = index.definition.columns.reduce((sum, column) => sum + row.storedBytesOf(column), 0)

@@ -1,7 +1,7 @@
 /** Where the rows of a table stand in its indexes. */
 
 import { type ByteString, toByteString } from '../../lib/bytes.ts'
-import type { CostMeter } from '../../protocol/cost-meter.ts'
+import type { Meter } from '../../protocol/cost-meter.ts'
 import { encodeIndexColumns } from '../../sql/rows/keys.ts'
 import type { TablePlaces } from '../../sql/rows/places.ts'
 import { extentOf, type Tuple, type Value } from '../../sql/types/value.ts'
@@ -22,7 +22,7 @@ export function placeIn(
   index: IndexShape,
   row: Tuple,
   key: ByteString,
-  meter: CostMeter,
+  meter: Meter,
 ): IndexPlace {
   const { id, columns, isUnique } = index.definition
   const values = keyValuesOf(index.pending?.view(row) ?? row, columns, meter)
@@ -32,7 +32,7 @@ export function placeIn(
 }
 
 /** Reads the columns of a key, and charges for encoding them. */
-export function keyValuesOf(row: Tuple, columns: readonly number[], meter: CostMeter): Value[] {
+export function keyValuesOf(row: Tuple, columns: readonly number[], meter: Meter): Value[] {
   const held = meter.heldBytes
   const values = columns.map((column) => row.at(column))
   let bytes = 0

@@ -1,6 +1,6 @@
 /** A row as a statement makes it, before it is stored. */
 
-import type { CostMeter } from '../../protocol/cost-meter.ts'
+import type { Meter } from '../../protocol/cost-meter.ts'
 import type { Frame, Moment } from '../../sql/expression/expression.ts'
 import { DELETED_COLUMN } from '../../sql/schema/definition.ts'
 import { compareValues } from '../../sql/types/compare.ts'
@@ -87,7 +87,7 @@ export function isSame(
   before: Tuple,
   after: Tuple,
   assignments: readonly CompiledAssignment[],
-  meter: CostMeter,
+  meter: Meter,
 ): boolean {
   return assignments.every(({ column }) => {
     const held = meter.heldBytes

@@ -4,7 +4,7 @@
  */
 
 import type { Slice } from '../../lib/slice.ts'
-import type { CostMeter } from '../../protocol/cost-meter.ts'
+import type { Meter } from '../../protocol/cost-meter.ts'
 import type { SqlType } from '../types/sql-type.ts'
 import type { Integer, Tuple, Value } from '../types/value.ts'
 
@@ -45,7 +45,7 @@ export interface Moment {
   /** Hears what calls are about to cost, in steps (functions/costs.ts), and may refuse it. */
   spend?(steps: number): void
   /** Is charged for work that has no steps, and for the memory of long values. */
-  readonly meter?: CostMeter
+  readonly meter?: Meter
   /** A query is about to process another row, which may cost as much as a command. */
   beginRow?(): void
   /** Rows are gone through in this slice from now on: it hears what functions take. */

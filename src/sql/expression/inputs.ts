@@ -2,7 +2,7 @@
 
 import { JsonNumber } from '../../lib/exact-json.ts'
 import { isByteValue } from '../../lib/well-formed.ts'
-import type { CostMeter } from '../../protocol/cost-meter.ts'
+import type { Meter } from '../../protocol/cost-meter.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import type { Literal } from '../text/query-syntax.ts'
 import { readDecimal } from '../types/decimal.ts'
@@ -23,7 +23,7 @@ export interface Inputs {
   /** Where names without one are looked for: a plan holds for it alone. Undefined where nobody may ask. */
   readonly namespace?: string
   /** Is charged for planning where that can take more than the length of the text suggests. */
-  readonly meter: CostMeter
+  readonly meter: Meter
 }
 
 interface Assumption {
@@ -60,7 +60,7 @@ const DECIMAL_MIN = 1e-20
 export function inputsOf(
   literals: readonly Literal[],
   parameters: readonly Parameter[],
-  meter: CostMeter = new QueryMeter(),
+  meter: Meter = new QueryMeter(),
 ): Inputs {
   const all = [...literals.map(literalInput), ...parameters.map(parameterInput)]
   return {

@@ -4,34 +4,47 @@
  */
 
 import type { Slice } from '../../lib/slice.ts'
-import { CostMeter } from '../../protocol/cost-meter.ts'
+import { CostMeter, type Meter } from '../../protocol/cost-meter.ts'
 import { asSqlFailure } from '../errors/cost-limit.ts'
 
 /** The cost that weighs as much in a time slice as one byte of a row. */
 const BYTE_COST = 30
 
 /** Throws SqlFailure instead of CostLimitExceeded. */
-export class QueryMeter extends CostMeter {
+export class QueryMeter implements Meter {
+  readonly #meter = new CostMeter()
   /** Is told of all work, so that it looks at the clock after an expensive row. */
   slice: Slice | null = null
 
   constructor() {
-    super()
-    this.begin(true)
+    this.begin()
   }
 
-  override charge(units: number): void {
+  /** Starts another step. */
+  begin(): void {
+    this.#meter.begin(true)
+  }
+
+  get heldBytes(): number {
+    return this.#meter.heldBytes
+  }
+
+  release(bytes: number): void {
+    this.#meter.release(bytes)
+  }
+
+  charge(units: number): void {
     this.slice?.weigh?.(units / BYTE_COST)
     try {
-      super.charge(units)
+      this.#meter.charge(units)
     } catch (error) {
       throw asSqlFailure(error)
     }
   }
 
-  override hold(bytes: number): void {
+  hold(bytes: number): void {
     try {
-      super.hold(bytes)
+      this.#meter.hold(bytes)
     } catch (error) {
       throw asSqlFailure(error)
     }

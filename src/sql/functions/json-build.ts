@@ -111,12 +111,15 @@ function set(text: string, path: string, value: string, isMade = true): string {
   return kind === 'array' ? insert(text, container, value, last.startsWith('-')) : text
 }
 
-function textsOf(text: string, isKept: (member: Member, at: number) => boolean): string {
+function textsOf(text: string, isKept: (member: Member) => boolean): string {
   const whole = wholeOf(text)
   const isObject = jsonKind(text, whole) === 'object'
-  const kept = Array.from(membersOf(text, whole))
-    .filter(isKept)
-    .map(({ key, start, end }) => (isObject ? `${key}:${text.slice(start, end)}` : text.slice(start, end)))
+  const kept: string[] = []
+  for (const member of membersOf(text, whole)) {
+    if (!isKept(member)) continue
+    const value = text.slice(member.start, member.end)
+    kept.push(isObject ? `${member.key}:${value}` : value)
+  }
   return isObject ? `{${kept.join(',')}}` : `[${kept.join(',')}]`
 }
 

@@ -4,7 +4,7 @@
  */
 
 import { must } from '../../lib/assert.ts'
-import type { CostMeter } from '../../protocol/cost-meter.ts'
+import type { Meter } from '../../protocol/cost-meter.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import type { Evaluate } from '../expression/expression.ts'
 import type { Value } from '../types/value.ts'
@@ -166,7 +166,7 @@ class Patterns {
   }
 
   /** Charges the same whether or not the pattern is cached. */
-  get(text: string, mark: string, meter: CostMeter | undefined): Pattern {
+  get(text: string, mark: string, meter: Meter | undefined): Pattern {
     const known = this.#cached.get(text)
     const size = known?.size ?? sizeOf(text)
     meter?.charge(size)

@@ -9,7 +9,7 @@
 
 import { assert } from '../../lib/assert.ts'
 import { type ByteString, copyToKeep, readU16, readU32, writeU16, writeU32 } from '../../lib/bytes.ts'
-import type { CostMeter } from '../../protocol/cost-meter.ts'
+import type { Meter } from '../../protocol/cost-meter.ts'
 import { DELETED_COLUMN, isOwned, SEQ_COLUMN, type TableDefinition } from '../schema/definition.ts'
 import { castValue } from '../types/cast.ts'
 import { rescale } from '../types/decimal.ts'
@@ -197,10 +197,10 @@ export class StoredRow implements Tuple {
   /** Decoded when a column of it is asked for. */
   #key: readonly Value[] | null = null
 
-  readonly #meter: CostMeter | null
+  readonly #meter: Meter | null
 
   /** `meter` is charged for each column that is read, and holds its value until the caller releases it. */
-  constructor(meter: CostMeter | null = null) {
+  constructor(meter: Meter | null = null) {
     this.#meter = meter
   }
 

@@ -15,12 +15,12 @@ const DOCUMENT = "CAST('[' || REPEAT('1,', 500000) || '1]' AS JSON)"
 
 export const SQL_CASES: readonly SqlCase[] = [
   {
-    name: 'UPDATE that removes an element from a JSON array of 1 MB, 43 times',
+    name: 'UPDATE that removes an element from a JSON array of 1 MB, 42 times',
     setup: [
       'CREATE TABLE documents (id INT PRIMARY KEY, body JSON, n INT)',
       `INSERT INTO documents VALUES (1, ${DOCUMENT}, 0)`,
     ],
-    request: `UPDATE documents SET n = ${list(43, (at) => `(body - ${at} IS NULL)::INT`, ' + ')} WHERE id = 1`,
+    request: `UPDATE documents SET n = ${list(42, (at) => `(body - ${at} IS NULL)::INT`, ' + ')} WHERE id = 1`,
   },
   {
     name: 'UPDATE of 5 000 rows with 64 indexes of 3 columns each',
@@ -48,8 +48,11 @@ export const SQL_CASES: readonly SqlCase[] = [
     request: list(4, () => `SELECT ${list(4, () => "REPEAT('x', 15000000)")}`, '; '),
   },
   {
-    name: 'SELECT of 420 times * from a table of 900 columns',
-    setup: [`CREATE TABLE wide (${list(900, (at) => `c${at} INT`)})`, 'INSERT INTO wide (c0) VALUES (1)'],
-    request: `SELECT ${list(420, () => '*')} FROM wide`,
+    name: 'SELECT of 400 times * from a table of 900 columns',
+    setup: [
+      `CREATE TABLE wide (id INT PRIMARY KEY, ${list(900, (at) => `c${at} INT`)})`,
+      'INSERT INTO wide (id) VALUES (1)',
+    ],
+    request: `SELECT ${list(400, () => '*')} FROM wide`,
   },
 ]

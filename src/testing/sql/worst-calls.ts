@@ -2,7 +2,7 @@
 
 import { getHeapSpaceStatistics, getHeapStatistics } from 'node:v8'
 import type { Random } from '../../lib/random.ts'
-import { CostMeter } from '../../protocol/cost-meter.ts'
+import type { Meter } from '../../protocol/cost-meter.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { callOf } from '../../sql/expression/call.ts'
 import { compile } from '../../sql/expression/compile.ts'
@@ -212,12 +212,22 @@ function columnTypes(expression: Expression): SqlType[] {
   return expression.kind === 'column' ? [expression.type] : []
 }
 
-class PeakMeter extends CostMeter {
+class PeakMeter implements Meter {
+  cost = 0
+  heldBytes = 0
   peakBytes = 0
 
-  override hold(bytes: number): void {
-    super.hold(bytes)
+  charge(units: number): void {
+    this.cost += units
+  }
+
+  hold(bytes: number): void {
+    this.heldBytes += bytes
     this.peakBytes = Math.max(this.peakBytes, this.heldBytes)
+  }
+
+  release(bytes: number): void {
+    this.heldBytes -= bytes
   }
 }
 

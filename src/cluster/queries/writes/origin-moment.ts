@@ -47,12 +47,12 @@ export class OriginMoment implements Moment {
   }
 
   beginRow(): void {
-    this.meter.begin(true)
+    this.meter.begin()
   }
 
   beginSlice(slice: Slice): void {
     this.meter.slice = slice
-    this.meter.begin(true)
+    this.meter.begin()
   }
 
   #madeIds(): NodeIds {
