@@ -191,8 +191,8 @@ export const limits = {
   /** Rows that an SQL statement searches for to change or read them where it is applied, in bytes. */
   sqlFoundBytes: 64 * MiB,
   /**
-   * What the functions and operators of one change of SQL rows may cost, in steps of about a nanosecond: nothing else
-   * is applied meanwhile. A call costs 120 or more, and each character that it is given 2 or more.
+   * Below cluster version 10: the steps that the functions and operators of one SQL write may take. A call takes 120 or
+   * more, and each character that it is given 2 or more.
    */
   sqlSteps: 150_000_000,
   /** What one function may cost with one text: it takes none that is longer. */

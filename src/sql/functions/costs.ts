@@ -1,9 +1,10 @@
 /**
  * Q8: what functions cost. Replicas must agree on what is too much, so work is counted and never timed.
  *
- * The base cost is in steps. Below cluster version 10 a write has `limits.sqlSteps` of them. From then on the cost meter
- * is charged STEP_COST for each, plus surcharges for the calls that take longer than that. The figures are measured on
- * the slowest arguments (costs.test.ts). Entries in the log depend on them: they change only with a new cluster version.
+ * The base cost is in steps. Below cluster version 10 a write has `limits.sqlSteps` of them. From then on the cost
+ * meter is charged STEP_COST for each, plus surcharges for the calls that take longer than that. The figures are
+ * measured on the slowest arguments (costs.test.ts). Entries in the log depend on them, so they change only with a new
+ * cluster version.
  */
 
 import { must } from '../../lib/assert.ts'
@@ -122,8 +123,9 @@ const CALL_SURCHARGES = byNumber({ 10000: [221, 348], 25000: [FUNCTION.tryCast],
 /** Units of the cost meter for each character of an argument, beyond its steps. */
 const CHARACTER_SURCHARGES = byNumber({
   20: [135, 136, 137, 311, 312, 313],
-  30: [290, 291, 292, 293, 301, 302, 303, 304, 305, 306, 307, 308, 309, 310, 314],
+  30: [290, 291, 301, 302, 303, 304, 305, 306, 307, 308, 309, 310],
   50: [52, 53, 54],
+  60: [292, 293, 314],
   100: [265],
   250: [297, 298],
 })

@@ -51,7 +51,7 @@ export function keyRanges(table: TableDefinition, access: Access, frame: Frame):
     .filter(({ from }, at) => at === 0 || from !== ranges[at - 1]?.from)
 }
 
-/** For each character or byte. One long value can be part of thousands of keys, whose length is checked later or never. */
+/** For each character or byte. One long value can be part of thousands of keys. */
 const KEY_COST = 40
 const KEY_BYTES = 4
 

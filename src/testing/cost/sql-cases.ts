@@ -11,16 +11,15 @@ function list(length: number, item: (at: number) => string, separator = ', '): s
   return Array.from({ length }, (_none, at) => item(at)).join(separator)
 }
 
-const DOCUMENT = "CAST('[' || REPEAT('1,', 500000) || '1]' AS JSON)"
 
 export const SQL_CASES: readonly SqlCase[] = [
   {
-    name: 'UPDATE that removes an element from a JSON array of 1 MB, 42 times',
+    name: 'UPDATE that parses 1 MB of JSON 35 times',
     setup: [
-      'CREATE TABLE documents (id INT PRIMARY KEY, body JSON, n INT)',
-      `INSERT INTO documents VALUES (1, ${DOCUMENT}, 0)`,
+      'CREATE TABLE documents (id INT PRIMARY KEY, body TEXT, n INT)',
+      "INSERT INTO documents VALUES (1, '[' || REPEAT('{},', 360000) || '1]', 0)",
     ],
-    request: `UPDATE documents SET n = ${list(42, (at) => `(body - ${at} IS NULL)::INT`, ' + ')} WHERE id = 1`,
+    request: `UPDATE documents SET n = ${list(35, () => '(body::JSON IS NULL)::INT', ' + ')} WHERE id = 1`,
   },
   {
     name: 'UPDATE of 5 000 rows with 64 indexes of 3 columns each',
@@ -35,12 +34,12 @@ export const SQL_CASES: readonly SqlCase[] = [
     request: 'UPDATE indexed SET n = 1',
   },
   {
-    name: 'UPDATE that builds 10 copies of a 15 MB column',
+    name: 'UPDATE that reads 11 copies of a 15 MB column',
     setup: [
       'CREATE TABLE large (id INT PRIMARY KEY, big TEXT, n INT)',
       "INSERT INTO large VALUES (1, REPEAT('x', 15000000), 0)",
     ],
-    request: `UPDATE large SET n = LENGTH(GREATEST(${list(10, () => 'big')})) WHERE id = 1`,
+    request: `UPDATE large SET n = LENGTH(GREATEST(${list(11, () => 'big')})) WHERE id = 1`,
   },
   {
     name: 'Request of 4 SELECTs that return 60 MB each',

@@ -1,4 +1,4 @@
-/** Builds expensive calls of a SQL function from its signatures, and measures what they take and what they are charged. */
+/** Builds expensive calls of a SQL function from its signatures, and compares their cost with their charges. */
 
 import { getHeapSpaceStatistics, getHeapStatistics } from 'node:v8'
 import type { Random } from '../../lib/random.ts'

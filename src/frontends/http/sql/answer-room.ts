@@ -6,7 +6,7 @@ import type { Answers } from '../answers/answers.ts'
 import { NO_ROOM } from '../call.ts'
 import { type Failure, failureOf, statementFailure } from './failures.ts'
 
-const TOO_LARGE = `the results of one request may total ${limits.queriesBytes} bytes (limit queriesBytes): send fewer statements in each`
+const TOO_LARGE = `the results exceed ${limits.queriesBytes} bytes (limit queriesBytes): split the request`
 
 export class AnswerRoom {
   readonly #answers: Answers
