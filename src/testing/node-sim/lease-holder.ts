@@ -5,7 +5,7 @@
  */
 import { type Result, ROOT } from '../../cluster/execute.ts'
 import type { Node } from '../../cluster/node.ts'
-import { userKeyOf } from '../../engine/keyspace/keys.ts'
+import { RECORD_PREFIX_SIZE } from '../../engine/keyspace/keys.ts'
 import { kvCommand } from '../../engine/kv/kv-command.ts'
 import { leaseCommands } from '../../engine/leases/commands.ts'
 import { LEASES_LEVEL } from '../../engine/level.ts'
@@ -91,7 +91,7 @@ export class Leases {
   /** Given all stored rows: false while a lease has not ended; after that only the overwritten keys may be left. */
   haveEnded(rows: readonly Row[]): boolean {
     if (rows.some(({ key }) => key >= LEASE_ROWS.from && key < LEASE_ROWS.to)) return false
-    const stored = new Set(rows.map(({ key }) => String(userKeyOf(key))))
+    const stored = new Set(rows.map(({ key }) => key.slice(RECORD_PREFIX_SIZE)))
     for (const [key, lease] of this.#byKey) {
       if (key !== lease.keys.at(-1)) check(!stored.has(key), () => `${key} outlived its lease`)
       else
