@@ -2,8 +2,8 @@
  * `npm run test:programs [-- NAME…] [-- --redis]`: the programs that people run on Redis' queues and locks, each
  * in its documented uses, on a cluster of three nodes; with --redis on redis-server, where all of them must pass
  * as well. It installs what is missing. `-- failover [--jobs N] [--kills N]`: BullMQ while leaders are killed; `--
- * large [--jobs N]`: the queue libraries' operations on a whole queue. Ends with status 1 when something failed, 2 when something
- * is not installed.
+ * large [--jobs N]`: the queue libraries' operations on a whole queue. Ends with status 1 when something failed, 2 when
+ * something is not installed.
  */
 import { spawnSync } from 'node:child_process'
 import { existsSync } from 'node:fs'

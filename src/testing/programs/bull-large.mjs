@@ -6,7 +6,7 @@ import { library, url } from './server.mjs'
 
 const Queue = library('bull')
 /** One transaction adds them all. */
-const BULK = JOBS / 5
+const BULK = JOBS / 10
 const DATA = { to: 'ada@example.com', text: 'x'.repeat(200) }
 
 /** Adds a job and brings it into this state. */

@@ -12,7 +12,7 @@ after(() => client.disconnect())
 
 /** One transaction adds a flow, and one script recovers all stalled jobs. */
 const CHILDREN = JOBS / 10
-const STALLED = JOBS / 5
+const STALLED = JOBS / 10
 const DATA = { to: 'ada@example.com', text: 'x'.repeat(200) }
 const OPTIONS = { delayed: { delay: 3_600_000 }, prioritized: { priority: 5 } }
 

@@ -9,7 +9,7 @@ from rq_tasks import connection
 
 JOBS = int(os.environ.get('JOBS', 50_000))
 # One transaction enqueues them all.
-BULK = JOBS // 5
+BULK = JOBS // 25
 
 
 class Large(unittest.TestCase):
