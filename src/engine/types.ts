@@ -56,6 +56,15 @@ export interface EngineStore {
   /** Copies the value; null takes the row away. */
   put(key: ByteString, value: Buffer | null): void
   dropRange(from: ByteString, to: ByteString): void
+  /** A store that has everything in memory needs none. */
+  readonly blockingReads?: BlockingReads
+}
+
+/** G5: while `leftMs` is positive, the store waits for the disk instead of missing, and subtracts the time. */
+export interface BlockingReads {
+  leftMs: number
+  /** Larger blocks are not read this way. */
+  blockBytes: number
 }
 
 export type ReadOutcome =

@@ -82,7 +82,7 @@ export type LibraryFunction = (args: Arguments, machine: Machine) => LuaValue | 
 /** A function that programs can call. */
 export function native(name: string, run: LibraryFunction): LuaFunction {
   const call: Native = (machine, values) => {
-    machine.spend(CALL_STEPS)
+    machine.budget.spend(CALL_STEPS)
     const found = run(new Arguments(machine, name, values), machine)
     return Array.isArray(found) ? found : [found]
   }

@@ -1,6 +1,6 @@
 /**
- * The cost accounting of one run of a Lua program. CPU time and memory are counted, never measured, so a program ends at
- * the same point on every node. Everything is charged to the cost meter of the command, before the work is done.
+ * The cost accounting of one run of a Lua program. CPU time and memory are counted, never measured, so a program ends
+ * at the same point on every node. Everything is charged to the cost meter of the command, before the work is done.
  *
  * Cluster versions without the cost meter limited steps and allocated bytes instead. spend() and allocate() also count
  * toward those limits, so their amounts must not change. Other work goes through charge(), hold() and borrow().

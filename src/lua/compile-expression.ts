@@ -88,7 +88,7 @@ export class ExpressionCompiler {
     return borrowing(bytes, (frame) => {
       const values = evaluateAll(singles, frame)
       const more = rest(frame)
-      frame.machine.charge(more.length * STEP_COST)
+      frame.machine.budget.charge(more.length * STEP_COST)
       for (const value of more) values.push(value)
       return values
     })
@@ -297,11 +297,11 @@ export class ExpressionCompiler {
     const make = functionMaker(body, this.#compileBody(body))
     return (frame) => {
       const { machine } = frame
-      machine.allocate(0)
-      machine.hold(CLOSURE_BYTES + 8 * upvalues.length)
+      machine.budget.allocate(0)
+      machine.budget.hold(CLOSURE_BYTES + 8 * upvalues.length)
       const cells = upvalues.map(({ isLocal, index }) => {
         const cell = (isLocal ? frame.slots[index] : frame.upvalues[index]) as Cell
-        if (!cell.isHeld) machine.hold(CELL_BYTES)
+        if (!cell.isHeld) machine.budget.hold(CELL_BYTES)
         cell.isHeld = true
         return cell
       })
@@ -318,7 +318,7 @@ export function functionMaker(body: FunctionBody, run: Run): (upvalues: readonly
   const captured = parameters.filter(({ isCaptured }) => isCaptured).map(({ slot }) => slot)
   return (upvalues) =>
     new LuaFunction('?', (machine: Machine, args: LuaValues) => {
-      machine.charge(CALL_COST + count * PARAMETER_COST)
+      machine.budget.charge(CALL_COST + count * PARAMETER_COST)
       machine.enter(weight)
       const slots: Frame['slots'] = args.slice(0, count)
       while (slots.length < count) slots.push(undefined)

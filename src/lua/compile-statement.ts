@@ -18,7 +18,9 @@ export interface Program {
   readonly heapBytes: number
 }
 
-/** In units of the cost meter: compiling a byte of the densest source; initializing a variable; an assignment's target. */
+/**
+ * In units of the cost meter: compiling a byte of the densest source; initializing a variable; an assignment's target.
+ */
 export const COMPILE_BYTE_COST = 6_000
 const LOCAL_COST = 20
 const TARGET_COST = 40
@@ -42,7 +44,7 @@ function compileBlock({ statements, cost }: Block): Run {
   const runs = statements.map(compileStatement)
   const count = runs.length
   return (frame) => {
-    frame.machine.spend(cost)
+    frame.machine.budget.spend(cost)
     for (let i = 0; i < count; i++) {
       const signal = (runs[i] as Run)(frame)
       if (signal !== NORMAL) return signal
@@ -104,7 +106,7 @@ function compileLocal({ locals, values }: Of<'local'>): Run {
   const inits = locals.map(declare)
   const list = expressions.list(values)
   return (frame) => {
-    frame.machine.charge(inits.length * LOCAL_COST)
+    frame.machine.budget.charge(inits.length * LOCAL_COST)
     const found = list(frame)
     for (let i = 0; i < inits.length; i++) (inits[i] as Assign)(frame, found[i])
     return NORMAL
@@ -160,7 +162,7 @@ function compileAssign({ targets, values, line }: Of<'assign'>): Run {
   const prepares = targets.map((each) => prepareTarget(each, line))
   const list = expressions.list(values)
   return borrowing(targets.length * TARGET_BYTES, (frame) => {
-    frame.machine.charge(targets.length * TARGET_COST)
+    frame.machine.budget.charge(targets.length * TARGET_COST)
     const assigns = prepares.map((prepare) => prepare(frame))
     const found = list(frame)
     for (let i = assigns.length - 1; i >= 0; i--) (assigns[i] as (value: LuaValue) => void)(found[i])
@@ -298,7 +300,7 @@ function compileGenericFor({ locals, values, body, line }: Of<'genericFor'>): Ru
     let control = initial
     for (;;) {
       machine.lines[machine.level] = line
-      machine.charge(inits.length * LOCAL_COST)
+      machine.budget.charge(inits.length * LOCAL_COST)
       const found = machine.invoke(iterator, [state, control], 'value')
       control = found[0]
       if (control === undefined) return NORMAL

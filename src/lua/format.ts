@@ -37,20 +37,20 @@ export function formatText(args: Arguments, machine: Machine): string {
   while (at < template.length) {
     const next = template.indexOf('%', at)
     const plain = template.slice(at, next < 0 ? undefined : next)
-    machine.charge(plain.length)
-    machine.addPart(parts, plain)
+    machine.budget.charge(plain.length)
+    machine.budget.addPart(parts, plain)
     length += plain.length
     if (next < 0) break
-    machine.spend(CONVERSION_STEPS)
+    machine.budget.spend(CONVERSION_STEPS)
     if (template[next + 1] === '%') {
-      machine.addPart(parts, '%')
+      machine.budget.addPart(parts, '%')
       at = next + 2
       continue
     }
     CONVERSION.lastIndex = next
     const [whole = '%', flags = '', width = '', precision, letter = ''] = CONVERSION.exec(template) ?? []
-    machine.charge(CONVERSION_COST + whole.length * SCANNED_BYTE_COST)
-    machine.borrow(CONVERSION_BYTES)
+    machine.budget.charge(CONVERSION_COST + whole.length * SCANNED_BYTE_COST)
+    machine.budget.borrow(CONVERSION_BYTES)
     if (flags.length > FLAGS_MAX) machine.raise('invalid format (repeated flags)')
     if (width.length > 2 || (precision ?? '').length > 2)
       machine.raise('invalid format (width or precision too long)')
@@ -59,12 +59,12 @@ export function formatText(args: Arguments, machine: Machine): string {
       width: Number(width),
       precision: precision === undefined ? -1 : Number(precision),
     })
-    machine.addPart(parts, shown)
+    machine.budget.addPart(parts, shown)
     length += shown.length
     if (length > STRING_MAX) machine.raise('string length overflow')
     at = next + whole.length
   }
-  machine.allocate(parts.reduce((sum, part) => sum + part.length, 0))
+  machine.budget.allocate(parts.reduce((sum, part) => sum + part.length, 0))
   return parts.join('')
 }
 
@@ -129,8 +129,8 @@ function unsigned(value: number, letter: string, how: Conversion): string {
 
 function real(machine: Machine, value: number, letter: string, how: Conversion): string {
   const precision = how.precision < 0 ? 6 : how.precision
-  machine.spend(REAL_STEPS * (1 + precision))
-  machine.charge(EXACT_DIGITS_COST)
+  machine.budget.spend(REAL_STEPS * (1 + precision))
+  machine.budget.charge(EXACT_DIGITS_COST)
   const keepZeros = how.flags.includes('#')
   const size = Math.abs(value)
   const kind = letter.toLowerCase()
@@ -168,9 +168,9 @@ function padded(text: string, { flags, width }: Conversion): string {
 }
 
 function quoted(machine: Machine, text: string): string {
-  machine.work(text.length)
-  const escaped = escapeEach(machine, text, QUOTE_SPECIALS, (char) => {
-    machine.spend(MARK_STEPS)
+  machine.budget.work(text.length)
+  const escaped = escapeEach(machine.budget, text, QUOTE_SPECIALS, (char) => {
+    machine.budget.spend(MARK_STEPS)
     if (char === '\r') return '\\r'
     return char === '\0' ? '\\000' : `\\${char}`
   })

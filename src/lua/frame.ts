@@ -41,10 +41,10 @@ export function borrowing<T>(bytes: number, run: (frame: Frame) => T): (frame: F
   if (bytes < UNCOUNTED_BYTES) return run
   return (frame) => {
     const { machine } = frame
-    const mark = machine.borrowedBytes
-    machine.borrow(bytes)
+    const mark = machine.budget.borrowedBytes
+    machine.budget.borrow(bytes)
     const result = run(frame)
-    machine.giveBack(mark)
+    machine.budget.giveBack(mark)
     return result
   }
 }

@@ -89,7 +89,7 @@ export class JsonDecoder {
   }
 
   decode(): LuaValue {
-    this.#machine.spend(this.#text.length / CHARS_PER_STEP)
+    this.#machine.budget.spend(this.#text.length / CHARS_PER_STEP)
     // Text of UTF-16 or UTF-32 is told by its zero bytes.
     if (this.#text.length >= 2 && (this.#text[0] === '\0' || this.#text[1] === '\0')) {
       this.#machine.raise('JSON parser does not support UTF-16 or UTF-32')
@@ -165,7 +165,7 @@ export class JsonDecoder {
   #next(): Token {
     const text = this.#text
     while (isSpace(text.charCodeAt(this.#at))) this.#at++
-    this.#machine.spend(TOKEN_STEPS)
+    this.#machine.budget.spend(TOKEN_STEPS)
     const at = this.#at
     const char = text[at]
     if (char === undefined) return { kind: 'end', value: undefined, at }
@@ -191,7 +191,7 @@ export class JsonDecoder {
   }
 
   #number(): Token {
-    this.#machine.spend(NUMBER_STEPS)
+    this.#machine.budget.spend(NUMBER_STEPS)
     const at = this.#at
     const pattern =
       /[+-]?(?:inf(?:inity)?|nan|0x[0-9a-f]*\.?[0-9a-f]*(?:p[+-]?\d+)?|\d*\.?\d*(?:e[+-]?\d+)?)/iy
@@ -208,14 +208,14 @@ export class JsonDecoder {
 
   #string(): Token {
     const start = this.#at
-    const mark = this.#machine.borrowedBytes
+    const mark = this.#machine.budget.borrowedBytes
     const parts: string[] = []
     let at = start + 1
     for (;;) {
       const plain = /[^"\\]*/y
       plain.lastIndex = at
       const run = plain.exec(this.#text)?.[0] ?? ''
-      this.#machine.addPart(parts, run)
+      this.#machine.budget.addPart(parts, run)
       at += run.length
       const char = this.#text[at]
       if (char === undefined) return this.#invalid('unexpected end of string', at)
@@ -225,17 +225,17 @@ export class JsonDecoder {
         const isUnicode = this.#text[at + 1] === 'u'
         return this.#invalid(isUnicode ? 'invalid unicode escape code' : 'invalid escape code', at)
       }
-      this.#machine.addPart(parts, escaped.text)
+      this.#machine.budget.addPart(parts, escaped.text)
       at += escaped.length
     }
     this.#at = at + 1
-    this.#machine.allocate(parts.reduce((sum, part) => sum + part.length, 0))
-    this.#machine.giveBack(mark)
+    this.#machine.budget.allocate(parts.reduce((sum, part) => sum + part.length, 0))
+    this.#machine.budget.giveBack(mark)
     return { kind: 'string', value: parts.join(''), at: start }
   }
 
   #escape(at: number): { text: string; length: number } | null {
-    this.#machine.spend(ESCAPE_STEPS)
+    this.#machine.budget.spend(ESCAPE_STEPS)
     const char = this.#text[at + 1] ?? ''
     if (char !== 'u') {
       const text = ESCAPES[char]

@@ -63,12 +63,12 @@ export class JsonEncoder {
 
   encode(value: LuaValue): string {
     this.#value(value, 0)
-    return this.#machine.join(this.#parts)
+    return this.#machine.budget.join(this.#parts)
   }
 
   #add(text: string): void {
-    this.#machine.allocate(text.length)
-    this.#machine.addPart(this.#parts, text)
+    this.#machine.budget.allocate(text.length)
+    this.#machine.budget.addPart(this.#parts, text)
   }
 
   #value(value: LuaValue, depth: number): void {
@@ -86,9 +86,9 @@ export class JsonEncoder {
   }
 
   #string(text: string): void {
-    this.#machine.work(text.length)
-    const escaped = escapeEach(this.#machine, text, SPECIALS, (char) => {
-      this.#machine.spend(ESCAPE_STEPS)
+    this.#machine.budget.work(text.length)
+    const escaped = escapeEach(this.#machine.budget, text, SPECIALS, (char) => {
+      this.#machine.budget.spend(ESCAPE_STEPS)
       return ESCAPES[char] ?? `\\u00${char.charCodeAt(0).toString(16).padStart(2, '0')}`
     })
     this.#add(`"${escaped}"`)
@@ -96,7 +96,7 @@ export class JsonEncoder {
 
   #number(value: number): void {
     const { encodeInvalid } = this.#settings
-    this.#machine.spend(NUMBER_STEPS)
+    this.#machine.budget.spend(NUMBER_STEPS)
     if (Number.isFinite(value)) this.#add(this.#digits(value))
     else if (encodeInvalid === 'null') this.#add('null')
     else if (!encodeInvalid) this.#refuse(value, 'must not be NaN or Inf')
@@ -107,7 +107,7 @@ export class JsonEncoder {
     const { precision } = this.#settings
     const whole = Number.isSafeInteger(value) && value > 0 ? String(value) : null
     if (whole !== null && whole.length <= precision) return whole
-    this.#machine.charge(REAL_TEXT_COST)
+    this.#machine.budget.charge(REAL_TEXT_COST)
     return general(value, precision, false)
   }
 
@@ -129,7 +129,7 @@ export class JsonEncoder {
     let count = 0
     let key: LuaValue
     for (let field = this.#machine.next(table, undefined); field; field = this.#machine.next(table, key)) {
-      this.#machine.spend(1)
+      this.#machine.budget.spend(1)
       key = field[0]
       if (typeof key !== 'number' || key < 1 || !Number.isInteger(key)) return 0
       if (key > most) most = key

@@ -38,8 +38,8 @@ function raiseError(args: Arguments, machine: Machine): never {
   const level = args.optionalInteger(2, 1)
   const text = typeof value === 'string' || typeof value === 'number' ? machine.text(value) : null
   if (text === null || level <= 0) throw machine.errorOf(value)
-  machine.allocate(text.length)
-  machine.hold(3 * OBJECT_BYTES)
+  machine.budget.allocate(text.length)
+  machine.budget.hold(3 * OBJECT_BYTES)
   throw machine.errorOf(machine.where(level) + text)
 }
 
@@ -69,17 +69,17 @@ function withStatus(machine: Machine, status: boolean, results: LuaValues): LuaV
 }
 
 function load(machine: Machine, source: string, chunk: string): LuaValues {
-  machine.spend(COMPILE_STEPS + source.length * COMPILE_BYTE_STEPS)
-  machine.charge(source.length * COMPILE_BYTE_COST)
+  machine.budget.spend(COMPILE_STEPS + source.length * COMPILE_BYTE_STEPS)
+  machine.budget.charge(source.length * COMPILE_BYTE_COST)
   // The tree and the closures exist at the same time.
-  machine.borrow(2 * source.length * TOKEN_BYTES)
+  machine.budget.borrow(2 * source.length * TOKEN_BYTES)
   try {
-    const { main, heapBytes } = compileProgram(source, chunk, machine.isMetered)
-    machine.hold(heapBytes + PROGRAM_BYTES)
+    const { main, heapBytes } = compileProgram(source, chunk, machine.budget.isMetered)
+    machine.budget.hold(heapBytes + PROGRAM_BYTES)
     return [main]
   } catch (error) {
     if (!(error instanceof SyntaxFailure)) throw error
-    machine.hold(error.message.length + PROGRAM_BYTES)
+    machine.budget.hold(error.message.length + PROGRAM_BYTES)
     return [undefined, error.message]
   }
 }
@@ -114,7 +114,7 @@ const functions: Readonly<Record<string, LibraryFunction>> = {
       const [part] = machine.call(reader, [])
       if (part === undefined || part === '') break
       if (typeof part !== 'string') return [undefined, 'reader function must return a string']
-      machine.allocate(part.length)
+      machine.budget.allocate(part.length)
       source += part
     }
     return load(machine, source, chunkName(args, 2, '=(load)'))
@@ -164,12 +164,12 @@ const functions: Readonly<Record<string, LibraryFunction>> = {
     if (base === 10) return toNumber(machine, args.any(1))
     if (base < 2 || base > 36) args.bad(2, 'base out of range')
     const text = args.string(1)
-    machine.spend(Math.min(text.length, NUMBER_TEXT_MAX) / 2)
+    machine.budget.spend(Math.min(text.length, NUMBER_TEXT_MAX) / 2)
     chargeDigits(machine, text)
     return parseInBase(text, base)
   },
   tostring: (args, machine) => {
-    if (typeof args.at(1) !== 'string') machine.hold(OBJECT_BYTES)
+    if (typeof args.at(1) !== 'string') machine.budget.hold(OBJECT_BYTES)
     return machine.text(args.any(1))
   },
   type: (args) => typeName(args.any(1)),
@@ -179,7 +179,7 @@ const functions: Readonly<Record<string, LibraryFunction>> = {
     const to = args.optionalInteger(3, table.length)
     if (from > to) return []
     if (to - from + 1 >= UNPACK_MAX) machine.raise('too many results to unpack')
-    machine.allocate((to - from + 1) * 8)
+    machine.budget.allocate((to - from + 1) * 8)
     machine.copied(to - from + 1)
     const values: LuaValues = []
     for (let i = 0; i <= to - from; i++) values.push(machine.rawGet(table, from + i))

@@ -16,7 +16,7 @@ function toBits(args: Arguments, position: number): number {
 
 function fold(combine: (a: number, b: number) => number): LibraryFunction {
   return (args, machine) => {
-    machine.spend(args.count)
+    machine.budget.spend(args.count)
     let result = toBits(args, 1)
     for (let i = 2; i <= args.count; i++) result = combine(result, toBits(args, i))
     return result
@@ -33,7 +33,7 @@ function swapBytes(bits: number): number {
 
 /** The last |n| hexadecimal digits; capital letters when n is negative. */
 function toHex(args: Arguments): string {
-  args.machine.hold(2 * OBJECT_BYTES)
+  args.machine.budget.hold(2 * OBJECT_BYTES)
   const count = args.at(2) === undefined ? 8 : toBits(args, 2)
   const digits = Math.min(Math.abs(count), 8)
   const text = (toBits(args, 1) >>> 0)

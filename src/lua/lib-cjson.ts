@@ -59,7 +59,7 @@ function functionsOf(settings: JsonSettings): Readonly<Record<string, LibraryFun
       return [settings.sparseConvert, settings.sparseRatio, settings.sparseSafe]
     },
     new: (_args, machine): LuaValue => {
-      machine.hold(LIBRARY_BYTES)
+      machine.budget.hold(LIBRARY_BYTES)
       return cjsonLibrary()
     },
   }

@@ -26,7 +26,7 @@ class Packer {
   }
 
   get text(): string {
-    return this.#machine.join(this.#parts)
+    return this.#machine.budget.join(this.#parts)
   }
 
   value(value: LuaValue, level = 0): void {
@@ -38,8 +38,8 @@ class Packer {
   }
 
   #add(text: string): void {
-    this.#machine.allocate(text.length)
-    this.#machine.addPart(this.#parts, text)
+    this.#machine.budget.allocate(text.length)
+    this.#machine.budget.addPart(this.#parts, text)
   }
 
   #byte(byte: number): void {
@@ -48,8 +48,8 @@ class Packer {
 
   /** A byte that says what follows, and an integer of so many bytes. */
   #sized(kind: number, value: number | bigint, size: number): void {
-    this.#machine.spend(NUMBER_STEPS)
-    this.#machine.charge(NUMBER_COST)
+    this.#machine.budget.spend(NUMBER_STEPS)
+    this.#machine.budget.charge(NUMBER_COST)
     const bytes = Buffer.alloc(1 + size)
     bytes[0] = kind
     let bits = BigInt.asUintN(8 * size, BigInt(value))
@@ -86,8 +86,8 @@ class Packer {
   }
 
   #real(value: number): void {
-    this.#machine.spend(NUMBER_STEPS)
-    this.#machine.charge(NUMBER_COST)
+    this.#machine.budget.spend(NUMBER_STEPS)
+    this.#machine.budget.charge(NUMBER_COST)
     const isShort = Object.is(Math.fround(value), value)
     const bytes = Buffer.alloc(isShort ? 5 : 9)
     bytes[0] = isShort ? 0xca : 0xcb
@@ -101,8 +101,8 @@ class Packer {
     let isList = true
     const machine = this.#machine
     for (let field = machine.next(table, undefined); field; field = machine.next(table, field[0])) {
-      this.#machine.spend(1)
-      machine.borrow(FIELD_PAIR_BYTES)
+      this.#machine.budget.spend(1)
+      machine.budget.borrow(FIELD_PAIR_BYTES)
       fields.push(field)
       if (field[0] !== fields.length) isList = false
     }
@@ -139,7 +139,7 @@ class Unpacker {
   }
 
   value(): LuaValue {
-    this.#machine.spend(VALUE_STEPS)
+    this.#machine.budget.spend(VALUE_STEPS)
     const kind = this.#take(1).readUInt8(0)
     if (kind <= 0x7f) return kind
     if (kind >= 0xe0) return kind - 0x100
@@ -189,7 +189,7 @@ class Unpacker {
 
   #take(size: number): Buffer {
     if (this.at + size > this.#bytes.length) this.#machine.raise('Missing bytes in input.')
-    this.#machine.charge(VIEW_COST)
+    this.#machine.budget.charge(VIEW_COST)
     const part = this.#bytes.subarray(this.at, this.at + size)
     this.at += size
     return part
@@ -201,7 +201,7 @@ class Unpacker {
 
   #text(length: number): string {
     const part = this.#take(length)
-    this.#machine.allocate(length)
+    this.#machine.budget.allocate(length)
     return part.toString('latin1')
   }
 
@@ -239,8 +239,8 @@ function unpackFrom(args: Arguments, machine: Machine, limit: number | null, off
     machine.raise(`Invalid request to unpack with offset of ${offset} and limit of ${text.length}.`)
   }
   if (offset > text.length) machine.raise(`Start offset ${offset} greater than input length ${text.length}.`)
-  machine.work(text.length)
-  machine.borrow(text.length)
+  machine.budget.work(text.length)
+  machine.budget.borrow(text.length)
   const unpacker = new Unpacker(machine, Buffer.from(text, 'latin1'), offset)
   const found: LuaValue[] = []
   while (!unpacker.isAtEnd && (limit === null || found.length < limit)) {

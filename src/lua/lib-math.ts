@@ -29,18 +29,18 @@ const EXPONENT_COST = 600
 
 function unary(run: (x: number) => number): LibraryFunction {
   return (args, machine) => {
-    machine.spend(FUNCTION_STEPS)
+    machine.budget.spend(FUNCTION_STEPS)
     return run(args.number(1))
   }
 }
 
 function remainder(args: Arguments, machine: Machine): number {
-  machine.charge(EXPONENT_COST)
+  machine.budget.charge(EXPONENT_COST)
   return args.number(1) % args.number(2)
 }
 
 function extreme(args: Arguments, isBetter: (a: number, b: number) => boolean): number {
-  args.machine.spend(args.count)
+  args.machine.budget.spend(args.count)
   let best = args.number(1)
   for (let i = 2; i <= args.count; i++) {
     const value = args.number(i)
@@ -74,8 +74,8 @@ const functions: Readonly<Record<string, LibraryFunction>> = {
   fmod: remainder,
   frexp: (args) => splitExponent(args.number(1)),
   ldexp: (args, machine) => {
-    machine.spend(POWER_STEPS)
-    machine.charge(EXPONENT_COST)
+    machine.budget.spend(POWER_STEPS)
+    machine.budget.charge(EXPONENT_COST)
     return scaleExponent(args.number(1), args.integer(2))
   },
   log: unary(logarithm),
@@ -89,7 +89,7 @@ const functions: Readonly<Record<string, LibraryFunction>> = {
     return [whole, Number.isFinite(x) ? x - whole : 0]
   },
   pow: (args, machine) => {
-    machine.spend(POWER_STEPS)
+    machine.budget.spend(POWER_STEPS)
     return power(args.number(1), args.number(2))
   },
   rad: unary((x) => x * (Math.PI / 180)),

@@ -13,7 +13,9 @@ const LETTERS = 26
 /** What a letter and its capital differ by. */
 const CASE_BIT = 0x20
 const SPECIALS = /[\^$*+?.([%-]/
-/** A plain search looks for this much of its needle, in this much of the text at a time. V8 is linear only up to 250. */
+/**
+ * A plain search looks for this much of its needle, in this much of the text at a time. V8 is linear only up to 250.
+ */
 const HEAD_BYTES = 128
 const WINDOW_BYTES = 1_024
 /** In units of the cost meter: a byte that a plain search passes, and one that a JavaScript loop or a RegExp visits. */
@@ -36,9 +38,9 @@ function search(args: Arguments, machine: Machine, isFind: boolean): LuaValue | 
   if (from < 0) from = 0
   if (from > text.length) from = text.length
   const isPlain = args.at(4) !== undefined && args.at(4) !== false
-  machine.charge(pattern.length * SCANNED_BYTE_COST)
+  machine.budget.charge(pattern.length * SCANNED_BYTE_COST)
   if (isFind && (isPlain || !SPECIALS.test(pattern))) {
-    machine.work(text.length - from + pattern.length)
+    machine.budget.work(text.length - from + pattern.length)
     const found = findPlain(machine, text, pattern, from)
     return found < 0 ? undefined : [found + 1, found + pattern.length]
   }
@@ -57,9 +59,9 @@ function findPlain(machine: Machine, text: string, needle: string, from: number)
   const head = needle.slice(0, HEAD_BYTES)
   for (let start = from; start + needle.length <= text.length; start += WINDOW_BYTES) {
     const window = text.slice(start, start + WINDOW_BYTES + head.length - 1)
-    machine.charge(window.length * SEARCHED_BYTE_COST)
+    machine.budget.charge(window.length * SEARCHED_BYTE_COST)
     for (let found = window.indexOf(head); found >= 0; found = window.indexOf(head, found + 1)) {
-      machine.charge(needle.length * SCANNED_BYTE_COST)
+      machine.budget.charge(needle.length * SCANNED_BYTE_COST)
       if (text.slice(start + found, start + found + needle.length) === needle) return start + found
     }
   }
@@ -67,7 +69,7 @@ function findPlain(machine: Machine, text: string, needle: string, from: number)
 }
 
 function gmatch(args: Arguments): LuaValue {
-  args.machine.hold(ITERATOR_BYTES)
+  args.machine.budget.hold(ITERATOR_BYTES)
   const text = args.string(1)
   const pattern = args.string(2)
   let from = 0
@@ -91,7 +93,7 @@ function replacer(args: Arguments, machine: Machine): Replace {
   const by = args.at(3)
   if (typeof by === 'string' || typeof by === 'number') {
     const template = args.string(3)
-    machine.charge(template.length)
+    machine.budget.charge(template.length)
     if (!template.includes('%')) return () => template
     return (matcher, start, end) => expand(machine, template, matcher, start, end)
   }
@@ -104,8 +106,8 @@ function replacer(args: Arguments, machine: Machine): Replace {
 }
 
 function expand(machine: Machine, template: string, matcher: Matcher, start: number, end: number): string {
-  machine.spend(template.length)
-  const mark = machine.borrowedBytes
+  machine.budget.spend(template.length)
+  const mark = machine.budget.borrowedBytes
   machine.copied(template.length)
   const parts: string[] = []
   for (let i = 0; i < template.length; i++) {
@@ -122,8 +124,8 @@ function expand(machine: Machine, template: string, matcher: Matcher, start: num
     }
   }
   const text = parts.join('')
-  machine.allocate(text.length)
-  machine.giveBack(mark)
+  machine.budget.allocate(text.length)
+  machine.budget.giveBack(mark)
   return text
 }
 
@@ -138,12 +140,12 @@ function gsub(args: Arguments, machine: Machine): LuaValues {
   const add = (part: string): void => {
     length += part.length
     if (length > STRING_MAX) machine.raise('string length overflow')
-    machine.addPart(parts, part)
+    machine.budget.addPart(parts, part)
   }
   let from = 0
   let count = 0
   while (count < most) {
-    machine.spend(8)
+    machine.budget.spend(8)
     const end = matcher.matchAt(from)
     if (end >= 0) {
       count++
@@ -155,7 +157,7 @@ function gsub(args: Arguments, machine: Machine): LuaValues {
     if (matcher.isAnchored) break
   }
   add(text.slice(from))
-  machine.allocate(length)
+  machine.budget.allocate(length)
   return [parts.join(''), count]
 }
 
@@ -170,16 +172,16 @@ function repeat(args: Arguments, machine: Machine): string {
   const count = args.integer(2)
   if (count <= 0 || text === '') return ''
   if (text.length * count > STRING_MAX) machine.raise('resulting string too large')
-  machine.allocate(text.length * count)
+  machine.budget.allocate(text.length * count)
   return text.repeat(count)
 }
 
 /** Letters from `first` on, 26 of them, with the other case. */
 function swapCase(args: Arguments, machine: Machine, first: string): string {
   const text = args.string(1)
-  machine.allocate(text.length)
-  machine.charge(BUFFER_COST + text.length * SCANNED_BYTE_COST)
-  machine.borrow(text.length)
+  machine.budget.allocate(text.length)
+  machine.budget.charge(BUFFER_COST + text.length * SCANNED_BYTE_COST)
+  machine.budget.borrow(text.length)
   const bytes = Buffer.from(text, 'latin1')
   const from = first.charCodeAt(0)
   for (let i = 0; i < bytes.length; i++) {
@@ -190,7 +192,7 @@ function swapCase(args: Arguments, machine: Machine, first: string): string {
 }
 
 function made(machine: Machine, text: string): string {
-  machine.allocate(text.length)
+  machine.budget.allocate(text.length)
   return text
 }
 
@@ -201,13 +203,13 @@ const functions: Readonly<Record<string, LibraryFunction>> = {
     const to = Math.min(at(args.optionalInteger(3, from), text.length), text.length)
     if (from > to) return []
     if (to - from >= BYTES_MAX) machine.raise('string slice too long')
-    machine.spend((to - from) / 2)
+    machine.budget.spend((to - from) / 2)
     const codes: LuaValues = []
     for (let i = from - 1; i < to; i++) codes.push(text.charCodeAt(i))
     return codes
   },
   char: (args, machine) => {
-    machine.spend(args.count)
+    machine.budget.spend(args.count)
     const codes = args.values.map((_, i) => {
       const code = args.integer(i + 1)
       return code >= 0 && code <= 255 ? code : args.bad(i + 1, 'invalid value')
@@ -229,9 +231,9 @@ const functions: Readonly<Record<string, LibraryFunction>> = {
   rep: repeat,
   reverse: (args, machine) => {
     const text = args.string(1)
-    machine.allocate(text.length)
-    machine.charge(BUFFER_COST + text.length * SCANNED_BYTE_COST)
-    machine.borrow(text.length)
+    machine.budget.allocate(text.length)
+    machine.budget.charge(BUFFER_COST + text.length * SCANNED_BYTE_COST)
+    machine.budget.borrow(text.length)
     return Buffer.from(text, 'latin1').reverse().toString('latin1')
   },
   sub: (args, machine) => {

@@ -32,7 +32,7 @@ class Layout {
   constructor(args: Arguments) {
     this.#args = args
     this.#format = args.string(1)
-    args.machine.spend(this.#format.length)
+    args.machine.budget.spend(this.#format.length)
   }
 
   /** The next item when `offset` bytes are before it; null at the end. */
@@ -48,7 +48,7 @@ class Layout {
 
   #item(option: string, offset: number): Item {
     const size = this.#size(option)
-    this.#args.machine.charge(ITEM_COST + Math.min(size, INTEGER_MAX) * INTEGER_BYTE_COST)
+    this.#args.machine.budget.charge(ITEM_COST + Math.min(size, INTEGER_MAX) * INTEGER_BYTE_COST)
     const to = option === 'c' || size === 0 ? 1 : Math.min(size, this.#alignment)
     const isPadded = option !== 'x' && option !== 's' && to > 1
     return { option, size, padding: isPadded ? (to - (offset % to)) % to : 0, isLittle: this.#isLittle }
@@ -68,7 +68,7 @@ class Layout {
   }
 
   #align(): void {
-    this.#args.machine.charge(INTEGER_BYTE_COST)
+    this.#args.machine.budget.charge(INTEGER_BYTE_COST)
     const alignment = this.#number() ?? ALIGNMENT_MAX
     if (alignment <= 0 || (alignment & (alignment - 1)) !== 0) {
       this.#args.machine.raise('alignment is not a power of 2')
@@ -96,12 +96,12 @@ function pack(args: Arguments, machine: Machine): string {
   for (let item = layout.next(0); item !== null; item = layout.next(length)) {
     const text = '\0'.repeat(item.padding) + (item.option === 'x' ? '\0' : packed(args, position, item))
     if (item.option !== 'x') position++
-    machine.spend(ITEM_STEPS)
-    machine.allocate(text.length)
+    machine.budget.spend(ITEM_STEPS)
+    machine.budget.allocate(text.length)
     length += text.length
-    machine.addPart(parts, text)
+    machine.budget.addPart(parts, text)
   }
-  return machine.join(parts)
+  return machine.budget.join(parts)
 }
 
 function packed(args: Arguments, position: number, item: Item): string {
@@ -153,18 +153,18 @@ function unpack(args: Arguments, machine: Machine): LuaValues {
       size = length
     }
     // A size that is NaN would disable all counting.
-    if (at + size > data.length || size < 0 || (machine.isMetered && Number.isNaN(size)))
+    if (at + size > data.length || size < 0 || (machine.budget.isMetered && Number.isNaN(size)))
       args.bad(2, 'data string too short')
     if (option === 's') {
       const end = data.indexOf('\0', at)
       if (end < 0) {
-        machine.work(data.length - at)
+        machine.budget.work(data.length - at)
         machine.raise('unfinished string in data')
       }
       size = end - at + 1
     }
-    machine.spend(ITEM_STEPS)
-    machine.allocate(size)
+    machine.budget.spend(ITEM_STEPS)
+    machine.budget.allocate(size)
     machine.copied(2)
     const value = unpacked(data.slice(at, at + size), item)
     if (option !== 'x') found.push(value)

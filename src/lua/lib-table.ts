@@ -12,7 +12,7 @@ function concat(args: Arguments, machine: Machine): string {
   const parts: string[] = []
   let length = 0
   for (let i = from; i <= to; i++) {
-    machine.spend(1)
+    machine.budget.spend(1)
     const value = machine.rawGet(table, i)
     if (typeof value !== 'string' && typeof value !== 'number') {
       return machine.raise(`invalid value (${typeName(value)}) at index ${i} in table for 'concat'`)
@@ -20,9 +20,9 @@ function concat(args: Arguments, machine: Machine): string {
     const part = machine.text(value)
     length += part.length + separator.length
     if (length > STRING_MAX) machine.raise('string length overflow')
-    machine.addPart(parts, part)
+    machine.budget.addPart(parts, part)
   }
-  machine.allocate(length)
+  machine.budget.allocate(length)
   return parts.join(separator)
 }
 
@@ -34,7 +34,7 @@ function insert(args: Arguments, machine: Machine): LuaValues {
     const at = args.integer(2)
     const last = Math.max(end, at)
     for (let i = last; i > at; i--) {
-      machine.spend(1)
+      machine.budget.spend(1)
       machine.rawSet(table, i, machine.rawGet(table, i - 1))
     }
     machine.rawSet(table, at, args.at(3))
@@ -49,7 +49,7 @@ function remove(args: Arguments, machine: Machine): LuaValues {
   if (at < 1 || at > end) return []
   const removed = table.get(at)
   for (let i = at; i < end; i++) {
-    machine.spend(1)
+    machine.budget.spend(1)
     machine.rawSet(table, i, machine.rawGet(table, i + 1))
   }
   machine.rawSet(table, end, undefined)
@@ -68,12 +68,12 @@ function sort(args: Arguments, machine: Machine): LuaValues {
     order === undefined
       ? (a: LuaValue, b: LuaValue): boolean => isLess(machine, a, b, false)
       : (a: LuaValue, b: LuaValue): boolean => isTruthy(machine.call(order, [a, b])[0])
-  machine.allocate(table.length * 16)
+  machine.budget.allocate(table.length * 16)
   machine.copied(table.length)
   const values = table.list.slice()
   const sorted = machine.inLibrary(() =>
     mergeSort(values, (a, b) => {
-      machine.spend(COMPARE_STEPS)
+      machine.budget.spend(COMPARE_STEPS)
       return isBefore(a, b)
     }),
   )
@@ -129,7 +129,7 @@ const functions: Readonly<Record<string, LibraryFunction>> = {
     let most = 0
     let key: LuaValue
     for (let field = machine.next(table, undefined); field; field = machine.next(table, key)) {
-      machine.spend(1)
+      machine.budget.spend(1)
       key = field[0]
       if (typeof key === 'number' && key > most) most = key
     }

@@ -38,7 +38,7 @@ const INTEGER_TEXT_MAX = 1e14
 const PASSED_PER_STEP = 4
 /** In units of the cost meter: throwing an error, each level of the stack that it unwinds, printing a real number. */
 const THROW_COST = 3_000
-const UNWIND_COST = 400
+const UNWIND_COST = 300
 export const REAL_TEXT_COST = 4_000
 /** The heap that the pieces of an error message take besides their bytes. */
 const MESSAGE_BYTES = 320
@@ -46,7 +46,8 @@ const MESSAGE_BYTES = 320
 const INNER_CALL_COST = 80
 const VALUE_COST = 20
 
-export class Machine extends Budget {
+export class Machine {
+  readonly budget: Budget
   readonly globals = new LuaTable()
   /** Metatable of all strings. */
   stringMetatable: LuaTable | null = null
@@ -59,7 +60,7 @@ export class Machine extends Budget {
   readonly lines: number[] = [0]
 
   constructor(chunk: string, meter: CostMeter, stepLimits: StepLimits | null) {
-    super(meter, stepLimits)
+    this.budget = new Budget(meter, stepLimits)
     this.chunk = chunk
   }
 
@@ -67,30 +68,30 @@ export class Machine extends Budget {
 
   /** Counts a comparison that looks at `length` bytes of strings at most, or the search for a key so long. */
   compared(length: number): void {
-    if (length > SHORT_STRING) this.spend(length / BYTES_PER_STEP)
+    if (length > SHORT_STRING) this.budget.spend(length / BYTES_PER_STEP)
   }
 
   /** Counts values that are handed on: arguments, results, varargs. */
   handedOn(count: number): void {
-    if (count > FEW_VALUES) this.spend(count / VALUES_PER_STEP)
+    if (count > FEW_VALUES) this.budget.spend(count / VALUES_PER_STEP)
   }
 
   /** Charges a copy of a list of values. */
   copied(count: number): void {
-    this.charge(count * VALUE_COST)
-    this.borrow(count * SLOT_BYTES)
+    this.budget.charge(count * VALUE_COST)
+    this.budget.borrow(count * SLOT_BYTES)
   }
 
   newTable(): LuaTable {
-    this.allocate(OBJECT_BYTES)
-    this.hold(TABLE_BYTES)
+    this.budget.allocate(OBJECT_BYTES)
+    this.budget.hold(TABLE_BYTES)
     return new LuaTable()
   }
 
   /** A table with one field that the runtime builds, such as {err = text}. */
   recordOf(field: string, value: LuaValue): LuaTable {
     const table = new LuaTable()
-    this.hold(3 * OBJECT_BYTES + TABLE_BYTES + table.set(field, value))
+    this.budget.hold(3 * OBJECT_BYTES + TABLE_BYTES + table.set(field, value))
     return table
   }
 
@@ -103,8 +104,8 @@ export class Machine extends Budget {
 
   /** Puts values at 1..n of a new table. */
   fillList(table: LuaTable, values: readonly LuaValue[]): void {
-    this.allocate(values.length * FIELD_BYTES)
-    if (values.length > 0) this.hold(LIST_BYTES)
+    this.budget.allocate(values.length * FIELD_BYTES)
+    if (values.length > 0) this.budget.hold(LIST_BYTES)
     table.setList(values)
   }
 
@@ -136,14 +137,14 @@ export class Machine extends Budget {
 
   /** An error of any value, to be thrown. */
   errorOf(value: LuaValue): LuaError {
-    this.spend(ERROR_STEPS)
+    this.budget.spend(ERROR_STEPS)
     return this.#error(value)
   }
 
   /** Raises an error with the place of the running function in front. */
   raise(message: string): never {
-    this.spend(ERROR_STEPS + message.length)
-    this.hold(message.length + MESSAGE_BYTES)
+    this.budget.spend(ERROR_STEPS + message.length)
+    this.budget.hold(message.length + MESSAGE_BYTES)
     throw this.#error(this.where() + message)
   }
 
@@ -159,12 +160,12 @@ export class Machine extends Budget {
 
   /** Raises an error that has no place in front: one of the language itself, met inside a library function. */
   raiseInLibrary(message: string): never {
-    this.allocate(message.length)
+    this.budget.allocate(message.length)
     throw this.#error(message)
   }
 
   #error(value: LuaValue): LuaError {
-    this.charge(THROW_COST)
+    this.budget.charge(THROW_COST)
     return new LuaError(value, this.line)
   }
 
@@ -180,7 +181,7 @@ export class Machine extends Budget {
 
   /** Calls a value from a library function: the level of the library function is between. */
   call(callee: LuaValue, args: LuaValues): LuaValues {
-    this.charge(INNER_CALL_COST)
+    this.budget.charge(INNER_CALL_COST)
     this.enter(CALL_WEIGHT)
     this.lines[++this.level] = 0
     const found = this.invoke(callee, args, 'value')
@@ -193,24 +194,25 @@ export class Machine extends Budget {
   invoke(callee: LuaValue, args: LuaValues, what: string): LuaValues {
     this.handedOn(args.length)
     if (callee instanceof LuaFunction) {
-      const mark = this.borrowedBytes
+      const mark = this.budget.borrowedBytes
       if (args.length > FEW_VALUES) this.copied(args.length)
       const results = callee.call(this, args)
-      if (this.borrowedBytes !== mark) this.giveBack(mark)
+      if (this.budget.borrowedBytes !== mark) this.budget.giveBack(mark)
       return results
     }
     const handler = this.metamethod(callee, '__call')
     if (!(handler instanceof LuaFunction)) return this.raise(`attempt to call ${described(what, callee)}`)
-    const mark = this.borrowedBytes
+    const mark = this.budget.borrowedBytes
     this.copied(2 * args.length + FEW_VALUES)
     const results = handler.call(this, [callee, ...args])
-    this.giveBack(mark)
+    this.budget.giveBack(mark)
     return results
   }
 
   /** Runs `attempt` as pcall() does: the state of calls is as before when it fails. */
   protect<T>(attempt: () => T, failed: (error: LuaError) => T): T {
-    const { level, borrowedBytes } = this
+    const { level } = this
+    const { borrowedBytes } = this.budget
     const depth = this.#depth
     try {
       return attempt()
@@ -218,7 +220,7 @@ export class Machine extends Budget {
       // What a run has used up, and what the engine throws for its own reasons, is not the program's to catch.
       if (!(error instanceof LuaError)) throw error
       this.unwind(depth)
-      this.giveBack(borrowedBytes)
+      this.budget.giveBack(borrowedBytes)
       this.level = level
       return failed(error)
     }
@@ -226,7 +228,7 @@ export class Machine extends Budget {
 
   /** An error has unwound the stack to `depth`. */
   unwind(depth = 0): void {
-    this.charge((this.#depth - depth) * UNWIND_COST)
+    this.budget.charge((this.#depth - depth) * UNWIND_COST)
     this.#depth = depth
   }
 
@@ -258,7 +260,7 @@ export class Machine extends Budget {
       }
       if (handler instanceof LuaFunction) return this.call(handler, [at, key])[0]
       at = handler
-      this.spend(CHAIN_STEPS)
+      this.budget.spend(CHAIN_STEPS)
     }
     return this.raise('loop in gettable')
   }
@@ -282,13 +284,13 @@ export class Machine extends Budget {
         return
       }
       at = handler
-      this.spend(CHAIN_STEPS)
+      this.budget.spend(CHAIN_STEPS)
     }
     this.raise('loop in settable')
   }
 
   rawGet(table: LuaTable, key: LuaValue): LuaValue {
-    this.charge(table.lookupCost(key))
+    this.budget.charge(table.lookupCost(key))
     return table.get(key)
   }
 
@@ -297,18 +299,18 @@ export class Machine extends Budget {
     if (key === undefined) this.raise('table index is nil')
     if (Number.isNaN(key)) this.raise('table index is NaN')
     if (typeof key === 'string') this.compared(key.length)
-    this.charge(2 * table.lookupCost(key))
+    this.budget.charge(2 * table.lookupCost(key))
     const addedBytes = table.set(key, value)
     if (addedBytes === NO_NEW_FIELD) return
-    this.addField(typeof key === 'number' ? ITEM_STEPS : FIELD_STEPS)
-    this.hold(addedBytes)
+    this.budget.addField(typeof key === 'number' ? ITEM_STEPS : FIELD_STEPS)
+    this.budget.hold(addedBytes)
   }
 
   /** The field of `table` behind `key`, as LuaTable has it. */
   next(table: LuaTable, key: LuaValue): [key: LuaValue, value: LuaValue] | null | undefined {
-    this.charge(INNER_CALL_COST + 2 * table.lookupCost(key))
+    this.budget.charge(INNER_CALL_COST + 2 * table.lookupCost(key))
     const found = table.next(key)
-    if (table.passed > 0) this.spend(table.passed / PASSED_PER_STEP)
+    if (table.passed > 0) this.budget.spend(table.passed / PASSED_PER_STEP)
     if (typeof key === 'string') this.compared(key.length)
     return found
   }
@@ -316,8 +318,8 @@ export class Machine extends Budget {
   /** The text of a number, counted. */
   numberText(value: number): string {
     const isShort = Number.isInteger(value) && Math.abs(value) < INTEGER_TEXT_MAX
-    this.spend(isShort ? INTEGER_STEPS : REAL_STEPS)
-    this.charge(isShort ? 2 * INNER_CALL_COST : REAL_TEXT_COST)
+    this.budget.spend(isShort ? INTEGER_STEPS : REAL_STEPS)
+    this.budget.charge(isShort ? 2 * INNER_CALL_COST : REAL_TEXT_COST)
     return numberText(value)
   }
 

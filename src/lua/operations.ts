@@ -26,14 +26,14 @@ export const STRING_MAX = 128 * 1024 * 1024
 export function toNumber(machine: Machine, value: LuaValue): number | undefined {
   if (typeof value === 'number') return value
   if (typeof value !== 'string') return undefined
-  machine.spend(PARSE_STEPS + Math.min(value.length, NUMBER_TEXT_MAX) / 2)
+  machine.budget.spend(PARSE_STEPS + Math.min(value.length, NUMBER_TEXT_MAX) / 2)
   chargeDigits(machine, value)
   return parseNumber(value)
 }
 
 /** Charges reading a number digit by digit, as for any base but ten. */
 export function chargeDigits(machine: Machine, text: string): void {
-  machine.charge(Math.min(text.length, NUMBER_TEXT_MAX) * DIGIT_COST)
+  machine.budget.charge(Math.min(text.length, NUMBER_TEXT_MAX) * DIGIT_COST)
 }
 
 /** a % b with the sign of b, computed as Lua 5.1 does: 2.5 % 0.1 is 0 there. */
@@ -151,7 +151,7 @@ export function concatenate(
 /** Counts the new string, and makes it. */
 export function join(machine: Machine, a: string, b: string): string {
   const length = a.length + b.length
-  machine.allocate(length)
+  machine.budget.allocate(length)
   if (length > STRING_MAX) machine.raise('string length overflow')
   return a + b
 }

@@ -92,7 +92,7 @@ export class Matcher {
   /** What the match from `start` to `end` captured: all of it when the pattern captures nothing and `whole` is set. */
   captures(start: number, end: number, whole: boolean): LuaValue[] {
     const count = this.#level === 0 && whole ? 1 : this.#level
-    this.#machine.charge(CAPTURES_COST)
+    this.#machine.budget.charge(CAPTURES_COST)
     return Array.from({ length: count }, (_, i) => this.capture(i, start, end))
   }
 
@@ -112,7 +112,7 @@ export class Matcher {
   }
 
   #slice(from: number, to: number): string {
-    this.#machine.allocate(to - from)
+    this.#machine.budget.allocate(to - from)
     return this.#text.slice(from, to)
   }
 
@@ -129,7 +129,7 @@ export class Matcher {
     let from = start
     let at = place
     for (;;) {
-      this.#machine.spend(STEP)
+      this.#machine.budget.spend(STEP)
       if (at >= pattern.length) return from
       const code = pattern.charCodeAt(at)
       if (code === OPEN) {
@@ -202,7 +202,7 @@ export class Matcher {
   /** As often as possible, then less often. */
   #mostFirst(from: number, at: number, end: number): number {
     let count = 0
-    for (; this.#isOne(from + count, at, end); count++) this.#machine.spend(STEP)
+    for (; this.#isOne(from + count, at, end); count++) this.#machine.budget.spend(STEP)
     for (; count >= 0; count--) {
       const found = this.#match(from + count, end + 1)
       if (found >= 0) return found
@@ -224,7 +224,7 @@ export class Matcher {
     if (this.#text.charCodeAt(from) !== open) return -1
     let depth = 1
     for (let i = from + 1; i < this.#text.length; i++) {
-      this.#machine.spend(1)
+      this.#machine.budget.spend(1)
       const code = this.#text.charCodeAt(i)
       if (code === close) {
         if (--depth === 0) return i + 1
@@ -248,7 +248,7 @@ export class Matcher {
     }
     const start = this.#starts[index] as number
     const captured = this.#text.slice(start, start + Math.max(this.#lengths[index] as number, 0))
-    this.#machine.work(captured.length)
+    this.#machine.budget.work(captured.length)
     return this.#text.slice(from, from + captured.length) === captured ? from + captured.length : -1
   }
 
@@ -267,7 +267,7 @@ export class Matcher {
       if (end >= pattern.length) this.#machine.raise("malformed pattern (missing ']')")
       if (pattern.charCodeAt(end++) === ESCAPE && end < pattern.length) end++
     } while (pattern.charCodeAt(end) !== CLOSE_SET)
-    this.#machine.spend((end - at) / 8)
+    this.#machine.budget.spend((end - at) / 8)
     return end + 1
   }
 
@@ -286,8 +286,8 @@ export class Matcher {
     let at = open + 1
     const isNegated = pattern.charCodeAt(at) === CARET
     if (isNegated) at++
-    this.#machine.spend((close - at) / 8)
-    this.#machine.charge((close - at) * SET_BYTE_COST)
+    this.#machine.budget.spend((close - at) / 8)
+    this.#machine.budget.charge((close - at) * SET_BYTE_COST)
     for (; at < close; at++) {
       const wanted = pattern.charCodeAt(at)
       if (wanted === ESCAPE) {

@@ -92,7 +92,9 @@ export class Tokens {
     return this.scope.declare(name)
   }
 
-  /** Older cluster versions check the innermost function only, although a name is an upvalue of those around it, too. */
+  /**
+   * Older cluster versions check the innermost function only, although a name is an upvalue of those around it, too.
+   */
   checkUpvalues(): void {
     const { overfull } = this.scope
     if (overfull !== null && (this.#strict || overfull === this.scope)) {

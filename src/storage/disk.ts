@@ -18,8 +18,11 @@ export interface DiskFile {
   readonly path: string
   /** Reads up to `length` bytes at `offset` into a new buffer; shorter only at the end of the file. */
   read(offset: number, length: number, done: Callback<Buffer>): void
-  /** Fills `into` before it returns: for what the system most likely has in memory, since the loop waits for it. */
-  readNow(offset: number, into: Buffer): ReadNow
+  /**
+   * Fills `into` before it returns: for what the system most likely has in memory, since the loop waits for it.
+   * With `mayBlock` the caller bounds the waiting, and the disk does not decline to spare the loop.
+   */
+  readNow(offset: number, into: Buffer, mayBlock?: boolean): ReadNow
   /** Has the system read what readNow() will want soon. A hint: nothing may come of it, and nobody is told. */
   readAhead(offset: number, length: number): void
   write(offset: number, chunks: readonly Buffer[], done: Callback): void

@@ -1,6 +1,7 @@
 /**
  * What scripts can do counts for about the time it takes: each of these does one thing a few hundred times, and must
- * be ended by the cost meter, and by the limits of the cluster version before it. Where the work were not counted, it would go through to its end.
+ * be ended by the cost meter, and by the limits of the cluster version before it. Where the work were not counted, it
+ * would go through to its end.
  */
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'

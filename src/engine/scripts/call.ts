@@ -113,18 +113,18 @@ export function mayCall(run: ScriptRun, args: Arguments): boolean | string {
 
 /** The arguments as the words of a command; null if one is neither a string nor a number. */
 function wordsOf({ machine, context }: ScriptRun, { values }: Arguments): Buffer[] | null {
-  machine.charge(CALL_COST + values.length * WORD_COST)
+  machine.budget.charge(CALL_COST + values.length * WORD_COST)
   const texts: string[] = []
   let bytes = 0
   for (const value of values) {
     if (typeof value !== 'string' && typeof value !== 'number') return null
-    if (typeof value === 'number' && !Number.isSafeInteger(value)) machine.charge(REAL_TEXT_COST)
+    if (typeof value === 'number' && !Number.isSafeInteger(value)) machine.budget.charge(REAL_TEXT_COST)
     const text = typeof value === 'string' ? value : argumentText(value, context.engineLevel)
     texts.push(text)
     bytes += text.length
   }
-  if (texts.length > 0) machine.work(bytes)
-  machine.borrow(bytes + texts.length * WORD_BYTES)
+  if (texts.length > 0) machine.budget.work(bytes)
+  machine.budget.borrow(bytes + texts.length * WORD_BYTES)
   return texts.map((text) => Buffer.from(text, 'latin1'))
 }
 

@@ -29,6 +29,7 @@ export interface CompiledScript {
 }
 
 const PUBLISH = /publish/i
+const LEXED_BYTES = 512
 
 const kept = new Map<string, CompiledScript>()
 /** Whether a script may look at what PUBLISH gives, by its digest. */
@@ -60,17 +61,29 @@ export function legacyCompiledScript(source: Buffer): CompiledScript {
 
 /**
  * Whether a command is a script that may look at what PUBLISH gives, or is told by its arguments to publish, or is not
- * kept here.
+ * kept here. It compiles nothing, because no cost meter bounds its caller.
  */
 export function mayUseReceivers({ spec: { name }, args }: Command): boolean {
   if (name !== 'eval' && name !== 'evalsha') return false
   const [script, ...others] = args as [Buffer, ...Buffer[]]
   if (script.length > limits.scriptBytes) return false
-  const sha = name === 'eval' ? compiledScript(script).sha : script.toString('latin1').toLowerCase()
+  const text = script.toString('latin1')
+  const sha = name === 'eval' ? kept.get(text)?.sha : text.toLowerCase()
   return (
-    (publishing.get(sha) ?? true) ||
+    (sha === undefined ? mayPublish(text) : (publishing.get(sha) ?? true)) ||
     others.some((arg) => arg.length <= 'spublish'.length && PUBLISH.test(arg.toString('latin1')))
   )
+}
+
+/** Of a text that was not compiled yet. A transaction may hold thousands, so only short ones are split into tokens. */
+function mayPublish(text: string): boolean {
+  if (text.length > LEXED_BYTES) return PUBLISH.test(text)
+  try {
+    return usesReceivers(text)
+  } catch (error) {
+    if (error instanceof SyntaxFailure) return false
+    throw error
+  }
 }
 
 /** Programs that this process keeps. */

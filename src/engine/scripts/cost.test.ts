@@ -4,9 +4,11 @@ import { describe, test } from 'node:test'
 import { SeededRandom } from '../../lib/random.ts'
 import { attemptCosts, withCostLimit } from '../../testing/cost/script-meter.ts'
 import { EngineClient } from '../../testing/engine/engine-client.ts'
-import { MapStore } from '../../testing/storage/map-store.ts'
+import { MapStore, MISS } from '../../testing/storage/map-store.ts'
+import { StoreFixture } from '../../testing/storage/store-fixture.ts'
+import { KvEngine } from '../engine.ts'
 import { COST_METER_LEVEL } from '../level.ts'
-import { dropKeptScripts } from './compiled.ts'
+import { dropKeptScripts, keptScripts, mayUseReceivers } from './compiled.ts'
 
 const CPU = /^-ERR .*CPU time/
 const MEMORY = /^-ERR .*MiB of memory/
@@ -44,6 +46,15 @@ describe('R20: a script that exceeds a limit is undone whole', () => {
       }
     })
   }
+
+  test('pcall does not catch the limit on what a script writes', () => {
+    const client = new EngineClient()
+    const script = `
+      redis.call('set', 'k', 1)
+      for i = 1, 20 do pcall(redis.pcall, 'setbit', 'b' .. i, 2 ^ 27 - 1, 1) end return 'caught'`
+    assert.match(client.run('EVAL', script, 0), /^-ERR .*nothing was changed/)
+    assert.equal(client.run('DBSIZE'), ':0\r\n')
+  })
 
   test('the scripts and commands of a transaction share the meter', () => {
     const client = new EngineClient()
@@ -127,6 +138,15 @@ test('compilation is charged whether or not the script is cached, and once in a 
   assert.ok(repeated < 2 * cached, `${repeated}`)
 })
 
+test('R20: a frontend compiles nothing, and the cache is bounded by the heap that programs take', () => {
+  const client = new EngineClient()
+  dropKeptScripts()
+  assert.equal(mayUseReceivers(client.command('EVAL', 'return 1', 0) ?? assert.fail()), false)
+  assert.equal(keptScripts(), 0)
+  for (let i = 0; i < 5; i++) client.run('SCRIPT', 'LOAD', `a=${i} ${'a=1 '.repeat(10_000)}`)
+  assert.equal(keptScripts(), 3)
+})
+
 describe('R2: misses', () => {
   function coldClient(keys: number): EngineClient {
     const client = new EngineClient(new MapStore({ random: new SeededRandom(5) }))
@@ -141,6 +161,36 @@ describe('R2: misses', () => {
     const costs = attemptCosts(() => assert.equal(client.run('EVAL', script, 0), ':20000\r\n'))
     const total = costs.reduce((sum, cost) => sum + cost)
     assert.ok(costs.length > 1 && total < 4 * (costs.at(-1) ?? 0), `${costs}`)
+  })
+
+  test('G5: a script whose every key depends on the last reply waits for a cold disk instead of starting over', () => {
+    const client = new EngineClient()
+    client.run('EVAL', "for i = 1, 4000 do redis.call('set', i, i + 1 .. (' '):rep(500)) end", 0)
+    const fixture = new StoreFixture({ blockCacheBytes: 0, disk: { warmth: { warm: 0, cold: 1 } } })
+    const store = fixture.open()
+    for (const { key, value } of client.store.range('', null, Number.POSITIVE_INFINITY)) store.put(key, value)
+    store.endEntry(1, 1)
+    fixture.flush(1)
+    const engine = new KvEngine(store)
+    engine.load(client.engine.save())
+    const script = `
+      for i = 1, 500000 do end
+      local key = 1 for i = 1, 4000 do key = tonumber(redis.call('get', key)) end return key`
+    const command = client.command('EVAL_RO', script, 0) ?? assert.fail()
+    for (let attempt = 1; ; attempt++) {
+      try {
+        assert.deepEqual(engine.executeRead(command, client.nowMs), {
+          kind: 'reply',
+          reply: Buffer.from(':4001\r\n'),
+        })
+        break
+      } catch (error) {
+        if (error !== MISS) throw error
+        assert.ok(attempt < 3, 'it starts over')
+        fixture.fetch(engine.missedKeys)
+      }
+    }
+    assert.equal(store.blockingReads.leftMs, 0)
   })
 
   test('an attempt that met a miss decides nothing, and does not use up the limit', () => {
@@ -167,7 +217,8 @@ test('one script removes 49 000 completed jobs the way BullMQ does for removeOnC
     for _, id in ipairs(rcall('ZREVRANGE', completed, 1000, -1)) do
       local key = KEYS[1] .. id
       if type(rcall('HGET', key, 'parentKey')) == 'string' then error('a child') end
-      rcall('DEL', key, key .. ':logs', key .. ':dependencies', key .. ':processed', key .. ':failed', key .. ':unsuccessful')
+      rcall('DEL', key, key .. ':logs', key .. ':dependencies', key .. ':processed',
+        key .. ':failed', key .. ':unsuccessful')
     end
     return rcall('ZREMRANGEBYRANK', completed, 0, -1001)`
   assert.equal(client.run('EVAL', remove, 1, prefix), ':49000\r\n')

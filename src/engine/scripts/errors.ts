@@ -16,7 +16,7 @@ export function errorTable(machine: Machine, text: string): LuaTable {
 
 /** The table of an error that a script makes, as Redis has it: a single word gets the general code. */
 export function errorTableOf(machine: Machine, text: string): LuaTable {
-  machine.charge(text.length * LINE_BYTE_COST)
+  machine.budget.charge(text.length * LINE_BYTE_COST)
   let end = text.length
   while (end > 0 && (text[end - 1] === '\r' || text[end - 1] === '\n')) end--
   const line = text.slice(text.startsWith('-') ? 1 : 0, end)
@@ -25,8 +25,8 @@ export function errorTableOf(machine: Machine, text: string): LuaTable {
 
 /** What Redis makes of a text that must be a line: it ends at a zero byte, and line ends are spaces. */
 export function onOneLine(machine: Machine, text: string): string {
-  machine.charge(text.length * LINE_BYTE_COST)
-  machine.borrow(text.length)
+  machine.budget.charge(text.length * LINE_BYTE_COST)
+  machine.budget.borrow(text.length)
   const end = text.indexOf('\0')
   const bytes = Buffer.from(end < 0 ? text : text.slice(0, end), 'latin1')
   for (let at = 0; at < bytes.length; at++) {
@@ -38,7 +38,7 @@ export function onOneLine(machine: Machine, text: string): string {
 /** The reply to a script that ended with an error it did not catch. */
 export function uncaught(machine: Machine, { value, line }: LuaError, sha: string): Buffer {
   const text = onOneLine(machine, uncaughtText(value))
-  machine.borrow(2 * text.length)
+  machine.budget.borrow(2 * text.length)
   return Buffer.from(`-${text} script: ${sha}, on @user_script:${line}.\r\n`, 'latin1')
 }
 

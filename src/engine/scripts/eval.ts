@@ -1,7 +1,7 @@
 /** EVAL, EVALSHA, their read-only forms, and SCRIPT: programs that run here, in the entry's place, on every replica. */
 import { must } from '../../lib/assert.ts'
 import { grouped } from '../../lib/grouped.ts'
-import { COMPILE_BYTE_COST } from '../../lua/compile-statement.ts'
+import { COMPILE_BYTE_COST, TOKEN_BYTES } from '../../lua/compile-statement.ts'
 import { limits } from '../../protocol/limits.ts'
 import {
   arrayReply,
@@ -213,8 +213,11 @@ function compiled(context: CommandContext, source: Buffer, name?: string): Compi
   if (known !== undefined) return known
   const cost = COMPILE_COST + source.length * COMPILE_BYTE_COST
   meter.charge(cost)
-  scripts.compileCost += cost
+  context.rows.notRepeated(cost)
+  const mostBytes = source.length * TOKEN_BYTES
+  meter.hold(mostBytes)
   const script = compiledScript(source)
+  meter.release(mostBytes)
   meter.hold(script.heapBytes)
   scripts.compiled.set(key, script)
   return script

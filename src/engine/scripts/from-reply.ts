@@ -13,8 +13,8 @@ const PAIR_HEADER_BYTES = 4
 
 /** Reads one reply; `protocol` is what the script chose with redis.setresp(). */
 export function valueOfReply(machine: Machine, reply: Buffer, protocol: 2 | 3): LuaValue {
-  machine.charge(reply.length)
-  machine.borrow(reply.length)
+  machine.budget.charge(reply.length)
+  machine.budget.borrow(reply.length)
   return new ReplyReader(machine, reply.toString('latin1'), protocol).value()
 }
 
@@ -31,7 +31,7 @@ class ReplyReader {
   }
 
   value(): LuaValue {
-    this.#machine.charge(VALUE_COST)
+    this.#machine.budget.charge(VALUE_COST)
     const type = this.#bytes[this.#at++]
     const line = this.#line()
     switch (type) {
@@ -79,14 +79,14 @@ class ReplyReader {
 
   /** A line that the script gets as a string. */
   #kept(line: string): string {
-    this.#machine.hold(OBJECT_BYTES + line.length)
+    this.#machine.budget.hold(OBJECT_BYTES + line.length)
     return line
   }
 
   #bulk(length: number): string {
-    this.#machine.allocate(length)
+    this.#machine.budget.allocate(length)
     // The string is a slice, which keeps the whole reply with its framing.
-    this.#machine.hold(FRAMING_BYTES)
+    this.#machine.budget.hold(FRAMING_BYTES)
     const text = this.#bytes.slice(this.#at, this.#at + length)
     this.#at += length + 2
     return text
@@ -99,7 +99,7 @@ class ReplyReader {
 
   #single(field: string, value: LuaValue): LuaTable {
     const table = this.#machine.newTable()
-    this.#machine.hold(table.set(field, value))
+    this.#machine.budget.hold(table.set(field, value))
     return table
   }
 
@@ -153,7 +153,7 @@ class ReplyReader {
   #verbatim(text: string): LuaValue {
     if (this.#protocol === 2) return text.slice(4)
     const inner = this.#machine.newTable()
-    this.#machine.hold(inner.set('string', text.slice(4)) + inner.set('format', text.slice(0, 3)))
+    this.#machine.budget.hold(inner.set('string', text.slice(4)) + inner.set('format', text.slice(0, 3)))
     return this.#single('verbatim_string', inner)
   }
 }

@@ -64,7 +64,7 @@ const FUNCTIONS: Readonly<Record<string, RunFunction>> = {
   pcall: (run, args) => callCommand(run, args, false),
   error_reply: (_run, args, machine) => {
     const text = args.at(1)
-    if (typeof text === 'string') machine.allocate(text.length)
+    if (typeof text === 'string') machine.budget.allocate(text.length)
     return args.count === 1 && typeof text === 'string'
       ? errorTableOf(machine, text)
       : errorTable(machine, `ERR ${WRONG_ARGUMENTS}`)
@@ -77,10 +77,10 @@ const FUNCTIONS: Readonly<Record<string, RunFunction>> = {
   sha1hex: (_run, args, machine) => {
     if (args.count !== 1) return fail(machine, 'wrong number of arguments')
     const text = args.string(1)
-    machine.spend(text.length)
-    machine.charge(DIGEST_COST)
-    machine.hold(DIGEST_BYTES)
-    machine.borrow(text.length)
+    machine.budget.spend(text.length)
+    machine.budget.charge(DIGEST_COST)
+    machine.budget.hold(DIGEST_BYTES)
+    machine.budget.borrow(text.length)
     return sha1Hex(Buffer.from(text, 'latin1'))
   },
   log,

@@ -77,14 +77,14 @@ export class ScriptRun {
 
   #execute(command: DecodedCommand): Buffer {
     const { context, machine } = this
-    const { spec, database, meter } = context
+    const { spec, database, meter, rows } = context
     context.effects.isScripted = true
     try {
       return context.runInner(command)
     } catch (error) {
-      if (context.rows.miss === null) throw error
-      const stopAtCost = LOOKAHEAD_FACTOR * (meter.cost - context.scripts.compileCost) + LOOKAHEAD_COST
-      machine.stopAtCost = Math.min(machine.stopAtCost, stopAtCost + context.scripts.compileCost)
+      if (rows.miss === null) throw error
+      const stopAtCost = meter.cost + (LOOKAHEAD_FACTOR - 1) * rows.repeatCost + LOOKAHEAD_COST
+      machine.budget.stopAtCost = Math.min(machine.budget.stopAtCost, stopAtCost)
       return NULL_REPLY
     } finally {
       context.spec = spec
@@ -108,7 +108,7 @@ export function runScript(context: CommandContext, call: ScriptCall): Buffer {
     throw new CommandAborted(limitReply(run, error.message, call.sha))
   } finally {
     run.legacy?.end()
-    run.machine.releaseAll()
+    run.machine.budget.releaseAll()
   }
 }
 
@@ -151,8 +151,8 @@ export function openGlobals(run: ScriptRun, keys: readonly Buffer[], args: reado
 function listOf(machine: Machine, items: readonly Buffer[]): LuaTable {
   return machine.listOf(
     items.map((item): LuaValue => {
-      machine.allocate(item.length)
-      machine.charge(ARGUMENT_COST)
+      machine.budget.allocate(item.length)
+      machine.budget.charge(ARGUMENT_COST)
       return item.toString('latin1')
     }),
   )

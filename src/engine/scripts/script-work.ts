@@ -9,7 +9,9 @@ export type ScriptCallListener = (database: number, words: readonly Buffer[]) =>
 
 /** Names of channels that are asked for together. */
 const WANTED_BYTES = 64 * 1024
-/** MONITOR is shown the calls of one command up to this much memory, and each word takes this much besides its bytes. */
+/**
+ * MONITOR is shown the calls of one command up to this much memory, and each word takes this much besides its bytes.
+ */
 const CALLS_BYTES = 32 * 1024 * 1024
 const WORD_BYTES = 128
 
@@ -17,9 +19,8 @@ export class ScriptWork {
   /** What the scripts of this command have used of the limits in legacy-limits.ts. */
   steps = 0
   callSteps = 0
-  /** The scripts whose compilation this command was charged for, by how it named them, and that charge. */
+  /** The scripts whose compilation this command was charged for, by how it named them. */
   readonly compiled = new Map<string, CompiledScript>()
-  compileCost = 0
   readonly seeds = new ScriptSeeds()
   #listener: ScriptCallListener | null = null
   #isHeard = false
@@ -39,7 +40,6 @@ export class ScriptWork {
   begin(isOwn: boolean): void {
     this.steps = 0
     this.callSteps = 0
-    this.compileCost = 0
     if (this.compiled.size > 0) this.compiled.clear()
     this.#isHeard = isOwn && this.#listener !== null
     this.forgetCalls()

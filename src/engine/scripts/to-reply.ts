@@ -24,7 +24,9 @@ export class ReplyTooLarge extends Error {
   }
 }
 
-/** Converts the value of one script. The pieces are collected first and copied once, into a buffer of the right size. */
+/**
+ * Converts the value of one script. The pieces are collected first and copied once, into a buffer of the right size.
+ */
 export class ValueWriter {
   readonly #machine: Machine
   readonly #engineLevel: number
@@ -42,8 +44,8 @@ export class ValueWriter {
 
   reply(value: LuaValue): Buffer {
     this.#value(value, 0)
-    this.#machine.charge(this.#length + this.#pieces.length * PIECE_COST)
-    this.#machine.borrow(this.#length)
+    this.#machine.budget.charge(this.#length + this.#pieces.length * PIECE_COST)
+    this.#machine.budget.borrow(this.#length)
     const reply = Buffer.allocUnsafe(this.#length)
     let at = 0
     for (const piece of this.#pieces) at += reply.write(piece, at, 'latin1')
@@ -51,7 +53,7 @@ export class ValueWriter {
   }
 
   #value(value: LuaValue, depth: number): void {
-    this.#machine.spend(VALUE_STEPS)
+    this.#machine.budget.spend(VALUE_STEPS)
     if (typeof value === 'string') this.#bulk(`$${value.length}\r\n`, value)
     else if (typeof value === 'number') this.#add(`:${toInt64(value)}\r\n`)
     else if (typeof value === 'boolean') this.#add(this.#boolean(value))
@@ -64,7 +66,7 @@ export class ValueWriter {
   #add(piece: string): true {
     this.#left -= piece.length
     if (this.#left < 0) throw new ReplyTooLarge()
-    this.#machine.addPart(this.#pieces, piece)
+    this.#machine.budget.addPart(this.#pieces, piece)
     this.#length += piece.length
     return true
   }
@@ -81,14 +83,14 @@ export class ValueWriter {
   /** Writes a table with a field that says what it is; false if it has none. */
   #marked(table: LuaTable, depth: number): boolean {
     if (table.fieldCount === 0) return false
-    this.#machine.charge(PIECE_COST)
+    this.#machine.budget.charge(PIECE_COST)
     const error = textOf(table.get('err'))
     if (error !== null) return this.#bulk('-', onOneLine(this.#machine, error))
     const status = textOf(table.get('ok'))
     if (status !== null) return this.#bulk('+', onOneLine(this.#machine, status))
     const double = table.get('double')
     if (typeof double === 'number') {
-      this.#machine.charge(REAL_TEXT_COST)
+      this.#machine.budget.charge(REAL_TEXT_COST)
       return this.#bulk(',', doubleText(double, this.#engineLevel))
     }
     const map = table.get('map')
@@ -113,7 +115,7 @@ export class ValueWriter {
     const start = this.#length
     this.#add('')
     const header = `${type}${write()}\r\n`
-    this.#machine.work(this.#length - start)
+    this.#machine.budget.work(this.#length - start)
     this.#pieces[at] = header
     this.#length += header.length
     return true

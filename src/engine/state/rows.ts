@@ -103,6 +103,16 @@ export class Rows {
     return staged === undefined ? this.#stored.getPrefix(key) : staged
   }
 
+  /** What starting over after a miss would cost, in units of the cost meter. */
+  get repeatCost(): number {
+    return this.#stored.repeatCost
+  }
+
+  /** This much of the command's charges is for work that is cached, so another attempt would not repeat it. */
+  notRepeated(cost: number): void {
+    this.#stored.cachedCost += cost
+  }
+
   /** What is stored, if the store has it at once; else null. Only for prefetching: it is not charged. */
   peek(key: ByteString): Buffer | null {
     try {

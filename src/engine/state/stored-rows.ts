@@ -14,6 +14,15 @@ const COST = { absentRow: 1_000, row: 3_000, range: 10_000, rangeRow: 700, byte:
 /** The memory of the objects that refer to a key, and of those that refer to its value, in bytes. */
 export const KEY_OVERHEAD = 100
 const VALUE_OVERHEAD = 100
+/**
+ * G5: once starting over would take longer than the first figure, a command waits for the disk instead of missing: for
+ * as long as starting over would take, up to the second figure.
+ */
+const BLOCKING_FROM_MS = 5
+const BLOCKING_MS_MAX = 500
+const COST_PER_MS = 1_000_000
+/** The meter holds no memory for the rest of a value that is wanted in part, so large blocks are left to a fetch. */
+const PARTIAL_BLOCK_BYTES = 64 * 1024
 
 export class StoredRows {
   readonly #store: EngineStore
@@ -30,6 +39,10 @@ export class StoredRows {
   /** How many whole values the command had asked for at that point, and whether the row was wanted as a prefix. */
   #wholeAtMiss = 0
   #isPrefixMiss = false
+  /** Charges for work that another attempt would find cached. */
+  cachedCost = 0
+  /** How long the attempt has waited for the disk. It has no part in any result. */
+  #blockedMs = 0
 
   constructor(store: EngineStore, meter: CostMeter) {
     this.#store = store
@@ -41,6 +54,12 @@ export class StoredRows {
     this.#prefixes.begin()
     if (this.ranges.length > 0) this.ranges = []
     this.miss = null
+    this.cachedCost = 0
+    this.#blockedMs = 0
+  }
+
+  get repeatCost(): number {
+    return this.#meter.cost - this.cachedCost
   }
 
   get(key: ByteString): Buffer | null {
@@ -49,7 +68,7 @@ export class StoredRows {
     try {
       value = this.#store.get(key)
     } catch (error) {
-      throw this.#missed(error, false)
+      value = this.#blocking(error, 'whole', () => this.#store.get(key))
     }
     if (isFirst) this.#charge(key, value, Number.POSITIVE_INFINITY)
     return value
@@ -62,7 +81,7 @@ export class StoredRows {
     try {
       value = store.getPrefix === undefined ? store.get(key) : store.getPrefix(key)
     } catch (error) {
-      throw this.#missed(error, true)
+      value = this.#blocking(error, 'prefix', () => this.#store.get(key))
     }
     if (isFirst) this.#charge(key, value, PREFIX_BYTES)
     return value
@@ -76,7 +95,7 @@ export class StoredRows {
     try {
       rows = this.#store.range(from, to, limit, valueBytes)
     } catch (error) {
-      throw this.#missed(error, false)
+      rows = this.#blocking(error, 'range', () => this.#store.range(from, to, limit, valueBytes))
     }
     let bytes = from.length + to.length
     // Whether the store has cut a value depends on its caches.
@@ -101,6 +120,25 @@ export class StoredRows {
     const held = value === null ? 0 : VALUE_OVERHEAD + Math.min(value.length, heldMax)
     this.#meter.charge(value === null ? COST.absentRow : COST.row + COST.byte * value.length)
     this.#meter.hold(KEY_OVERHEAD + key.length + held)
+  }
+
+  /** After `miss`: repeats the read and waits for the disk, if the command may; else throws. */
+  #blocking<T>(miss: unknown, wanted: 'whole' | 'prefix' | 'range', read: () => T): T {
+    const reads = this.#store.blockingReads
+    const leftMs =
+      Math.min(this.repeatCost / COST_PER_MS - BLOCKING_FROM_MS, BLOCKING_MS_MAX) - this.#blockedMs
+    if (reads === undefined || leftMs <= 0 || this.miss !== null)
+      throw this.#missed(miss, wanted === 'prefix')
+    reads.leftMs = leftMs
+    reads.blockBytes = wanted === 'whole' ? Number.POSITIVE_INFINITY : PARTIAL_BLOCK_BYTES
+    try {
+      return read()
+    } catch (error) {
+      throw this.#missed(error, wanted === 'prefix')
+    } finally {
+      this.#blockedMs += leftMs - reads.leftMs
+      reads.leftMs = 0
+    }
   }
 
   #missed(error: unknown, isPrefix: boolean): unknown {

@@ -155,8 +155,8 @@ class RealFile implements DiskFile {
   }
 
   /** Nothing else of this process can close the file meanwhile. */
-  readNow(offset: number, into: Buffer): ReadNow {
-    return this.#closing ? 'none' : this.#warmReads.read(this.#fd, offset, into)
+  readNow(offset: number, into: Buffer, mayBlock = false): ReadNow {
+    return this.#closing ? 'none' : this.#warmReads.read(this.#fd, offset, into, mayBlock)
   }
 
   readAhead(offset: number, length: number): void {

@@ -21,8 +21,8 @@ class Loop {
     })
   }
 
-  read(offset = 0): ReadNow {
-    return this.reads.read(this.#fd, offset, Buffer.alloc(8))
+  read(offset = 0, mayBlock = false): ReadNow {
+    return this.reads.read(this.#fd, offset, Buffer.alloc(8), mayBlock)
   }
 
   /** Outcomes of the next `count` reads. */
@@ -63,6 +63,7 @@ test('G5: what a turn reads at once takes some 4 ms, or one read', async (t) => 
     loop.readMs = readMs
     for (let turn = 0; turn < 3; turn++) {
       assert.equal(loop.several(100).indexOf('none'), reads)
+      assert.notEqual(loop.read(0, true), 'none')
       await setImmediate()
     }
   }

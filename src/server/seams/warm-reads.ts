@@ -38,10 +38,10 @@ export class WarmReads {
     this.#now = now
   }
 
-  read(fd: number, offset: number, into: Buffer): ReadNow {
-    if (this.#turnMs >= TURN_MS) return 'none'
+  read(fd: number, offset: number, into: Buffer, mayBlock = false): ReadNow {
+    if (!mayBlock && this.#turnMs >= TURN_MS) return 'none'
     const startMs = this.#now()
-    if (this.#logWrites > 0 && startMs - this.#logWriteMs > LATE_MS) return 'none'
+    if (!mayBlock && this.#logWrites > 0 && startMs - this.#logWriteMs > LATE_MS) return 'none'
     this.#watch ??= new ReadWatch()
     if (!this.#watch.isOn) return 'none'
     let length = 0

@@ -211,7 +211,7 @@ export class LiveScan {
   readonly #block = (table: Table, block: number): Block => {
     const content =
       this.#held.find((held) => held.table === table && held.block === block)?.content ??
-      table.cachedBlock(block)
+      table.lastingBlock(block)
     if (content === null) {
       this.#missing.push({ table, block })
       throw MISS

@@ -5,7 +5,7 @@
  * log: after a crash the store is at its last durable manifest and the replica replays.
  */
 import type { ValuePrefix } from '../../engine/state/value-prefix.ts'
-import type { FetchPlan } from '../../engine/types.ts'
+import type { BlockingReads, FetchPlan } from '../../engine/types.ts'
 import { assert } from '../../lib/assert.ts'
 import type { ByteString } from '../../lib/bytes.ts'
 import { limits } from '../../protocol/limits.ts'
@@ -27,7 +27,6 @@ import { Pins } from './pins.ts'
 import { seekPlace } from './seek.ts'
 import { State } from './state.ts'
 import { storeStatus } from './status.ts'
-import type { TableSet } from './table-set.ts'
 import { Transfer } from './transfer.ts'
 import {
   MISS,
@@ -86,9 +85,9 @@ interface FullOptions extends OpenFilesOptions {
 }
 
 class LogStructuredStore implements Store {
+  readonly blockingReads: BlockingReads
   readonly #options: FullOptions
-  readonly #tables: TableSet
-  readonly #files: Pick<OpenedFiles, 'cache' | 'warmBlocks'>
+  readonly #files: Pick<OpenedFiles, 'tables' | 'cache' | 'warmBlocks'>
   readonly #state: State
   readonly #pins: Pins
   readonly #fetches: Fetches
@@ -108,8 +107,8 @@ class LogStructuredStore implements Store {
 
   constructor(options: FullOptions, files: OpenedFiles) {
     this.#options = options
-    this.#tables = files.tables
-    this.#files = { cache: files.cache, warmBlocks: files.warmBlocks }
+    this.blockingReads = files.warmBlocks.blocking
+    this.#files = { tables: files.tables, cache: files.cache, warmBlocks: files.warmBlocks }
     this.#state = new State(files.version)
     this.#pins = new Pins(this.#state)
     this.#fetches = new Fetches(this.#state, this.#pins, options.clock)
@@ -123,10 +122,10 @@ class LogStructuredStore implements Store {
       ...options,
       state: this.#state,
       pins: this.#pins,
-      tables: this.#tables,
+      tables: this.#files.tables,
       onManifest: (index) => this.#onManifest(index),
     })
-    this.#transfer = new Transfer({ ...options, tables: this.#tables })
+    this.#transfer = new Transfer({ ...options, tables: this.#files.tables })
     this.#patrol = new Patrol(this.#state, options.clock)
     this.#garbage = new Garbage(this.#state, options.tableBytes / 2)
     this.#maintenance.kick()
@@ -319,7 +318,7 @@ class LogStructuredStore implements Store {
   }
 
   readFile(name: string, offset: number, length: number, done: Callback<Buffer>): void {
-    const table = this.#tables.byName.get(name)
+    const table = this.#files.tables.byName.get(name)
     if (table !== undefined) return table.read(offset, length, done)
     const error = new Error(`Cannot read ${name}: no snapshot holds it`)
     this.#options.clock.defer(() => done(error, Buffer.alloc(0)))
@@ -375,7 +374,7 @@ class LogStructuredStore implements Store {
     this.#patrol.close()
     this.#maintenance.pause(() => {
       this.#maintenance.close()
-      this.#transfer.close(() => this.#tables.close(done))
+      this.#transfer.close(() => this.#files.tables.close(done))
     })
   }
 

@@ -203,6 +203,12 @@ export class Table {
     return bytes !== null && blockChecksum(bytes) === index.crc(block) ? this.#passing(block, bytes) : null
   }
 
+  /** A block that stays valid, if it is cached or reads may block (G5). */
+  lastingBlock(block: number): Block | null {
+    const mayBlock = this.#context.warmBlocks.blocking.leftMs > 0
+    return this.cachedBlock(block) ?? (mayBlock ? this.passingBlock(block) : null)
+  }
+
   /** passingBlock() will want it soon (G6). False: the disk is asked for nothing. */
   expectBlock(block: number): boolean {
     const size = this.#index.blockSize(block)

@@ -4,7 +4,7 @@
  * compared as bytes).
  */
 import type { ValuePrefix } from '../../engine/state/value-prefix.ts'
-import type { FetchPlan, Row, RowRange } from '../../engine/types.ts'
+import type { BlockingReads, FetchPlan, Row, RowRange } from '../../engine/types.ts'
 import type { ByteString } from '../../lib/bytes.ts'
 import type { Clock } from '../../lib/clock.ts'
 import type { Slice } from '../../lib/slice.ts'
@@ -161,6 +161,9 @@ export interface Store extends StateView {
    * here.
    */
   endEntry(index: number, term: number): void
+
+  /** G5: lets get() and range() wait for the disk instead of missing. */
+  readonly blockingReads: BlockingReads
 
   /** Records come from the medium: expect() pays. */
   readonly isCold: boolean

@@ -185,3 +185,17 @@ test('R2, G5: one turn reads 1 024 blocks at once, the rest is left to fetch()',
     fixture.world.runFor(1)
   }
 })
+
+test('R2, G5: blocking reads miss neither keys nor ranges until their time is used up', () => {
+  const fixture = flushed(COLD)
+  const reads = fixture.store.blockingReads
+  reads.leftMs = 100
+  for (let i = 0; i < KEYS; i++) assert.equal(String(fixture.store.get(key(i))), value(i))
+  const rows = fixture.store.range(key(100), key(200), 100, MIB)
+  assert.deepEqual(
+    rows.map((row) => String(row.value)),
+    Array.from({ length: 100 }, (_, i) => value(100 + i)),
+  )
+  reads.leftMs = 0.1
+  assert.ok(Array.from({ length: 100 }, (_, i) => fixture.misses(key(i))).includes(true))
+})

@@ -3,6 +3,7 @@
  * from there costs a tenth of one that is loaded. All lie in one buffer, which the next read overwrites. While reads
  * are slow the loop stands still for them, so the next misses are loaded beside it.
  */
+import type { BlockingReads } from '../../engine/types.ts'
 import type { Clock } from '../../lib/clock.ts'
 import type { DiskFile } from '../disk.ts'
 
@@ -15,8 +16,11 @@ const REST_MAX = 1_024
 const TURN_READS = 1_024
 /** From so many reads on the end of the turn is waited for: most turns have fewer, and need not be. */
 const WAITING_READS = 64
+/** A blocking read counts as at least this long, so that their number is bounded whatever the clock shows. */
+const BLOCKING_MS_MIN = 0.002
 
 export class WarmBlocks {
+  readonly blocking: BlockingReads = { leftMs: 0, blockBytes: Number.POSITIVE_INFINITY }
   readonly #clock: Clock
   readonly #buffer = Buffer.allocUnsafeSlow(PASSING_BYTES)
   /** Since the last turn whose end was waited for. */
@@ -34,6 +38,7 @@ export class WarmBlocks {
 
   /** The bytes [offset, offset + size), until the next call; null: they must be loaded. */
   read(file: DiskFile, offset: number, size: number): Buffer | null {
+    if (this.blocking.leftMs > 0) return this.#readBlocking(file, offset, size)
     if (size > PASSING_BYTES) return null
     if (this.#rest > 0) {
       this.#rest--
@@ -48,6 +53,18 @@ export class WarmBlocks {
     if (outcome === 'warm') this.#nextRest = REST_MIN
     else this.#onCold()
     return outcome === 'stuck' ? null : bytes
+  }
+
+  /** G5: into a buffer of its own, however long the disk takes. */
+  #readBlocking(file: DiskFile, offset: number, size: number): Buffer | null {
+    if (size > this.blocking.blockBytes) return null
+    const bytes = Buffer.allocUnsafe(size)
+    const sinceMs = this.#clock.monotonicMs()
+    const outcome = file.readNow(offset, bytes, true)
+    this.blocking.leftMs -= Math.max(this.#clock.monotonicMs() - sinceMs, BLOCKING_MS_MIN)
+    if (outcome === 'none' || outcome === 'stuck') return null
+    this.reads++
+    return bytes
   }
 
   #onCold(): void {
