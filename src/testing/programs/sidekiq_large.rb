@@ -5,6 +5,9 @@ require_relative 'sidekiq_jobs'
 
 JOBS = Integer(ENV.fetch('JOBS', 50_000))
 
+# One command pushes all jobs, which can take longer than the default timeout.
+Sidekiq.configure_client { |config| config.redis = { network_timeout: 60 } }
+
 def push_all(options = {})
   Sidekiq::Client.push_bulk({ 'class' => Note, 'args' => Array.new(JOBS) { |i| ['many', i] } }.merge(options))
 end
