@@ -41,7 +41,7 @@ function setAll(client: EngineClient): void {
 }
 
 for (const level of [LEASES_LEVEL, ENGINE_LEVEL]) {
-  test(`level ${level}: commands that need no value read none`, () => {
+  test(`G11: at level ${level}, commands that need no value read none`, () => {
     const client = withoutValues(level, setAll)
     assert.equal(client.run('EXISTS', ...KEYS), ':40\r\n')
     assert.equal(client.run('STRLEN', 'k0'), ':100000\r\n')

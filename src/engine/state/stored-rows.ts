@@ -105,7 +105,7 @@ export class StoredRows {
     return rows
   }
 
-  /** What to fetch after a miss: the keys that the command asked for, then those of `declared` that it did not. */
+  /** G11: what to fetch after a miss: the keys that the command asked for, then those of `declared` that it did not. */
   toFetch(declared: readonly ByteString[]): { keys: ByteString[]; plan: FetchPlan } {
     const prefixes = this.#prefixes.size
     const wantsPrefixes = this.#isPrefixMiss

@@ -4,7 +4,7 @@
  * replace what was pinned: a memtable sealed after the pin still stands before it. Compactions change no
  * content, so pins do not mind them.
  *
- * A value is held whole only while some pin wants it whole; otherwise only its prefix is held.
+ * A value is held whole only while some pin wants it whole; otherwise only its prefix is held (G11).
  */
 import { PREFIX_BYTES, prefixOf, ValuePrefix } from '../../engine/state/value-prefix.ts'
 import type { ByteString } from '../../lib/bytes.ts'
