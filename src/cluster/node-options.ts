@@ -67,6 +67,8 @@ export interface NodeSettings {
   readonly watchHistoryBytes: number
   /** What only pinned states hold; default: protocol/limits.ts. */
   readonly snapshotMemoryBytes?: number
+  /** What the node holds for its clients; default: protocol/limits.ts. */
+  readonly clientBytes?: number
   /** 0 = twice what two segments, a flush and a compaction need. */
   readonly lowSpaceBytes: number
   readonly timing: Timing

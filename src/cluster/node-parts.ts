@@ -2,11 +2,13 @@
  * Makes the parts of a node that stand before it is formed, connects them, and says of what its replica is made once it
  * is. What calls of the doors and events of the transport mean is in node.ts.
  */
+
 import { KvEngine } from '../engine/engine.ts'
 import { CollectionIds } from '../engine/keyspace/collections/collection-ids.ts'
 import { ENGINE_LEVEL } from '../engine/level.ts'
 import type { Command } from '../protocol/commands.ts'
 import { entryChecksum } from '../protocol/entry.ts'
+import { limits } from '../protocol/limits.ts'
 import type { Member } from '../protocol/members.ts'
 import { EMPTY_CONF } from '../raft/membership.ts'
 import { FrameType, type Transport } from '../transport/types.ts'
@@ -249,6 +251,7 @@ export class NodeParts {
       initial: { confState: { ...EMPTY_CONF, voters: members.map(({ peerId }) => peerId) }, members },
       trailingLogBytes: settings.trailingLogBytes,
       archivedIndex: () => this.schedule?.freeIndex ?? Number.POSITIVE_INFINITY,
+      slicedReplyBytes: settings.clientBytes ?? limits.clientBytes,
       timing: settings.timing,
       confirmOutageUntil: settings.confirmOutageUntil ?? 0,
       ...(settings.coreLimits === undefined ? {} : { coreLimits: settings.coreLimits }),

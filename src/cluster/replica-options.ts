@@ -31,6 +31,8 @@ export interface ReplicaOptions {
   readonly trailingLogBytes: number
   /** R9: no archive of the log lacks entries up to here; Infinity: there is none. */
   readonly archivedIndex: () => number
+  /** C13: what the replies of all reads that run in time slices may take together. */
+  readonly slicedReplyBytes: number
   readonly timing: Timing
   /** R12: see NodeSettings. */
   readonly confirmOutageUntil: number

@@ -26,7 +26,7 @@ function times<T>(count: number, item: (index: number) => T): T[] {
   return Array.from({ length: count }, (_, index) => item(index))
 }
 
-test('BITOP that names a large bitmap 100 000 times is refused before it begins', () => {
+test('C13: BITOP that names a large bitmap 100 000 times is refused before it begins', () => {
   const client = new EngineClient()
   client.run('SETBIT', 'b', 134_217_727, 1)
   assert.match(run(client, ['BITOP', 'OR', 'd', ...times(100_000, () => 'b')]), TOO_SLOW)

@@ -7,7 +7,10 @@ import { once } from 'node:events'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { connect } from 'node:net'
 import { encodeRequest } from './clients/resp-client.ts'
+import { askSql } from './clients/sql-request.ts'
 import { REDIS_CASES } from './cost/redis-cases.ts'
+import { SCRIPT_CASES } from './cost/script-cases.ts'
+import { SQL_CASES } from './cost/sql-cases.ts'
 import type { Word } from './engine/engine-client.ts'
 import { withCluster } from './processes/cluster.ts'
 import type { NodeProcess } from './processes/node-process.ts'
@@ -31,7 +34,10 @@ interface Case {
 }
 
 /** Sends the commands in one pipeline; resolves with the first error among the beginning of the replies. */
-async function send({ options }: NodeProcess, commands: readonly (readonly Word[])[]): Promise<string | null> {
+async function send(
+  { options }: NodeProcess,
+  commands: readonly (readonly Word[])[],
+): Promise<string | null> {
   const socket = connect(options.redisPort, options.host).setEncoding('latin1')
   await once(socket, 'connect')
   for (const words of [...commands, ['ECHO', END]]) socket.write(encodeRequest(words))
@@ -57,6 +63,23 @@ const cases: Case[] = [
     },
     request: (node: NodeProcess, wanted: number) => send(node, request(wanted)),
   })),
+  ...SCRIPT_CASES.map(({ name, script }) => ({
+    name: () => name,
+    size: 1,
+    setup: async () => {},
+    request: (node: NodeProcess) => send(node, [['EVAL', script, 0]]),
+  })),
+  ...SQL_CASES.map(({ name, setup, request }) => ({
+    name: () => name,
+    size: 1,
+    setup: async (node: NodeProcess) => {
+      for (const sql of setup) {
+        const { error } = await askSql(node, sql)
+        if (error !== null) throw new Error(error.message)
+      }
+    },
+    request: async (node: NodeProcess) => (await askSql(node, request)).error?.message ?? null,
+  })),
 ]
 
 function loopSeconds({ pid }: NodeProcess): number {
@@ -65,7 +88,9 @@ function loopSeconds({ pid }: NodeProcess): number {
 }
 
 function peakMiB({ pid }: NodeProcess): number {
-  return Math.round(Number(/^VmHWM:\s+(\d+)/m.exec(readFileSync(`/proc/${pid}/status`, 'latin1'))?.[1]) / 1024)
+  return Math.round(
+    Number(/^VmHWM:\s+(\d+)/m.exec(readFileSync(`/proc/${pid}/status`, 'latin1'))?.[1]) / 1024,
+  )
 }
 
 async function measure(node: NodeProcess, { name, size, setup, request }: Case): Promise<void> {
@@ -93,5 +118,7 @@ const words = process.argv.slice(2)
 console.log('| request | CPU time | peak memory |\n|---|---|---|')
 for (const one of cases) {
   if (words.length > 0 && !words.some((word) => one.name(one.size).includes(word))) continue
-  await withCluster({ size: 1, flags: { memory: `${MEMORY_MIB}mb` } }, (cluster) => measure(cluster.node(0), one))
+  await withCluster({ size: 1, flags: { memory: `${MEMORY_MIB}mb` } }, (cluster) =>
+    measure(cluster.node(0), one),
+  )
 }

@@ -41,6 +41,7 @@ export interface ClientSideOptions {
   readonly store: Store
   readonly link: LeaderLink
   readonly readQueue: ReadRunnerOptions['queue']
+  readonly slicedReplyBytes: number
   readonly transport: Pick<Transport, 'rttMs'>
   readonly hasQuorum: () => boolean
   /** The monotonic clock at the making, as in every call below. */
@@ -76,6 +77,7 @@ export class ClientSide {
       engine,
       store,
       queue: options.readQueue,
+      slicedReplyBytes: options.slicedReplyBytes,
       wantTick,
       staleMs: options.staleMs,
       rttMs: () => this.#rttMs,

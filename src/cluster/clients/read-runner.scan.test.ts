@@ -22,6 +22,7 @@ test('R11: a page of SCAN under way while databases are swapped is of the databa
   const store = { fetch } as unknown as Store
   const runner = new ReadRunner({
     staleMs: () => 0,
+    slicedReplyBytes: 100,
     engine: client.engine,
     store,
     queue: { hasTime: () => true, push: () => {} },

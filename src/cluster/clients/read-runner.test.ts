@@ -23,6 +23,7 @@ function fixture() {
     missing: false,
     isLong: false,
     isOrder: false,
+    bytes: 0,
     canPin: true,
   }
   const engine = {
@@ -36,7 +37,13 @@ function fixture() {
       const needsTick = nowMs >= state.dueMs && state.stampMs < state.dueMs
       if (state.isOrder) {
         const rows = [['row'], []]
-        const order = { needsTick: false, wanted: () => rows.shift(), take: () => {}, reply: () => OK_REPLY }
+        const order = {
+          bytes: state.bytes,
+          needsTick: false,
+          wanted: () => rows.shift(),
+          take: () => {},
+          reply: () => OK_REPLY,
+        }
         return { kind: 'long', read: order }
       }
       if (state.isLong) return { kind: 'long', read: { needsTick, range: {}, reply: () => OK_REPLY } }
@@ -62,6 +69,7 @@ function fixture() {
   } as unknown as Store
   const runner = new ReadRunner({
     staleMs: () => engine.stampMs,
+    slicedReplyBytes: 100,
     engine,
     store,
     queue: { hasTime: () => true, push: () => {} },
@@ -119,6 +127,20 @@ test('R3: one that is made in slices goes on when a write behind it is applied, 
     lookUps.pop()?.(error)
   }
   assert.deepEqual([answers, lookUps.length], [[null, 'NOT_READY'], 0])
+})
+
+test('C13: replies that are made in slices share the memory for clients, and give it back', () => {
+  const { runner, answers, lookUps, state, read } = fixture()
+  state.isOrder = true
+  for (const bytes of [60, 60, 101]) {
+    state.bytes = bytes
+    runner.serve(read(0))
+  }
+  lookUps.pop()?.(null)
+  state.bytes = 100
+  runner.serve(read(0))
+  lookUps.pop()?.(null)
+  assert.deepEqual(answers, ['OVERLOADED', 'TOO_LARGE', null, null])
 })
 
 test('R15: one that came within an entry is made in slices behind it, or refused at its deadline', () => {

@@ -25,6 +25,8 @@ export interface ReadRunnerOptions {
   readonly store: Store
   /** Reads wait here once they have used up their time slice (R1). */
   readonly queue: Pick<SlicedQueue, 'hasTime' | 'push'>
+  /** C13: what the replies of all reads that run in time slices may take together. */
+  readonly slicedReplyBytes: number
   /** R12: the time of reads that nobody confirms. */
   readonly staleMs: () => number
   /** Of the way to the leader; NaN when it is not known. */
@@ -42,6 +44,8 @@ export class ReadRunner {
   readonly #fetching = new Set<PendingRead>()
   /** Those that are told of a pinned state; true when a write behind them on their connection was applied since. */
   readonly #pinned = new Map<PendingRead, boolean>()
+  /** What the replies of those that run in time slices take so far. */
+  #slicedBytes = 0
   #tickAskedMs = Number.NEGATIVE_INFINITY
 
   constructor(options: ReadRunnerOptions) {
@@ -192,24 +196,41 @@ export class ReadRunner {
     this.#fetching.add(read)
     // Nothing in an order expires: it is not read again for that.
     if (!('range' in long)) this.#pinned.set(read, false)
-    giveRows(
-      pinned,
-      long,
-      () => read.done !== null,
-      (error) => {
-        this.#fetching.delete(read)
-        const isPassed = this.#pinned.get(read) === true
-        this.#pinned.delete(read)
-        pinned.release()
-        if (read.done === null) return
-        if (isPassed && error !== null && errorCode(error) === 'GONE') return refuseRead(read, 'NOT_READY')
-        if (error !== null && errorCode(error) !== 'GONE') this.#damaged(read)
-        else if (error === null && (!long.needsTick || isStale(read))) answerRead(read, long.reply(), null)
-        // Unless the tick was applied meanwhile: nothing would wake the read.
-        else if (error === null && read.nowMs > engine.stampMs) this.#waitForTick(read)
-        else this.serve(read)
-      },
-    )
+    let countedBytes = 0
+    const goesOn = (): boolean => {
+      const moreBytes = long.bytes - countedBytes
+      if (read.done !== null && moreBytes > 0 && this.#makeRoom(read, long.bytes, moreBytes))
+        countedBytes += moreBytes
+      return read.done !== null
+    }
+    giveRows(pinned, long, goesOn, (error) => {
+      this.#slicedBytes -= countedBytes
+      this.#fetching.delete(read)
+      const isPassed = this.#pinned.get(read) === true
+      this.#pinned.delete(read)
+      pinned.release()
+      if (read.done === null) return
+      if (isPassed && error !== null && errorCode(error) === 'GONE') return refuseRead(read, 'NOT_READY')
+      if (error !== null && errorCode(error) !== 'GONE') this.#damaged(read)
+      else if (error === null && (!long.needsTick || isStale(read))) answerRead(read, long.reply(), null)
+      // Unless the tick was applied meanwhile: nothing would wake the read.
+      else if (error === null && read.nowMs > engine.stampMs) this.#waitForTick(read)
+      else this.serve(read)
+    })
+  }
+
+  /** Counts the growth of a reply, or refuses its read. */
+  #makeRoom(read: PendingRead, ownBytes: number, moreBytes: number): boolean {
+    const limit = this.#options.slicedReplyBytes
+    if (ownBytes > limit) {
+      const text = `the reply exceeds the ${limit} bytes that --memory leaves for clients: read it in parts`
+      answerRead(read, errorCodeReply('TOO_LARGE', text), 'TOO_LARGE')
+    } else if (this.#slicedBytes + moreBytes > limit) {
+      refuseRead(read, 'OVERLOADED')
+    } else {
+      this.#slicedBytes += moreBytes
+    }
+    return read.done !== null
   }
 
   /** A state may be read as a whole when no key in it is due by now and not by the applied stamp. */
@@ -246,7 +267,7 @@ function giveRows(
     return pinned.scan({ ...long.range, reverse: false }, visit, done)
   }
   const keys = isWanted() ? long.wanted() : []
-  if (keys.length === 0) return done(null)
+  if (!isWanted() || keys.length === 0) return done(null)
   const values: (Buffer | null)[] = []
   const visit = (value: Buffer | null): boolean => values.push(value) > 0
   return pinned.lookUp(keys, visit, (error) => {

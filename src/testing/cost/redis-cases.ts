@@ -59,7 +59,7 @@ export const REDIS_CASES: readonly RedisCase[] = [
   },
   {
     name: (size) => `MSET of ${size} keys`,
-    size: 300_000,
+    size: 220_000,
     setup: () => [],
     request: (size) => [['MSET', ...times(size, (i) => [`k${i}`, i]).flat()]],
   },
@@ -112,9 +112,9 @@ export const REDIS_CASES: readonly RedisCase[] = [
     request: (size) => transaction(times(size, (i) => ['COPY', `k${i}`, `c${i}`])),
   },
   {
-    name: (size) => `LRANGE of ${size} elements of 4 KiB, in slices`,
+    name: (size) => `LRANGE of ${size} elements of 1 KiB, in slices`,
     size: 60_000,
-    setup: () => times(60, () => ['RPUSH', 'l', ...times(1_000, () => Buffer.alloc(4_096))]),
+    setup: () => batches(['RPUSH', 'l'], 60_000, () => [Buffer.alloc(1_024)]),
     request: (size) => [['LRANGE', 'l', 0, size - 1]],
   },
 ]

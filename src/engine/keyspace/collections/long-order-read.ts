@@ -92,6 +92,11 @@ export class LongOrderRead {
     ])
   }
 
+  /** What the reply takes so far, with the rows that wanted() has named. */
+  get bytes(): number {
+    return this.#reply.bytes
+  }
+
   /** The rows that take() is to be given next; none: the reply is complete. */
   wanted(): ByteString[] {
     this.#tellReady()

@@ -3,7 +3,7 @@
  * reply; who asked pins the state, gives it the rows of `range` in their order, in slices, and takes the reply.
  */
 import { bulkReply } from '../../../protocol/reply.ts'
-import { ReplyWriter } from '../../../protocol/reply-writer.ts'
+import { FRAME_BYTES, ReplyWriter } from '../../../protocol/reply-writer.ts'
 import type { CommandContext } from '../../context.ts'
 import type { Row } from '../../types.ts'
 import type { KeyRange } from '../keys.ts'
@@ -29,6 +29,8 @@ export function unlessLong(context: CommandContext, collection: Collection, tell
 
 export class LongRead {
   readonly range: KeyRange
+  /** What the reply will take, about. */
+  readonly bytes: number
   readonly #telling: Telling
   readonly #isHash: boolean
   readonly #nowMs: number
@@ -41,11 +43,12 @@ export class LongRead {
   #count = 0
 
   constructor(
-    { type, rows }: Collection,
+    { type, rows, head }: Collection,
     telling: Telling,
     { nowMs, stampMs }: Pick<CommandContext, 'nowMs' | 'stampMs'>,
   ) {
     this.range = rows.range
+    this.bytes = head.bytes + FRAME_BYTES * head.members
     this.#isHash = type === RecordType.hash
     this.#telling = telling
     this.#nowMs = nowMs

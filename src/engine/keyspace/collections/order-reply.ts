@@ -63,8 +63,13 @@ export class OrderReply {
     this.#piece.header(type, count)
   }
 
+  /** Written so far, with the texts that are still to be read. */
+  get bytes(): number {
+    return this.#bytes + this.#piece.size
+  }
+
   get isTooLarge(): boolean {
-    return this.#bytes + this.#piece.size > limits.multipleReplyBytes
+    return this.bytes > limits.multipleReplyBytes
   }
 
   /** Rows of values that fill() is to be given. */
