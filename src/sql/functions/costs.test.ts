@@ -2,6 +2,8 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { setFlagsFromString } from 'node:v8'
+import { runInNewContext } from 'node:vm'
 import { SeededRandom } from '../../lib/random.ts'
 import { limits } from '../../protocol/limits.ts'
 import { boundExpression, fixedMoment } from '../../testing/sql/expressions.ts'
@@ -37,6 +39,9 @@ test('Q8: each value of a list is charged by what comparing it takes', () => {
   assert.ok(steps('1.5') > steps('1'))
   assert.ok(steps("INTERVAL '1 day'") > steps('1.5'))
 })
+
+setFlagsFromString('--expose-gc')
+const collectGarbage: () => void = runInNewContext('gc')
 
 const LENGTH = 8_000
 /** Charges are 1 to 2 times the CPU time on the reference machine. A function that forgot one is far beyond this. */
@@ -76,6 +81,8 @@ function keepsTooMuch(calls: readonly WorstCall[], longest: number) {
   const call = calls[excess.indexOf(most)] as WorstCall
   const length = Math.min(longest, 1_000_000)
   const fits = everHolds(() => {
+    // Older garbage that was freed during the call would hide what it keeps.
+    collectGarbage()
     const { survivedBytes, heldBytes } = measureCall(call, length, 1)
     return ((survivedBytes - heldBytes) * longest) / length < UNCHARGED_BYTES
   })
