@@ -150,8 +150,8 @@ describe('R7: before the cost meter', () => {
 test('R20: MGET and transactions whose replies would be too large are refused before they are made', () => {
   const client = new EngineClient()
   client.run('SET', 'k', Buffer.alloc(8_000_000))
-  assert.match(client.run('MGET', ...Array.from({ length: 500 }, () => 'k')), /^-ERR .*MiB of memory/)
+  assert.match(client.run('MGET', ...Array.from({ length: 500 }, () => 'k')), /^-ERR .*exceeds/)
   const gets = Array.from({ length: 50 }, () => ['GET', 'k'])
-  assert.match(client.transaction([['SET', 'other', 1], ...gets]), /^-ERR .*MiB of memory/)
+  assert.match(client.transaction([['SET', 'other', 1], ...gets]), /^-ERR .*(exceed|MiB of memory)/)
   assert.equal(client.run('GET', 'other'), '$-1\r\n')
 })

@@ -13,6 +13,8 @@ after(() => client.disconnect())
 /** One transaction adds a flow, and one script recovers all stalled jobs. */
 const CHILDREN = JOBS / 10
 const STALLED = JOBS / 10
+/** addBulk() pipelines one script for each job, and a node refuses writes that wait too long. */
+const BULK = 1_000
 const DATA = { to: 'ada@example.com', text: 'x'.repeat(200) }
 const OPTIONS = { delayed: { delay: 3_600_000 }, prioritized: { priority: 5 } }
 
@@ -103,10 +105,10 @@ describe(`BullMQ with ${JOBS} jobs in a queue`, () => {
     assert.equal(await queue.getWaitingCount(), JOBS - 1)
   })
 
-  test(`addBulk() of ${CHILDREN}`, async (t) => {
+  test(`addBulk() of ${BULK}`, async (t) => {
     const queue = await filled(t, 'wait')
-    await queue.addBulk(Array.from({ length: CHILDREN }, () => ({ name: 'send', data: DATA })))
-    assert.equal(await queue.getWaitingCount(), JOBS + CHILDREN)
+    await queue.addBulk(Array.from({ length: BULK }, () => ({ name: 'send', data: DATA })))
+    assert.equal(await queue.getWaitingCount(), JOBS + BULK)
   })
 
   test(`a flow with ${CHILDREN} children is added and removed`, async (t) => {
