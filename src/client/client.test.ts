@@ -287,6 +287,17 @@ for (const webSocket of [false, true]) {
       await assert.rejects(own.live('SELECT * FROM default.none').next(), { code: 'NOT_FOUND' })
     })
 
+    test('Q13: a live SELECT * shows the values of a column that is added without a default', async () => {
+      const table = `default.wider_${webSocket}`
+      await own.query(`CREATE TABLE ${table} (id INT PRIMARY KEY); INSERT INTO ${table} VALUES (1)`)
+      const events = own.live<{ z?: bigint }>(`SELECT * FROM ${table}`)
+      await events.next()
+      await own.query(`ALTER TABLE ${table} ADD COLUMN z BIGINT; UPDATE ${table} SET z = 7`)
+      const { row, old } = (await events.next()).value
+      await events.return(null)
+      assert.deepEqual([row.z, old.z], [7n, null])
+    })
+
     test('an account watches what it may read, and no longer', async () => {
       await client.command(['ACL', 'SETUSER', name, 'on', '>its password', `~${name}/*`, '+@read'])
       const user = await another({ webSocket, user: name, password: 'its password' })

@@ -30,11 +30,9 @@ class Copy {
   readonly rows = new Map<string, Row>()
 
   take({ schema, change_type: type, rows = [], old_values: olds = [] }: Message): void {
+    this.schema = schema ?? this.schema
     // Each connection begins with the rows as they are by then.
-    if (schema !== undefined) {
-      this.schema = schema
-      this.rows.clear()
-    }
+    if (schema !== undefined && type === undefined) this.rows.clear()
     if (type !== undefined) this.changes += Math.max(rows.length, olds.length)
     for (const row of type === 'delete' ? olds : rows) {
       const key = this.#keyOf(row)

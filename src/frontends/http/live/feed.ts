@@ -52,7 +52,12 @@ export class LiveFeed implements LiveSink {
 
   change(change: LiveChange): void {
     this.#stats.changes[change.kind]++
-    this.#output.send(Buffer.concat([this.#changeHead, changeBody(change)]), change.seq)
+    const { shape } = change
+    // Clients decode cells by the schema. An added column is the only difference that a query survives (Q13).
+    const isWider = shape.columns.length !== this.#shape?.columns.length
+    this.#shape = shape
+    const head = isWider ? changeHead(this.#name, shape) : this.#changeHead
+    this.#output.send(Buffer.concat([head, changeBody(change)]), change.seq)
   }
 
   settled(seq: number): void {

@@ -41,9 +41,10 @@ export function batchMessage(
   return `{"type":"initial_data_batch",${name},"rows":[${json}],${controlJson(number, !isLast, status, seq)}}`
 }
 
-/** What stands before the body of each change. */
-export function changeHead(name: string): Buffer {
-  return Buffer.from(`{"type":"change",${name},`)
+/** What stands before the body of each change. `shape`: its columns, if they are not those announced last. */
+export function changeHead(name: string, shape: LiveShape | null = null): Buffer {
+  const schema = shape === null ? '' : `"schema":${schemaJson(shape.columns)},`
+  return Buffer.from(`{"type":"change",${name},${schema}`)
 }
 
 export function changeBody(change: LiveChange): Buffer {
