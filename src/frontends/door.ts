@@ -21,6 +21,7 @@ import { ScanCursors } from './scan-cursors.ts'
 import { ConsoleSessions } from './security/console-session.ts'
 import { Credentials } from './security/credentials.ts'
 import { AS_ROOT, AS_STRANGER, type Identity } from './security/identity.ts'
+import { StreamChecks } from './security/stream-checks.ts'
 import { Tokens } from './security/tokens.ts'
 import type { DoorsConfig, DoorsOptions, LevelSwitch, Log } from './settings/config.ts'
 import { Tuning } from './settings/tuning.ts'
@@ -60,6 +61,7 @@ export class Door {
   readonly startedAtMs: number
   readonly credentials: Credentials
   readonly tokens: Tokens
+  readonly streamChecks: StreamChecks
   readonly consoleSessions = new ConsoleSessions(this)
   /** Names of those of this node that CONFIG SET has changed since its start. */
   readonly changedParameters = new Set<string>()
@@ -121,6 +123,7 @@ export class Door {
     const { password, previousPassword } = options.config
     this.hasRedisTls = (options.tls?.redis ?? null) !== null
     this.credentials = new Credentials(options.clock, password, previousPassword)
+    this.streamChecks = new StreamChecks(this.clock)
     this.tokens = new Tokens(options.clock, this.credentials, () => this.executor.status().clusterId)
     this.rewriteConfig = options.rewriteConfig ?? (() => Promise.reject(new Error('it is not written here')))
     this.#sampledAtMs = this.startedAtMs

@@ -184,14 +184,15 @@ test('wrong passwords are logged, lock an account, and make an address wait', as
   await node.logIn()
 })
 
-/** A watch and a live query, opened as the page does. */
-async function openStreams(node: ConsoleFixture, cookie: string): Promise<RawClient[]> {
+/** A watch and a live query, opened as the page does, or with the credentials of another header. */
+async function openStreams(node: ConsoleFixture, value: string, header = 'Cookie'): Promise<RawClient[]> {
   const sql = 'CREATE TABLE IF NOT EXISTS default.t (id INT PRIMARY KEY) WITH (ACCESS_LEVEL = \'PUBLIC\')'
   const headers = { authorization: `Bearer ${PASSWORD}` }
   assert.equal((await node.ask('/v1/api/sql', { method: 'POST', body: { sql }, headers })).status, 200)
   const open = async (path: string): Promise<RawClient> => {
     const client = await node.fixture.webClient()
-    client.send(`GET ${path} HTTP/1.0\r\nHost: localhost\r\nX-Kvorum-Console: 1\r\nCookie: ${cookie}\r\n\r\n`)
+    const page = header === 'Cookie' ? 'X-Kvorum-Console: 1\r\n' : ''
+    client.send(`GET ${path} HTTP/1.0\r\nHost: localhost\r\n${page}${header}: ${value}\r\n\r\n`)
     await client.until(() => client.received.includes('retry: 500'))
     return client
   }
@@ -237,6 +238,41 @@ test("watches and live queries end when their cookie expires, and when root's pa
   node.fixture.doors.door.credentials.change('another', '')
   node.clock.pass(5_000)
   await ended(renewed)
+})
+
+test('a logout also ends the streams at a member that the browser does not reach', async (t) => {
+  const node = await ConsoleFixture.open(t)
+  const other = await ConsoleFixture.open(t, {}, 'c1', node.fixture.executor)
+  const [leaving, staying] = [await node.logIn(), await node.logIn()]
+  const streams = await openStreams(other, leaving.cookie)
+  await openStreams(other, staying.cookie)
+  await node.post('/console/logout', {}, { cookie: leaving.cookie })
+  await ended(streams)
+  assert.equal(node.fixture.executor.live.count, 1)
+})
+
+test('streams that were opened with a bearer token end with the token', async (t) => {
+  const node = await ConsoleFixture.open(t)
+  const { executor, doors } = node.fixture
+  await node.command('ACL', 'SETUSER', 'ann', 'on', '>ann-password', '~*', '+@all')
+  const open = async (user: string, password: string): Promise<RawClient[]> => {
+    const { text } = await node.ask('/v1/api/auth/login', { method: 'POST', body: { user, password } })
+    return openStreams(node, `Bearer ${JSON.parse(text).access_token}`, 'Authorization')
+  }
+  const expiring = [...(await open('root', PASSWORD)), ...(await open('ann', 'ann-password'))]
+  node.clock.pass(24 * 60 * MINUTE_MS - 10_000)
+  const [root, ann] = [await open('root', PASSWORD), await open('ann', 'ann-password')]
+  assert.equal(executor.live.count, 4)
+  node.clock.pass(10_000)
+  await ended(expiring)
+  assert.equal(executor.live.count, 2)
+  await node.command('KVORUM', 'TOKENS', 'ROTATE')
+  node.clock.pass(5_000)
+  await ended(ann)
+  assert.equal(executor.live.count, 1)
+  doors.door.credentials.change('another', '')
+  node.clock.pass(5_000)
+  await ended(root)
 })
 
 test('logging out ends that session alone: here, and at the members that are told', async (t) => {

@@ -40,7 +40,7 @@ export async function logOut(call: Call): Promise<void> {
   const { consoleSessions } = call.door
   const visitor = await visitorOf(call)
   if (visitor !== null && call.door.hasPassword) {
-    consoleSessions.end(visitor)
+    await new Promise<void>((resolve) => consoleSessions.endEverywhere(visitor, resolve))
     const client = peerOf(call.request.raw.socket)
     call.door.log('info', 'Logged out of the console', { client, user: visitor.principal.name })
   }

@@ -16,6 +16,7 @@ import { logIn } from './login.ts'
 import { STRANGER } from './stranger.ts'
 import {
   type Bearer,
+  claimsOf,
   isToken,
   keyIdOf,
   type Terms,
@@ -140,10 +141,12 @@ export function authorizeToken(
     if (failure === 'INVALID_SIGNATURE') attempts.wasWrong(address)
     done(authRefusal(failure === 'INVALID_SIGNATURE' && !isToken(value) ? 'INVALID_CREDENTIALS' : failure))
   }
+  const accept = (who: Identity): void =>
+    done({ ...who, whenEnded: (ended) => door.streamChecks.add(validityOf(door, value, kind), ended) })
   const keyId = keyIdOf(value)
   if (keyId === null) {
     const read = tokens.read(value, kind)
-    if (typeof read !== 'string') return done(AS_ROOT)
+    if (typeof read !== 'string') return accept(AS_ROOT)
     // Where every password is right, a token of somebody else or of yesterday is none.
     const mayBePassword = read === 'INVALID_SIGNATURE' && (credentials.hasPassword || !isToken(value))
     const isRight =
@@ -159,9 +162,32 @@ export function authorizeToken(
     executor.accounts.find(read.name, options, (account, lost) => {
       if (lost !== null) return done({ code: lost, detail: '' })
       const who = account === null ? null : identityOf(account, read)
-      done(who ?? authRefusal('USER_NOT_FOUND'))
+      if (who === null) done(authRefusal('USER_NOT_FOUND'))
+      else accept(who)
     })
   })
+}
+
+/** Whether a token that was accepted is still valid: it has not expired, and the key that signed it is still in use. */
+function validityOf(door: Door, token: string, kind: Terms['kind']): () => boolean {
+  const { credentials, tokens, executor, gate, visitors, clock } = door
+  const expiresAtMs = Number(claimsOf(token).exp) * 1000
+  const keyId = keyIdOf(token)
+  let checkedHashes: readonly Buffer[] | null = null
+  let isSigned = true
+  return () => {
+    if (keyId !== null) {
+      const options = gate.executeOptions(visitors, STRANGER, clock.monotonicMs(), 'stale')
+      // The keys are normally cached. Otherwise the answer counts at the next check.
+      executor.accounts.tokenKeys(keyId, options, (keys, error) => {
+        if (error === null) isSigned = keys.some(({ id }) => id === keyId)
+      })
+    } else if (checkedHashes !== credentials.hashes) {
+      checkedHashes = credentials.hashes
+      isSigned = typeof tokens.read(token, kind) !== 'string'
+    }
+    return isSigned && clock.wallMs() < expiresAtMs
+  }
 }
 
 /** Null: the password that the token stands for does not open the account any more. */

@@ -5,7 +5,8 @@
  */
 import { randomBytes } from 'node:crypto'
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http'
-import type { Timer } from '../../lib/clock.ts'
+import { ROOT } from '../../cluster/execute.ts'
+import { internalCommands } from '../../engine/commands/command-table.ts'
 import { peerOf } from '../connection/ends.ts'
 import type { Door } from '../door.ts'
 import { CONSOLE_HEADER } from '../http/problem.ts'
@@ -27,8 +28,8 @@ const LIFE_MS: Readonly<Record<ConsoleKind, number>> = {
 }
 /** Sessions that are remembered as logged out; the oldest goes first. */
 const ENDED_MAX = 10_000
-/** How often an open stream checks whether its cookie has expired or root's password has changed. */
-const CHECK_MS = 5_000
+/** How long a logout waits for its log entry. */
+const ANNOUNCE_MS = 1_000
 const NO_SESSION: Refusal = { ...authRefusal('MISSING_AUTHORIZATION'), detail: 'log in to the console' }
 
 /** The claims that all tokens of a session have. */
@@ -56,11 +57,14 @@ export function isFromConsole(headers: IncomingHttpHeaders): boolean {
   return CONSOLE_HEADER in headers && !isCrossSiteChange('POST', headers)
 }
 
+/** A logout travels through the log as KILL LIVE QUERY of this id, which no live query has. */
+function killIdOf({ session }: Visitor): string {
+  return `console ${session.sid}`
+}
+
 export class ConsoleSessions {
   readonly #door: Door
   readonly #ended = new Set<string>()
-  /** One for each open stream: ends it if its session is over. */
-  readonly #streamChecks = new Set<() => void>()
   /** Any page can make a browser send wrong tickets: that must not keep its machine from giving passwords. */
   readonly #ticketAttempts: Attempts
 
@@ -86,7 +90,17 @@ export class ConsoleSessions {
   end({ session }: Visitor): void {
     this.#ended.add(session.sid)
     if (this.#ended.size > ENDED_MAX) this.#ended.delete(this.#ended.values().next().value as string)
-    for (const check of this.#streamChecks) check()
+    this.#door.streamChecks.run()
+  }
+
+  /** Ends the session here and, if there is a majority, at every node where it has a stream. */
+  endEverywhere(visitor: Visitor, done: () => void): void {
+    const { executor, gate, visitors, clock } = this.#door
+    this.end(visitor)
+    const nowMs = clock.monotonicMs()
+    const options = { ...gate.executeOptions(visitors, ROOT, nowMs), deadlineMs: nowMs + ANNOUNCE_MS }
+    const args = [Buffer.from(killIdOf(visitor))]
+    executor.execute({ spec: internalCommands.killLive, database: 0, args }, options, () => done())
   }
 
   /** By the cookie of a request that isFromConsole(). Without a password everybody is root. */
@@ -109,12 +123,11 @@ export class ConsoleSessions {
     if (!door.hasPassword && door.executor.status().clusterId === '') return done(NO_SESSION)
     const judged: Authorized = (who) => {
       if (!('principal' in who)) return done(who)
-      const claims = claimsOf(token)
-      const { sid, untilMs, origin, fingerprint } = claims as unknown as SessionClaims
+      const { sid, untilMs, origin, fingerprint } = claimsOf(token) as unknown as SessionClaims
       const visitor: Visitor = {
         ...who,
         session: { sid, untilMs, origin, fingerprint },
-        whenEnded: (ended) => this.#watch(visitor, Number(claims.exp) * 1000, ended),
+        whenEnded: (ended) => this.#watch(visitor, who, ended),
       }
       done(this.#holds(visitor) ? visitor : NO_SESSION)
     }
@@ -135,25 +148,22 @@ export class ConsoleSessions {
   }
 
   /** A stream lasts no longer than the cookie that opened it; an open page reconnects with its renewed cookie. */
-  #watch(visitor: Visitor, expiresAtMs: number, ended: () => void): () => void {
-    const { clock } = this.#door
-    let timer: Timer | null = null
-    const release = (): void => {
-      timer?.cancel()
-      this.#streamChecks.delete(check)
+  #watch(visitor: Visitor, cookie: Identity, ended: () => void): () => void {
+    const { executor, streamChecks, clock } = this.#door
+    const killId = killIdOf(visitor)
+    const releases = [
+      cookie.whenEnded?.(ended),
+      streamChecks.add(() => this.#holds(visitor), ended),
+      executor.listen({
+        effects: ({ killed }) => {
+          if (killed === killId) clock.defer(() => this.end(visitor))
+        },
+        reset: () => {},
+      }),
+    ]
+    return () => {
+      for (const release of releases) release?.()
     }
-    const check = (): void => {
-      timer?.cancel()
-      if (this.#holds(visitor) && clock.wallMs() < expiresAtMs) {
-        timer = clock.setTimer(CHECK_MS, check)
-      } else {
-        release()
-        ended()
-      }
-    }
-    this.#streamChecks.add(check)
-    check()
-    return release
   }
 
   #holds({ principal, session }: Visitor): boolean {

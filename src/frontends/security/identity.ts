@@ -6,7 +6,7 @@ export interface Identity {
   readonly principal: Principal
   /** Of the account's verifiers; of root there is none. */
   readonly verifier: number
-  /** Of a console session: calls `ended` when the session ends. The result unregisters it. */
+  /** Of a token or a console session: calls `ended` when that ends. The result unregisters it. */
   readonly whenEnded?: (ended: () => void) => () => void
 }
 
@@ -15,7 +15,7 @@ export const AS_STRANGER: Identity = { principal: STRANGER, verifier: 0 }
 
 /**
  * For what stays open: `changed` is called when the account may do something else than before, `ended` when the
- * password or the console session is no longer valid. The result lets go of it.
+ * password, the token or the console session is no longer valid. The result lets go of it.
  */
 export function watchStanding(who: Identity, changed: () => void, ended: () => void): () => void {
   const { account } = who.principal

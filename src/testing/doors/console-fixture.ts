@@ -41,10 +41,11 @@ export class ConsoleFixture {
     t: TestContext,
     config: Partial<DoorsConfig> = {},
     clusterId = 'c1',
+    executor = new FakeExecutor(),
   ): Promise<ConsoleFixture> {
     const consoleFolder = await mkdtemp(join(tmpdir(), 'kvorum-console-'))
     for (const [name, text] of Object.entries(FILES)) await writeFile(join(consoleFolder, name), text)
-    const [executor, clock] = [new FakeExecutor(), new HandClock()]
+    const clock = new HandClock()
     executor.overrides = { clusterId }
     const fixture = await openFixture({ password: PASSWORD, consoleFolder, ...config }, executor, null, clock)
     t.after(async () => {
