@@ -24,6 +24,12 @@ describe('R12: where log time begins when nobody carries it', () => {
     assert.deepEqual(startWithoutCarrier([STAMP + 367 * DAY], STAMP), { atMs: STAMP, ignoredMs: 367 * DAY })
   })
 
+  test('R12: only a minority of clocks that are clearly before the last stamp is left out', () => {
+    assert.equal(startMs([0, STAMP + 8 * DAY, STAMP + 9 * DAY], STAMP), STAMP + 8 * DAY)
+    assert.equal(startMs([0, STAMP + 8 * DAY], STAMP), STAMP)
+    assert.equal(startMs([STAMP - 500, STAMP + DAY, STAMP + DAY], STAMP), STAMP)
+  })
+
   test('R12: later than that only until the confirmed date has ended in every time zone', () => {
     const dateMs = STAMP + 500 * DAY
     for (const ms of [dateMs - 100 * DAY, dateMs + 1.5 * DAY]) assert.equal(startMs([ms], STAMP, dateMs), ms)

@@ -30,6 +30,7 @@ export interface Start {
 /**
  * Where log time starts when no member carries it. All times are log times.
  * - `shownMs`: the known clocks, at least one. The earliest counts, so one correct clock prevents any early expiry.
+ *   A minority that shows a time before the last entry is certainly wrong, and is left out.
  * - `stampMs`: the stamp of the last entry, 0 in a new cluster.
  * - `confirmedMs`: the start of a date that the operator says has come. Because it names a date, a confirmation that
  *   stays in the configuration cannot vouch for a later wrong clock.
@@ -41,7 +42,8 @@ export function startWithoutCarrier(
 ): Start {
   assert(shownMs.length > 0, 'A node knows its own clock at least')
   if (stampMs === 0) return { atMs: Math.max(0, middleOf(shownMs).low), ignoredMs: 0 }
-  const earliest = Math.min(...shownMs)
+  const plausible = shownMs.filter((ms) => ms >= stampMs - WRONG_MS)
+  const earliest = Math.min(...(plausible.length * 2 > shownMs.length ? plausible : shownMs))
   const isCounted = earliest >= stampMs && earliest <= Math.max(stampMs + OUTAGE_MS, confirmedMs + DATE_MS)
   const atMs = isCounted ? earliest : stampMs
   return { atMs, ignoredMs: earliest - atMs }

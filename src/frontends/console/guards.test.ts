@@ -186,7 +186,7 @@ test('wrong passwords are logged, lock an account, and make an address wait', as
 
 /** A watch and a live query, opened as the page does, or with the credentials of another header. */
 async function openStreams(node: ConsoleFixture, value: string, header = 'Cookie'): Promise<RawClient[]> {
-  const sql = 'CREATE TABLE IF NOT EXISTS default.t (id INT PRIMARY KEY) WITH (ACCESS_LEVEL = \'PUBLIC\')'
+  const sql = "CREATE TABLE IF NOT EXISTS default.t (id INT PRIMARY KEY) WITH (ACCESS_LEVEL = 'PUBLIC')"
   const headers = { authorization: `Bearer ${PASSWORD}` }
   assert.equal((await node.ask('/v1/api/sql', { method: 'POST', body: { sql }, headers })).status, 200)
   const open = async (path: string): Promise<RawClient> => {

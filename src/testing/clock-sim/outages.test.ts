@@ -89,6 +89,15 @@ test('R12: a clock that is ahead expires nothing early when only two of three no
   }
 })
 
+test('R12: one clock of three that was reset during the outage does not keep it from counting', () => {
+  const cluster = clusterWithKeys()
+  for (const machine of cluster.machines) machine.kill()
+  cluster.machines[0]?.sim.time.jump(-3_000 * DAY)
+  outage(cluster, 8)
+  assert.deepEqual([integer(cluster, 'exists', 'session'), countedDays(cluster)], [0, 8])
+  assert.equal(integer(cluster, 'expiretime', 'until'), Number(YEAR_2100))
+})
+
 test('R12: a clock that went back expires nothing early, also at the next restart without its node', () => {
   const cluster = clusterWithKeys()
   const [wrong, right, third] = cluster.machines as [Machine, Machine, Machine]
