@@ -244,7 +244,7 @@ export class KvEngine implements Engine {
     assert(row.kind === 'read', () => `Cannot execute ${row.name} as a read`)
     const now = Math.max(Math.floor(nowMs), this.#stampMs)
     this.#context.scripts.seeds.beginRead(command, now)
-    this.#context.takesTurns = takesTurns && row.work !== 'others'
+    this.#context.takesTurns = takesTurns && !row.runsCommands
     this.#begin.rules = rules
     let reply: Buffer
     try {

@@ -54,7 +54,7 @@ export function execute(context: CommandContext, row: CommandRow, args: readonly
     () => `Failed ${row.name} left changes behind`,
   )
   // What runs other commands passes on their errors, which are converted already, or those that a script made up.
-  return row.work === 'others' ? reply : errorAtLevel(context.engineLevel, reply)
+  return row.runsCommands ? reply : errorAtLevel(context.engineLevel, reply)
 }
 
 /**

@@ -111,7 +111,6 @@ function waitsForFlush(
 }
 
 export const eraseOwner = internalCommand(49, 'internal|erase', {
-  work: 'large',
   syntax: 'entry:string',
   does: 'write',
   isNeverRefused: true,

@@ -7,7 +7,6 @@ import { COLLECTIONS_LEVEL } from '../level.ts'
 
 /** R12: deletes those of the given keys that are due by the stamp and unchanged; their number. */
 export const expire = internalCommand(2, 'internal|expire', {
-  work: 'large',
   isNeverRefused: true,
   syntax: '[due:string]...',
   does: 'write',
@@ -21,7 +20,6 @@ export const expire = internalCommand(2, 'internal|expire', {
 
 /** C11: removes what is left of collections whose keys are gone. */
 export const removeRows = internalCommand(22, 'internal|removerows', {
-  work: 'large',
   isNeverRefused: true,
   syntax: 'mark:string before:string after:string [row:string]...',
   does: 'write',

@@ -21,7 +21,8 @@ import { nameWords } from './check-command.ts'
 /** A specification and what executes it; local commands are none of these. */
 export interface CommandRow extends CommandSpec {
   readonly kind: 'read' | 'write'
-  readonly work: WorkSize
+  /** It runs other commands: a transaction, a script, or a command under an idempotency key. */
+  readonly runsCommands: boolean
   readonly execute: Execute
   /** It removes what it answers. */
   readonly isTaking: boolean
@@ -33,12 +34,6 @@ export interface CommandRow extends CommandSpec {
   /** Of a command that clients wait in: for what, and how long. */
   readonly waitsFor?: WishOf
 }
-
-/**
- * How long it may keep a replica busy: as its words and one value want, as a whole collection or thousands of rows
- * do, or as long as the other commands that it runs.
- */
-export type WorkSize = 'small' | 'large' | 'others'
 
 export interface Description {
   /** protocol/command-syntax.ts; '' = no arguments. */
@@ -57,8 +52,8 @@ export interface Description {
   readonly summary: string
   /** Where it differs from Redis so that a user could notice: a column of docs/compatibility.md. */
   readonly note?: string
-  /** Left out: 'large' for commands on collections, else 'small'. */
-  readonly work?: WorkSize
+  /** CommandRow has the meaning. */
+  readonly runsCommands?: boolean
   /** Where it is not 'RO access' of a read or 'RW access update' of a write: CommandSpec has the grammar. */
   readonly uses?: string
   /** As COMMAND INFO shows them, in the place of those that follow from `does` and `isFast`. */
@@ -71,7 +66,6 @@ export interface Description {
   readonly isNeverRefused?: boolean
 }
 
-const COLLECTIONS: readonly string[] = ['hash', 'list', 'set', 'sorted-set', 'stream']
 const FLAGS = { read: ['readonly'], write: ['write'], grow: ['write', 'denyoom'] } as const
 
 /**
@@ -99,7 +93,7 @@ export function command(code: number, name: string, description: Description): C
     level: description.level ?? FIRST_LEVEL,
     isTaking: kind === 'write' && (description.uses?.includes('access delete') ?? false),
     isNeverRefused: description.isNeverRefused ?? false,
-    work: description.work ?? (COLLECTIONS.includes(group) ? 'large' : 'small'),
+    runsCommands: description.runsCommands ?? false,
     ...(aloneLevel === undefined ? {} : { aloneLevel }),
     ...(waitsFor === undefined ? {} : { waitsFor }),
     execute,
@@ -112,7 +106,7 @@ export function internalCommand(
   name: string,
   description: Pick<
     Description,
-    'syntax' | 'does' | 'level' | 'work' | 'isNeverRefused' | 'summary' | 'execute'
+    'syntax' | 'does' | 'level' | 'runsCommands' | 'isNeverRefused' | 'summary' | 'execute'
   >,
 ): CommandRow {
   const flags = description.does === 'grow' ? ['denyoom'] : []

@@ -13,7 +13,7 @@ export function writesRecords({ code, kind, flags }: CommandSpec): boolean {
 /** R20: whether the command itself can add data. Of a transaction or script, the commands that it runs decide. */
 export function addsData(row: CommandRow): boolean {
   const onlyDeletes = row.uses === 'RM delete' || row.uses === 'RW delete' || row === internalCommands.kv
-  return row.work !== 'others' && !onlyDeletes && writesRecords(row)
+  return !row.runsCommands && !onlyDeletes && writesRecords(row)
 }
 
 /** R6: a transaction grows when one of its commands does, and is then refused as a whole. */

@@ -19,7 +19,7 @@ const DISK_FULL = errorCodeReply('DISK_FULL')
  * With an empty key nothing is remembered: the caller only learns from the wrapping whether a failed script wrote.
  */
 export const once = internalCommand(13, 'internal|once', {
-  work: 'others',
+  runsCommands: true,
   syntax: 'idempotency:string command:string',
   does: 'write',
   summary: 'Runs a command that takes effect once.',

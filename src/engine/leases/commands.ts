@@ -57,7 +57,6 @@ const revokeLease = internalCommand(56, 'internal|revokelease', {
     endLease(context, lease)
     return integerReply(context.revision)
   }),
-  work: 'large',
   isNeverRefused: true,
   does: 'write',
   summary: 'Ends a lease now, with its keys.',
@@ -73,7 +72,6 @@ const readLease = internalCommand(57, 'internal|readlease', {
       arrayReply(keys.map(({ database, key }) => arrayReply([integerReply(database), bulkReply(key)]))),
     ])
   }),
-  work: 'large',
   isNeverRefused: true,
   does: 'read',
   summary: 'Tells of a lease.',
@@ -81,7 +79,6 @@ const readLease = internalCommand(57, 'internal|readlease', {
 
 /** R12: ends those that are due by the stamp; one that was renewed meanwhile stays. Answers how much it has ended. */
 const endLeases = internalCommand(58, 'internal|endleases', {
-  work: 'large',
   isNeverRefused: true,
   syntax: 'id:string...',
   does: 'write',

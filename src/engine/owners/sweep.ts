@@ -75,7 +75,6 @@ function sweepOwner(context: CommandContext, entry: ByteString, most: number): n
 }
 
 export const sweep = internalCommand(47, 'internal|sweep', {
-  work: 'large',
   syntax: 'entry:string...',
   does: 'write',
   isNeverRefused: true,

@@ -8,7 +8,7 @@ import { reserveIds } from './reserve-ids.ts'
 import { runPrograms } from './run.ts'
 
 const changeRows = internalCommand(30, 'internal|changerows', {
-  work: 'others',
+  runsCommands: true,
   syntax: 'head:string [statement:string]...',
   does: 'grow',
   level: SQL_LEVEL,
@@ -18,7 +18,7 @@ const changeRows = internalCommand(30, 'internal|changerows', {
 
 /** The same for programs that only delete: they go on when disks are low (R6). */
 const deleteRows = internalCommand(31, 'internal|deleterows', {
-  work: 'others',
+  runsCommands: true,
   syntax: 'head:string [statement:string]...',
   does: 'write',
   level: SQL_LEVEL,
@@ -35,7 +35,6 @@ const reserve = internalCommand(33, 'internal|reserveids', {
 })
 
 const fillIndexes = internalCommand(34, 'internal|fillindexes', {
-  work: 'large',
   syntax: 'table:string [key:string]...',
   does: 'write',
   level: SQL_LEVEL,
@@ -44,7 +43,6 @@ const fillIndexes = internalCommand(34, 'internal|fillindexes', {
 })
 
 const forgetRows = internalCommand(35, 'internal|forgetrows', {
-  work: 'large',
   syntax: 'deletions:string',
   does: 'write',
   isNeverRefused: true,

@@ -23,7 +23,7 @@ import { flushScripts, storedScript, storeScript } from './stored.ts'
 const RUNS = ['noscript', 'stale', 'skip_monitor', 'no_mandatory_keys']
 const row = {
   group: 'scripting',
-  work: 'others',
+  runsCommands: true,
   level: SCRIPTS_LEVEL,
   categories: ['@slow', '@scripting'],
 } as const

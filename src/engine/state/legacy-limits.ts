@@ -3,7 +3,7 @@
  * of its log, must refuse exactly what those versions refused, so neither the numbers nor the texts may change.
  */
 import { errorCodeReply } from '../../protocol/reply.ts'
-import type { WorkSize } from '../commands/command.ts'
+import type { CommandRow } from '../commands/command.ts'
 import { CommandAborted } from './abort.ts'
 
 export const LEGACY_LIMITS = {
@@ -23,8 +23,8 @@ const ADVICE = 'nothing was changed: take smaller steps, or go through it with S
 /** plain: a read by itself, which no other replica runs. */
 export type WorkKind = 'plain' | 'command' | 'transaction'
 
-export function workOf({ work }: { readonly work: WorkSize }, writable: boolean): WorkKind {
-  if (work === 'others') return 'transaction'
+export function workOf({ runsCommands }: CommandRow, writable: boolean): WorkKind {
+  if (runsCommands) return 'transaction'
   return writable ? 'command' : 'plain'
 }
 

@@ -46,6 +46,8 @@ export const PRICE = {
 /** The heap that a view of a buffer takes, and a member with its score and its slot in a map. */
 export const VIEW_BYTES = 120
 const MEMBER_BYTES = 400
+/** An argument has a view at apply, and another at the node that received it. */
+const ARGUMENT_BYTES = 150
 
 export class Work {
   readonly #meter: CostMeter
@@ -69,8 +71,7 @@ export class Work {
   command(args: readonly Buffer[]): void {
     let bytes = 0
     for (const { length } of args) bytes += length
-    // The node that received them has a second view of each.
-    this.hold(2 * args.length * VIEW_BYTES)
+    this.hold(args.length * ARGUMENT_BYTES)
     this.charge(PRICE.command + args.length * PRICE.argument + bytes * PRICE.argumentByte)
   }
 

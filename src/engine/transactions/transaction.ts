@@ -47,7 +47,7 @@ function execute(context: CommandContext, args: readonly Buffer[]): Buffer {
 }
 
 export const exec = internalCommand(3, 'internal|exec', {
-  work: 'others',
+  runsCommands: true,
   syntax: 'part:string...',
   does: 'write',
   summary: 'Runs a transaction.',
@@ -55,7 +55,7 @@ export const exec = internalCommand(3, 'internal|exec', {
 })
 
 export const execRead = internalCommand(4, 'internal|execread', {
-  work: 'others',
+  runsCommands: true,
   syntax: 'part:string...',
   does: 'read',
   summary: 'Runs a read transaction.',

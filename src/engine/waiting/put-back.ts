@@ -115,7 +115,6 @@ function returnMembers(
 }
 
 export const putBack = internalCommand(51, 'internal|putback', {
-  work: 'large',
   syntax: 'database:string from:string expiry:string key:string element:string...',
   does: 'write',
   level: ORDERS_LEVEL,

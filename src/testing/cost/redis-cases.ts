@@ -59,7 +59,7 @@ export const REDIS_CASES: readonly RedisCase[] = [
   },
   {
     name: (size) => `MSET of ${size} keys`,
-    size: 220_000,
+    size: 275_000,
     setup: () => [],
     request: (size) => [['MSET', ...times(size, (i) => [`k${i}`, i]).flat()]],
   },
@@ -71,7 +71,7 @@ export const REDIS_CASES: readonly RedisCase[] = [
   },
   {
     name: (size) => `SADD of ${size} members`,
-    size: 700_000,
+    size: 900_000,
     setup: () => [],
     request: (size) => [['SADD', 's', ...times(size, (i) => `m${i}`)]],
   },

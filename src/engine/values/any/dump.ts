@@ -138,7 +138,6 @@ function checkHint(word: 'IDLETIME' | 'FREQ', argument: Buffer): Buffer | null {
 
 export const dumpCommands: readonly CommandRow[] = [
   command(126, 'dump', {
-    work: 'large',
     syntax: 'key:key',
     group: 'generic',
     does: 'read',
@@ -147,7 +146,6 @@ export const dumpCommands: readonly CommandRow[] = [
     execute: dump,
   }),
   command(127, 'restore', {
-    work: 'large',
     syntax:
       'key:key ttl:integer serialized-value:string [REPLACE] [ABSTTL] [IDLETIME seconds:integer] [FREQ frequency:integer]',
     group: 'generic',

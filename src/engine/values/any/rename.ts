@@ -140,7 +140,6 @@ export const renameCommands: readonly CommandRow[] = [
     execute: renamenx,
   }),
   command(117, 'copy', {
-    work: 'large',
     syntax: 'source:key destination:key [DB destination-db:integer] [REPLACE]',
     group: 'generic',
     does: 'grow',
@@ -151,7 +150,6 @@ export const renameCommands: readonly CommandRow[] = [
     execute: copy,
   }),
   command(118, 'move', {
-    work: 'large',
     syntax: 'key:key db:integer',
     group: 'generic',
     does: 'write',

@@ -121,7 +121,6 @@ const row = { group: 'generic', does: 'read', level: RANGES_LEVEL, aloneLevel: F
 export const scanCommands: readonly CommandRow[] = [
   command(128, 'keys', {
     ...row,
-    work: 'large',
     syntax: 'pattern:pattern',
     since: '1.0.0',
     summary: 'Lists the keys that match a pattern.',
@@ -131,7 +130,6 @@ export const scanCommands: readonly CommandRow[] = [
   }),
   command(129, 'scan', {
     ...row,
-    work: 'large',
     syntax: 'cursor:integer [MATCH pattern:pattern] [COUNT count:integer] [TYPE type:string]',
     since: '2.8.0',
     summary: 'Goes through the keys of the database in pages.',

@@ -70,7 +70,7 @@ function placesOf(context: CommandContext, [key, ...members]: readonly Buffer[])
   })
 }
 
-const row = { group: 'geo', work: 'large', since: '3.2.0', level: ORDERS_LEVEL } as const
+const row = { group: 'geo', since: '3.2.0', level: ORDERS_LEVEL } as const
 
 export const placeCommands = [
   command(900, 'geoadd', {

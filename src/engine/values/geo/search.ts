@@ -133,7 +133,6 @@ const TOLD = '[WITHCOORD] [WITHDIST] [WITHHASH]'
 const TARGET = '[STORE key:key] [STOREDIST key:key]'
 const row = {
   group: 'geo',
-  work: 'large',
   since: '6.2.0',
   level: ORDERS_LEVEL,
 } as const

@@ -36,7 +36,6 @@ function removeDue(context: CommandContext, args: readonly Buffer[]): Buffer {
 }
 
 export const expireFields = internalCommand(23, 'internal|expirefields', {
-  work: 'large',
   isNeverRefused: true,
   syntax: 'due:string...',
   does: 'write',

@@ -196,7 +196,6 @@ function store(context: CommandContext, key: Buffer, values: readonly (Buffer | 
 
 const row = {
   group: 'generic',
-  work: 'large',
   level: ORDERS_LEVEL,
   note: '`ALPHA` compares bytes; equal weights leave the order as it is',
 } as const
