@@ -248,7 +248,11 @@ test('a logout also ends the streams at a member that the browser does not reach
   await openStreams(other, staying.cookie)
   await node.post('/console/logout', {}, { cookie: leaving.cookie })
   await ended(streams)
-  assert.equal(node.fixture.executor.live.count, 1)
+  const { live, effects } = node.fixture.executor
+  assert.equal(live.count, 1)
+  const listeners = effects.listenerCount
+  await openStreams(other, staying.cookie)
+  assert.equal(effects.listenerCount, listeners, 'more streams add no work to each write')
 })
 
 test('streams that were opened with a bearer token end with the token', async (t) => {

@@ -34,7 +34,7 @@ export async function look(call: Call): Promise<void> {
 
 /** Its session was logged out at another member. */
 export async function leave(call: Call): Promise<void> {
-  call.door.consoleSessions.end(await looker(call))
+  call.door.consoleSessions.end((await looker(call)).session.sid)
   sendEmpty(call, 204)
 }
 

@@ -30,6 +30,8 @@ const LIFE_MS: Readonly<Record<ConsoleKind, number>> = {
 const ENDED_MAX = 10_000
 /** How long a logout waits for its log entry. */
 const ANNOUNCE_MS = 1_000
+/** A logout travels through the log as KILL LIVE QUERY of this prefix and the session id. No live query has such an id. */
+const KILL_PREFIX = 'console '
 const NO_SESSION: Refusal = { ...authRefusal('MISSING_AUTHORIZATION'), detail: 'log in to the console' }
 
 /** The claims that all tokens of a session have. */
@@ -57,16 +59,14 @@ export function isFromConsole(headers: IncomingHttpHeaders): boolean {
   return CONSOLE_HEADER in headers && !isCrossSiteChange('POST', headers)
 }
 
-/** A logout travels through the log as KILL LIVE QUERY of this id, which no live query has. */
-function killIdOf({ session }: Visitor): string {
-  return `console ${session.sid}`
-}
-
 export class ConsoleSessions {
   readonly #door: Door
   readonly #ended = new Set<string>()
   /** Any page can make a browser send wrong tickets: that must not keep its machine from giving passwords. */
   readonly #ticketAttempts: Attempts
+  #streams = 0
+  /** Logouts in the log are heard only while there are streams: listening slows down every write. */
+  #stopListening: (() => void) | null = null
 
   constructor(door: Door) {
     const limiter = new AuthLimiter()
@@ -87,8 +87,8 @@ export class ConsoleSessions {
   }
 
   /** Its cookie and tickets open nothing at this node any more, and its streams end. */
-  end({ session }: Visitor): void {
-    this.#ended.add(session.sid)
+  end(sid: string): void {
+    this.#ended.add(sid)
     if (this.#ended.size > ENDED_MAX) this.#ended.delete(this.#ended.values().next().value as string)
     this.#door.streamChecks.run()
   }
@@ -96,10 +96,10 @@ export class ConsoleSessions {
   /** Ends the session here and, if there is a majority, at every node where it has a stream. */
   endEverywhere(visitor: Visitor, done: () => void): void {
     const { executor, gate, visitors, clock } = this.#door
-    this.end(visitor)
+    this.end(visitor.session.sid)
     const nowMs = clock.monotonicMs()
     const options = { ...gate.executeOptions(visitors, ROOT, nowMs), deadlineMs: nowMs + ANNOUNCE_MS }
-    const args = [Buffer.from(killIdOf(visitor))]
+    const args = [Buffer.from(KILL_PREFIX + visitor.session.sid)]
     executor.execute({ spec: internalCommands.killLive, database: 0, args }, options, () => done())
   }
 
@@ -150,19 +150,21 @@ export class ConsoleSessions {
   /** A stream lasts no longer than the cookie that opened it; an open page reconnects with its renewed cookie. */
   #watch(visitor: Visitor, cookie: Identity, ended: () => void): () => void {
     const { executor, streamChecks, clock } = this.#door
-    const killId = killIdOf(visitor)
-    const releases = [
-      cookie.whenEnded?.(ended),
-      streamChecks.add(() => this.#holds(visitor), ended),
-      executor.listen({
-        effects: ({ killed }) => {
-          if (killed === killId) clock.defer(() => this.end(visitor))
-        },
-        reset: () => {},
-      }),
-    ]
+    this.#streams++
+    this.#stopListening ??= executor.listen({
+      effects: ({ killed }) => {
+        if (killed.startsWith(KILL_PREFIX)) clock.defer(() => this.end(killed.slice(KILL_PREFIX.length)))
+      },
+      reset: () => {},
+    })
+    const releaseCookie = cookie.whenEnded?.(ended)
+    const releaseSession = streamChecks.add(() => this.#holds(visitor), ended)
     return () => {
-      for (const release of releases) release?.()
+      releaseCookie?.()
+      releaseSession()
+      if (--this.#streams > 0) return
+      this.#stopListening?.()
+      this.#stopListening = null
     }
   }
 
