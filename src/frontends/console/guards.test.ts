@@ -5,8 +5,9 @@ import { gunzipSync } from 'node:zlib'
 import type { Look } from '../../console/wire.ts'
 import { FAILURES_MAX } from '../../engine/accounts/commands.ts'
 import { httpRequest } from '../../testing/clients/http-client.ts'
+import { LiveSocket } from '../../testing/clients/live-socket.ts'
 import { bootOf, ConsoleFixture, MINUTE_MS, PASSWORD, SCRIPT } from '../../testing/doors/console-fixture.ts'
-import type { RawClient } from '../../testing/doors/door-fixture.ts'
+import { eventually, type RawClient } from '../../testing/doors/door-fixture.ts'
 
 const POSTED = ['', '/login', '/session', '/logout', '/look', '/leave'].map((end) => `/console${end}`)
 const ALL = ['cookie', 'look', 'handover']
@@ -277,6 +278,35 @@ test('streams that were opened with a bearer token end with the token', async (t
   doors.door.credentials.change('another', '')
   node.clock.pass(5_000)
   await ended(root)
+})
+
+test('a WebSocket that authenticates again keeps its watches until the new token ends', async (t) => {
+  const node = await ConsoleFixture.open(t)
+  const socket = await LiveSocket.in(node.fixture.doors.httpPort, PASSWORD)
+  const renew = async (): Promise<void> => {
+    const body = { user: 'root', password: PASSWORD }
+    const { text } = await node.ask('/v1/api/auth/login', { method: 'POST', body })
+    socket.say({ type: 'authenticate', method: 'jwt', token: JSON.parse(text).access_token })
+  }
+  const heard = (what: string, count: number) =>
+    eventually(() => socket.texts.filter((text) => text.includes(what)).length === count)
+  await renew()
+  socket.say({ type: 'watch', subscription_id: 'w', query: 'key=k' })
+  await heard('progress', 1)
+  const wallMs = t.mock.method(node.clock, 'wallMs')
+  const passHours = (hours: number): void => {
+    const nowMs = node.clock.wallMs() + hours * 60 * MINUTE_MS
+    wallMs.mock.mockImplementation(() => nowMs)
+    node.fixture.doors.door.streamChecks.run()
+  }
+  passHours(23)
+  await renew()
+  await heard('auth_success', 3)
+  passHours(2)
+  await node.command('SET', 'k', 'v')
+  await heard('"put"', 1)
+  passHours(23)
+  assert.match(await socket.end(), /1008/)
 })
 
 test('logging out ends that session alone: here, and at the members that are told', async (t) => {

@@ -223,7 +223,8 @@ export class SocketConnection implements Flushable {
 
   #watch(id: string, query: string): void {
     this.#makeRoom(id)
-    const who = this.#who
+    // The token ends the connection, not the watch: the client may authenticate again with a newer one.
+    const who = { principal: this.#who.principal, verifier: this.#who.verifier }
     const watched = new Watched(this.#door, this, id)
     this.#subscriptions.set(id, watched)
     watched.open(query, { who, peer: this.#parts.client.peer, options: () => this.#options(who) })
