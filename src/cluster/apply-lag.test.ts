@@ -41,3 +41,21 @@ test('a node that lacks a single committed entry for more than 5 s is not ready'
   cluster.pass(2_000)
   assert.match(node.status().reasons.join(), /^this node lacks \d committed entries and is 6 s behind$/)
 })
+
+for (const [way, trailingLogBytes] of Object.entries({ 'the log': 2 ** 26, 'a snapshot': 0 })) {
+  test(`a follower that catches up from ${way} over a slow link is not ready until it has`, () => {
+    const cluster = new SmallCluster({ params: { trailingLogBytes } })
+    const { leader, follower, network } = cluster
+    const node = must(follower.node, 'node')
+    network.isolate(follower.name)
+    for (let i = 0; i < 40; i++) cluster.run(leader, ['set', `k${i}`, 'x'.repeat(20_000)])
+    cluster.pass(3_000)
+    network.resetConnections(leader.name, follower.name)
+    network.heal()
+    network.setLink(leader.name, follower.name, { bytesPerMs: 50 })
+    cluster.pass(8_000)
+    assert.match(node.status().reasons.join(), /lacks \d+ committed entries and is \d+ s behind/)
+    cluster.until('it is ready', () => node.status().ready)
+    assert.equal(node.host?.replica.intake.receiver.received, way === 'the log' ? 0 : 1)
+  })
+}

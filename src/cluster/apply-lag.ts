@@ -17,6 +17,7 @@ export class ApplyLag {
   /** The commit index at earlier times, oldest first. */
   readonly #samples: { index: number; readonly atMs: number }[] = []
   readonly #running: RunningTime
+  #heardIndex = 0
   #progress = 0
   #progressMs = 0
 
@@ -25,18 +26,29 @@ export class ApplyLag {
     this.#running = new RunningTime(nowMs)
   }
 
+  /** A follower's own commit index ends with its log, however far ahead the leader is. */
+  get commitIndex(): number {
+    return Math.max(this.#options.core.commitIndex, this.#heardIndex)
+  }
+
+  /** A leader has said that `index` is committed. */
+  heard(index: number): void {
+    this.#heardIndex = Math.max(this.#heardIndex, index)
+  }
+
   tick(nowMs: number): void {
-    const { core, applier } = this.#options
+    const { applier } = this.#options
+    const { commitIndex } = this
     this.#running.tick(nowMs)
     const progress = applier.index + applier.commandsApplied
     if (progress !== this.#progress) this.#progressMs = this.#running.at(nowMs)
     this.#progress = progress
     this.#dropApplied()
     const newest = this.#samples.at(-1)
-    if (core.commitIndex <= (newest?.index ?? applier.index)) return
+    if (commitIndex <= (newest?.index ?? applier.index)) return
     if (newest !== undefined && (nowMs - newest.atMs < SAMPLE_MS || this.#samples.length === SAMPLES_MAX))
-      newest.index = core.commitIndex
-    else this.#samples.push({ index: core.commitIndex, atMs: nowMs })
+      newest.index = commitIndex
+    else this.#samples.push({ index: commitIndex, atMs: nowMs })
   }
 
   ms(nowMs: number): number {

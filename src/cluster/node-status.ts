@@ -124,7 +124,7 @@ export function nodeStatus(sources: StatusSources): NodeStatus {
 function healthChecks(sources: StatusSources): HealthCheck[] {
   const { replica, identity, damage, leaving, nowMs } = sources
   const { core, configuration, applier } = replica
-  const lag = core.commitIndex - applier.index
+  const lag = replica.lag.commitIndex - applier.index
   const lagMs = replica.lag.ms(nowMs)
   // Nobody else has what is whole here.
   const isNeeded = configuration.confState.voters.length === 1 && !applier.isStuck

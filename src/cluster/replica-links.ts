@@ -18,7 +18,11 @@ export interface OwnProcess {
 /** What frames of other nodes mean here. */
 export function wireHandlers(replica: ReplicaParts, clock: Clock): WireHandlers {
   return {
-    onMessage: (message) => replica.core.step(message),
+    onMessage: (message) => {
+      if (message.kind === 'appendEntries') replica.lag.heard(message.commitIndex)
+      else if (message.kind === 'installSnapshot') replica.lag.heard(message.meta.index)
+      replica.core.step(message)
+    },
     onForward: (from, payload) => replica.leaderSide.proposer.receive(from, payload, clock.monotonicMs()),
     onRefuse: ({ stream, frame }) => replica.clients.origin.refused(stream, frame),
     onReadRequest: (from, request) => replica.leaderSide.readRequested(from, request),
