@@ -7,10 +7,16 @@ import type { QueryHost } from './host.ts'
 import type { Effect, StatementError, StatementResult } from './request.ts'
 
 const DDL = /^(create|alter|drop|truncate|flush|kill)\b/
+const SCHEMA_CHANGE = /^((create|alter|drop) (namespace|table|index)|truncate)$/
 
 /** The statement changes something, and not by a write plan: the schema, users, storages or jobs. */
 export function isDdl({ statement }: ParsedStatement): boolean {
   return DDL.test(statement.kind)
+}
+
+/** The statement takes effect by one `internal|schema` command. */
+export function isSchemaChange({ statement }: ParsedStatement): boolean {
+  return SCHEMA_CHANGE.test(statement.kind)
 }
 
 /** Null: it is no INSERT, UPDATE or DELETE. */

@@ -1,11 +1,13 @@
 /** What a failed request leaves behind, what it says about that, and what a repeat of a request gets. */
 import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
-import { describe, test } from 'node:test'
+import { describe, type TestContext, test } from 'node:test'
+import { commandRow } from '../../engine/commands/command-table.ts'
 import { errorCodeReply } from '../../protocol/reply.ts'
 import { TestAccount } from '../../testing/queries/accounts.ts'
 import { type RowList, SqlNode } from '../../testing/queries/sql-node.ts'
 import type { ExecuteOptions } from '../execute.ts'
+import { TableDuty } from '../leader/table-duty.ts'
 import type { SqlAnswer } from './request.ts'
 
 const DEBIT = 'UPDATE t SET n = n - 1 WHERE id = 1'
@@ -30,6 +32,20 @@ function ask(
 ): Promise<SqlAnswer> {
   const idempotency = { key: Buffer.from(key), fingerprint: createHash('sha256').update(text).digest() }
   return node.answer(text, [], options, { idempotency })
+}
+
+/** Runs the leader's validation of pending schema changes until the test ends. */
+function validateRows(t: TestContext, node: SqlNode): void {
+  const { engine, store } = node.executor
+  const duty = new TableDuty({
+    engine,
+    store: { fetchRange: (from, to, limit, done) => done(null, store.range(from, to, limit)) },
+    stampMs: Date.now,
+    submit: ({ code, args }, done) =>
+      node.executor.execute({ spec: commandRow(code), database: 0, args }, node.options(), done),
+  })
+  const timer = setInterval(() => duty.tick(performance.now()), 5)
+  t.after(() => clearInterval(timer))
 }
 
 /** The error's code, the failed statement from 1, and the effect. */
@@ -192,6 +208,40 @@ describe('R13: a repeat gets the first answer and changes nothing', () => {
     assert.match(summary(await ask(node, text, 'k', { session })), / partial$/)
     assert.equal(summary(await ask(node, text)), 'REPLY_NOT_KEPT 1 applied')
     assert.deepEqual(await node.rows('SELECT n FROM t WHERE id = 1'), [[-1]])
+  })
+
+  for (const [text, wanted, checks] of [
+    ['ALTER TABLE t ADD COLUMN x INT', 'ok applied', 0],
+    ['ALTER TABLE t ADD CHECK (n > 0)', 'ok applied', 1],
+    ['ALTER TABLE t DROP COLUMN s, ADD CHECK (n > 1)', 'ROW_BREAKS_CHECK 1 none', 0],
+  ] as const) {
+    for (const isSent of [true, false]) {
+      test(`also if the node died ${isSent ? 'after' : 'before'} it proposed ${text}`, async (t) => {
+        const node = await withRows()
+        const { executor } = node
+        const execute = executor.execute.bind(executor)
+        await new Promise((died) => {
+          t.mock.method(executor, 'execute', (...[command, options, done]: Parameters<typeof execute>) => {
+            if (command.spec.name !== 'internal|schema') execute(command, options, done)
+            else if (isSent) execute(command, options, died)
+            else died(null)
+          })
+          void ask(node, text)
+        })
+        t.mock.restoreAll()
+        validateRows(t, node)
+        assert.equal(summary(await ask(node, text)), wanted)
+        assert.equal(node.table('t').checks.length, checks)
+      })
+    }
+  }
+
+  test('also if both copies of a schema statement run at once', async (t) => {
+    const node = await withRows()
+    validateRows(t, node)
+    const answers = await Promise.all([1, 2].map(() => ask(node, 'ALTER TABLE t ADD CHECK (n > 0)')))
+    assert.deepEqual(answers.map(summary), ['ok applied', 'ok applied'])
+    assert.equal(node.table('t').checks.length, 1)
   })
 
   test('but not an answer above 4 KiB', async () => {

@@ -1,6 +1,7 @@
 /**
- * R13 for statements that are not one command, such as those on the schema and on users: under an idempotency key each
- * runs at most once. An attempt leaves marks among the idempotency keys: that it has begun, and then that it is done or
+ * R13 for statements on users, storages and jobs, and below cluster version 10 on the schema: under an idempotency key
+ * each runs at most once.
+ * An attempt leaves marks among the idempotency keys: that it has begun, and then that it is done or
  * has failed without effect. A repeat that finds an attempt which has only begun cannot know the outcome, and says so.
  */
 import { internalCommands } from '../../engine/commands/command-table.ts'

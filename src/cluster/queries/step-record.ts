@@ -6,6 +6,8 @@
  * Invariants:
  * - A key holds one answer, the first that reaches the log, and every copy of the request reports that one.
  * - A write stores its answer in the command that applies it. Every other step stores it afterwards.
+ * - A schema change stores its reply in the command that makes it, so a repeat can follow its job. Its message is stored
+ *   afterwards under a second key, and is the only thing that the death of its node can lose.
  * - No failure is reported before the key was looked up: an earlier copy may have succeeded, and then have changed the
  *   schema or the rows so that this one cannot even be planned.
  */
@@ -17,14 +19,16 @@ import { type ErrorCode, errors } from '../../protocol/errors.ts'
 import type { KvIdempotency } from '../../protocol/kv.ts'
 import { errorCodeOf } from '../../protocol/kv-reply.ts'
 import { decodeOnceReply } from '../../protocol/once.ts'
-import { errorCodeReply, isErrorReply } from '../../protocol/reply.ts'
+import { errorCodeReply, isErrorReply, OK_REPLY } from '../../protocol/reply.ts'
 import { encodeResultsReply, wholeResultsReply } from '../../sql/program/results-reply.ts'
 import type { ParsedStatement } from '../../sql/text/syntax.ts'
 import type { ExecuteOptions } from '../execute.ts'
-import { effectOfError, isDdl } from './effect.ts'
+import { effectOfError, isDdl, isSchemaChange } from './effect.ts'
 import type { QueryHost, StepOutcome } from './host.ts'
 import { encodeMemo, type MemoEntry } from './memo.ts'
 import type { ResultColumn, RowSink, SqlRequest, StatementError } from './request.ts'
+import { jobOf } from './schema/runner.ts'
+import { awaitJob } from './schema/settle.ts'
 import { StatementMarks, type Stored } from './statement-marks.ts'
 import { memoOf, RecordingSink, replayed, unwrapped } from './stored-answer.ts'
 
@@ -46,13 +50,15 @@ export class StepRecord {
   /** A write looked the key up at apply, and stored its answer if it succeeded. */
   isChecked = false
   isReplay = false
+  /** The step is a schema change whose command takes the key. */
+  isStoredBySchemaChange = false
   /** An earlier request completed the step, but its answer was too large to be stored. */
   isLost = false
   readonly #host: QueryHost
   readonly #options: ExecuteOptions
   readonly #step: readonly ParsedStatement[]
   readonly #rows: SqlRequest['rows']
-  readonly #marks: StatementMarks | null
+  #marks: StatementMarks | null
 
   constructor(
     host: QueryHost,
@@ -66,10 +72,8 @@ export class StepRecord {
     this.idempotency = idempotency
     this.#step = step
     this.#rows = rows
-    const recall = (key: KvIdempotency, done: (stored: Stored) => void): void =>
-      this.#ask(recallCommand(key), done)
     const isMarked = step.length === 1 && step.every(isDdl)
-    this.#marks = isMarked ? new StatementMarks(host, options, idempotency, recall) : null
+    this.#marks = isMarked ? new StatementMarks(host, options, idempotency, this.#recall) : null
   }
 
   /** Opens the sinks of the step's results. */
@@ -77,13 +81,42 @@ export class StepRecord {
 
   /** Finds out whether an earlier request has reached this step. */
   lookUp(done: (stored: Stored) => void): void {
-    this.#ask(recallCommand(this.#marks?.keyOf('begun') ?? this.idempotency), done)
+    this.#recall(this.idempotency, (stored) => {
+      if (stored === null && this.#marks !== null) this.#recall(this.#marks.keyOf('begun'), done)
+      else done(stored)
+    })
   }
 
   /** `done` gets null when the step is to run now; then end() must follow. */
   begin(done: (earlier: StepOutcome | null) => void): void {
-    if (this.#marks === null) done(null)
-    else this.#marks.begin((stored) => done(this.#outcomeOf(stored)))
+    const marks = this.#marks
+    if (marks === null) return done(null)
+    const needsNoMarks = (): boolean =>
+      this.#host.engine.engineLevel >= RESULTS_LEVEL && this.#step.every(isSchemaChange)
+    const withoutMarks = (stored: Stored): void => {
+      this.#marks = null
+      this.isStoredBySchemaChange = true
+      this.#resolve(stored, done)
+    }
+    const withMarks = (): void =>
+      marks.begin((stored) => (stored === null && needsNoMarks() ? withoutMarks(null) : this.#resolve(stored, done)))
+    if (!needsNoMarks()) return withMarks()
+    this.#recall(this.idempotency, (stored) => {
+      if (stored !== null) return withoutMarks(stored)
+      // An attempt may have begun before the cluster reached version 10.
+      this.#recall(marks.keyOf('begun'), (begun) => (Buffer.isBuffer(begun) ? withMarks() : withoutMarks(begun)))
+    })
+  }
+
+  /** Like replay(), but waits for the outcome of a schema change that the earlier request has only begun. */
+  follow(reply: Buffer, done: (outcome: StepOutcome) => void): void {
+    const job = this.isStoredBySchemaChange ? jobOf(reply) : null
+    if (job === null) return done(this.replay(reply))
+    this.isReplay = true
+    const succeed = (): void =>
+      this.#recall(this.#messageKey, (message) => done(this.replay(Buffer.isBuffer(message) ? message : reply)))
+    if (job === '') succeed()
+    else awaitJob(this.#host, this.#options, job, done, succeed)
   }
 
   /** The outcome of the earlier request that stored `reply`. */
@@ -102,6 +135,7 @@ export class StepRecord {
   end(outcome: StepOutcome, isFirst: boolean, done: (outcome: StepOutcome) => void): void {
     if (this.isReplay) return done(outcome)
     const canStore = this.#host.engine.engineLevel >= RESULTS_LEVEL
+    if (this.isStoredBySchemaChange && this.isChecked) return this.#storeMessage(outcome, done)
     if (outcome.kind === 'results') {
       const own = { ...outcome, results: outcome.results.map(unwrapped) }
       if (this.isChecked) return done(own)
@@ -111,12 +145,12 @@ export class StepRecord {
         // The step has succeeded even if its answer cannot be stored.
         // But no later step may run under a key that belongs to another request.
         const isFinal = stored === null || Buffer.isBuffer(stored) || hasCode(stored, 'IDEMPOTENCY_REUSED')
-        done((isFinal && this.#outcomeOf(stored)) || own)
+        this.#resolve(isFinal ? stored : null, (earlier) => done(earlier ?? own))
       })
     }
-    const settle = (stored: Stored): void => done(this.#outcomeOf(stored) ?? outcome)
+    const settle = (stored: Stored): void => this.#resolve(stored, (earlier) => done(earlier ?? outcome))
     if (hasCode(outcome.error, 'REPLY_NOT_KEPT')) {
-      this.lookUp((stored) => done(Buffer.isBuffer(stored) ? this.replay(stored) : outcome))
+      this.lookUp((stored) => settle(Buffer.isBuffer(stored) ? stored : null))
     } else if (effectOfError(outcome.error) !== 'none') done(outcome)
     else if (canStore && !isFirst && isLasting(outcome.error)) {
       this.#store(storedReply([outcome]) ?? LOST_FAILURE, LOST_FAILURE, settle)
@@ -125,10 +159,23 @@ export class StepRecord {
     else this.lookUp(settle)
   }
 
-  #outcomeOf(stored: Stored): StepOutcome | null {
-    if (stored === null) return null
-    return Buffer.isBuffer(stored) ? this.replay(stored) : { kind: 'error', error: stored }
+  #resolve(stored: Stored, done: (earlier: StepOutcome | null) => void): void {
+    if (Buffer.isBuffer(stored)) this.follow(stored, done)
+    else done(stored && { kind: 'error', error: stored })
   }
+
+  get #messageKey(): KvIdempotency {
+    return { ...this.idempotency, key: Buffer.concat([this.idempotency.key, Buffer.from('#m')]) }
+  }
+
+  #storeMessage(outcome: StepOutcome, done: (outcome: StepOutcome) => void): void {
+    const reply = outcome.kind === 'results' ? storedReply(memoOf(outcome.results) ?? []) : null
+    if (reply === null) done(outcome)
+    else this.#ask(rememberCommand(this.#messageKey, reply, OK_REPLY), () => done(outcome))
+  }
+
+  readonly #recall = (key: KvIdempotency, done: (stored: Stored) => void): void =>
+    this.#ask(recallCommand(key), done)
 
   #store(reply: Buffer, shortReply: Buffer, done: (stored: Stored) => void): void {
     this.#ask(rememberCommand(this.#marks?.keyOf('done') ?? this.idempotency, reply, shortReply), done)

@@ -70,7 +70,7 @@ function changesOf(context: CommandContext): number {
 }
 
 /** Null: nothing came with this key before. */
-function replyToRepeat(context: CommandContext, idempotency: KvIdempotency): Buffer | null {
+export function replyToRepeat(context: CommandContext, idempotency: KvIdempotency): Buffer | null {
   const known = context.idempotency.recall(context, idempotency)
   if (known.kind === 'fresh') return null
   if (known.kind === 'conflict') return errorAtLevel(context.engineLevel, REUSED)

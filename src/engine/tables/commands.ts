@@ -1,8 +1,10 @@
 /** The commands that change the schema of SQL tables, and what is written of them to files. */
 
+import { decodeIdempotency } from '../../protocol/once.ts'
 import { bulkReply, integerReply } from '../../protocol/reply.ts'
 import { decodeSchemaChange, SCHEMA_LIMITS } from '../../sql/schema/schema-change.ts'
 import { internalCommand } from '../commands/command.ts'
+import { replyToRepeat } from '../kv/once.ts'
 import { SQL_LEVEL } from '../level.ts'
 import { changeSchema as applyChange } from './change-schema.ts'
 import { changedSince } from './changed-since.ts'
@@ -16,19 +18,26 @@ const DEFINITION_BYTE_COST = 100
 /**
  * Replies 1 when the change is complete, and the id of its job when it is pending (Q18). Otherwise nothing has changed:
  * 0 means that the schema is not the one that the change was planned with (Q5), and 2 or more names a limit.
+ * From cluster version 10 on, a change that is made stores its reply under the idempotency key, if one is given (R13).
  */
 const changeSchema = internalCommand(32, 'internal|schema', {
-  syntax: 'change:string',
+  syntax: 'change:string [idempotency:string]',
   does: 'write',
   level: SQL_LEVEL,
   summary: 'Changes the schema of tables.',
   execute: (context, args) => {
-    const bytes = args[0] as Buffer
+    const [bytes, key] = args as [Buffer, Buffer?]
+    const idempotency = key && decodeIdempotency(key)
+    const repeated = idempotency && replyToRepeat(context, idempotency)
+    if (repeated) return repeated
     context.meter.charge(bytes.length * DEFINITION_BYTE_COST)
     const outcome = applyChange(context, decodeSchemaChange(bytes))
-    if (outcome === null) return integerReply(1)
-    if (typeof outcome !== 'string') return bulkReply(Buffer.from(jobId(outcome)))
-    return integerReply(outcome === 'again' ? 0 : 2 + SCHEMA_LIMITS.indexOf(outcome))
+    if (typeof outcome === 'string') {
+      return integerReply(outcome === 'again' ? 0 : 2 + SCHEMA_LIMITS.indexOf(outcome))
+    }
+    const reply = outcome === null ? integerReply(1) : bulkReply(Buffer.from(jobId(outcome)))
+    if (idempotency) context.idempotency.remember(context, idempotency, reply, reply)
+    return reply
   },
 })
 

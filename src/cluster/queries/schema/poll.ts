@@ -8,7 +8,7 @@ const DELAY_MS_MAX = 200
 /** Calls `then` once `isOver` holds or the statement's deadline has passed. */
 export function poll(
   { clock }: QueryHost,
-  call: StatementCall,
+  call: Pick<StatementCall, 'options'>,
   isOver: () => boolean,
   then: () => void,
 ): void {

@@ -5,7 +5,8 @@ import { stateCommand } from '../../../engine/kv/kv-command.ts'
 import type { Command } from '../../../protocol/commands.ts'
 import { errorCodeOf } from '../../../protocol/kv-reply.ts'
 import { limits } from '../../../protocol/limits.ts'
-import { isErrorReply } from '../../../protocol/reply.ts'
+import { decodeOnceReply, encodeIdempotency } from '../../../protocol/once.ts'
+import { integerReply, isErrorReply } from '../../../protocol/reply.ts'
 import { SqlFailure } from '../../../sql/errors/failure.ts'
 import { inputsOf } from '../../../sql/expression/inputs.ts'
 import type { Making } from '../../../sql/schema/constraints.ts'
@@ -22,11 +23,12 @@ import type { QualifiedName } from '../../../sql/text/query-syntax.ts'
 import type { StatementSyntax } from '../../../sql/text/syntax.ts'
 import type { Result } from '../../execute.ts'
 import type { QueryHost, RunStatement, StatementCall, StatementOutcome } from '../host.ts'
-import type { StatementError } from '../request.ts'
+import type { StatementError, StatementResult } from '../request.ts'
 import { OriginMoment } from '../writes/origin-moment.ts'
 
 export type Kind = StatementSyntax['kind']
 export type Done = (outcome: StatementOutcome) => void
+export type Failed = Extract<StatementOutcome, { readonly kind: 'error' }>
 
 /** Executes one kind of statement; throws SqlFailure, at once, when it cannot be planned. */
 export type SchemaRunner<K extends Kind> = (
@@ -38,6 +40,7 @@ export type SchemaRunner<K extends Kind> = (
 
 const ZERO = 0x30
 const BULK = 0x24
+const ARRAY = 0x2a
 const LIMIT_NAMES: Readonly<Record<SchemaLimit, string>> = {
   sqlNamespaces: 'namespaces of a cluster',
   sqlTables: 'tables of a cluster',
@@ -64,17 +67,32 @@ export function changeSchema(
   then: (job: string) => void,
 ): void {
   const args = [encodeSchemaChange({ namespaces: [], tables: [], ...change })]
+  const record = call.record?.isStoredBySchemaChange ? call.record : null
+  if (record !== null) args.push(encodeIdempotency(record.idempotency))
   host.execute({ spec: internalCommands.changeSchema, database: 0, args }, call.options, (result) => {
     const error = errorOf(result)
     if (error !== null) return done({ kind: 'error', error })
-    if (result.reply[0] === BULK) return then(result.reply.toString('latin1').split('\r\n')[1] as string)
-    const outcome = (result.reply[1] as number) - ZERO
-    const limit = SCHEMA_LIMITS[outcome - 2]
-    if (limit !== undefined) {
-      done(failed(new SqlFailure('SCHEMA_LIMIT', [LIMIT_NAMES[limit], `${limits[limit]}`, limit])))
-    } else if (outcome === 1) then('')
-    else done({ kind: 'again' })
+    const { reply } = result
+    if (record !== null && reply[0] === ARRAY) {
+      return record.follow(decodeOnceReply(reply).reply, (earlier) =>
+        done(earlier.kind === 'error' ? earlier : { kind: 'result', result: earlier.results[0] as StatementResult }),
+      )
+    }
+    const job = jobOf(reply)
+    if (job !== null) {
+      if (record !== null) record.isChecked = true
+      return then(job)
+    }
+    const limit = SCHEMA_LIMITS[(reply[1] as number) - ZERO - 2]
+    if (limit === undefined) done({ kind: 'again' })
+    else done(failed(new SqlFailure('SCHEMA_LIMIT', [LIMIT_NAMES[limit], `${limits[limit]}`, limit])))
   })
+}
+
+/** The job that the reply to a schema change names; '' if the change is complete; null for any other reply. */
+export function jobOf(reply: Buffer): string | null {
+  if (reply[0] === BULK) return reply.toString('latin1').split('\r\n')[1] as string
+  return reply.equals(integerReply(1)) ? '' : null
 }
 
 /** Puts a command through the log whose reply is 1, or 0 when somebody else was quicker: it is planned again. */
@@ -146,17 +164,17 @@ export function making(
   return { catalogue, inputs: inputsOf(parsed.literals, parameters), moment, hasRows }
 }
 
-export function failed(failure: SqlFailure): StatementOutcome {
+export function failed(failure: SqlFailure): Failed {
   return { kind: 'error', error: { kind: 'sql', failure } }
 }
 
 /** The deadline has passed while rows are validated. `where` tells the user where the outcome will appear. */
-export function stillValidating({ namespace, name }: TableDefinition, where: string): StatementOutcome {
+export function stillValidating({ namespace, name }: Pick<TableDefinition, 'namespace' | 'name'>, where: string): Failed {
   const failure = new SqlFailure('ROWS_NOT_SEEN', [`${namespace}.${name}`, where])
   return { kind: 'error', error: { kind: 'sql', failure, effect: 'unknown' } }
 }
 
-export function unknownOutcome(detail: string): StatementOutcome {
+export function unknownOutcome(detail: string): Failed {
   return { kind: 'error', error: { kind: 'cluster', code: 'UNKNOWN_OUTCOME', detail } }
 }
 
@@ -170,5 +188,7 @@ export function errorOf({ reply, error }: Result): StatementError | null {
   if (error !== null) return { kind: 'cluster', code: error, detail: '' }
   if (!isErrorReply(reply)) return null
   const text = reply.toString('utf8', 1, reply.length - 2)
-  return { kind: 'cluster', code: errorCodeOf(text) ?? 'INTERNAL', detail: text }
+  const refusal = { kind: 'cluster', code: errorCodeOf(text) ?? 'INTERNAL', detail: text } as const
+  // The lost reply may have been a refusal, or have named a job that can still fail.
+  return refusal.code === 'REPLY_NOT_KEPT' ? { ...refusal, effect: 'unknown' } : refusal
 }

@@ -8,9 +8,10 @@ import { isUnfinished, type Job, jobNumber } from '../../../engine/tables/cold/d
 import { SqlFailure } from '../../../sql/errors/failure.ts'
 import type { TableDefinition } from '../../../sql/schema/definition.ts'
 import { isBeingChanged, unvalidatedOf } from '../../../sql/schema/pending-change.ts'
+import type { ExecuteOptions } from '../../execute.ts'
 import type { QueryHost, StatementCall } from '../host.ts'
 import { poll } from './poll.ts'
-import { changeSchema, type Done, failed, replaced, stillValidating, unknownOutcome } from './runner.ts'
+import { changeSchema, type Done, type Failed, failed, replaced, stillValidating, unknownOutcome } from './runner.ts'
 import { addConstraintAtLevel9 } from './settle-level-9.ts'
 
 interface TableChange {
@@ -35,15 +36,27 @@ export function replaceTable(
   if (host.engine.engineLevel < ATOMIC_SCHEMA_LEVEL) {
     return addConstraintAtLevel9(host, call, table, after, done, then)
   }
-  changeSchema(host, call, { tables: [replaced(table, { ...table, pending: after })] }, done, (id) => {
-    const currentJob = (): Job | null => host.engine.tables.cold.job(jobNumber(id))
-    const isOver = (): boolean => currentJob()?.state !== 'running'
-    poll(host, call, isOver, () => {
-      const job = currentJob()
-      if (job === null) return done(unknownOutcome(`job ${id} has ended and is no longer in system.jobs`))
-      if (job.state === 'completed') return then(after.version)
-      done(isUnfinished(job) ? stillValidating(table, `job ${id} in system.jobs`) : failed(failureOf(job)))
-    })
+  changeSchema(host, call, { tables: [replaced(table, { ...table, pending: after })] }, done, (id) =>
+    awaitJob(host, call.options, id, done, () => then(after.version)),
+  )
+}
+
+/** Waits for the job of a pending change, until the deadline at most. `then` runs if it has committed. */
+export function awaitJob(
+  host: QueryHost,
+  options: ExecuteOptions,
+  id: string,
+  fail: (outcome: Failed) => void,
+  then: () => void,
+): void {
+  const currentJob = (): Job | null => host.engine.tables.cold.job(jobNumber(id))
+  const isOver = (): boolean => currentJob()?.state !== 'running'
+  poll(host, { options }, isOver, () => {
+    const job = currentJob()
+    if (job === null) return fail(unknownOutcome(`job ${id} has ended and is no longer in system.jobs`))
+    if (job.state === 'completed') return then()
+    if (!isUnfinished(job)) return fail(failed(failureOf(job)))
+    fail(stillValidating({ namespace: job.namespace, name: job.table }, `job ${id} in system.jobs`))
   })
 }
 
