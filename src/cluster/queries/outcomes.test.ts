@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
 import { describe, type TestContext, test } from 'node:test'
 import { commandRow } from '../../engine/commands/command-table.ts'
+import { ENGINE_LEVEL } from '../../engine/level.ts'
 import { errorCodeReply } from '../../protocol/reply.ts'
 import { TestAccount } from '../../testing/queries/accounts.ts'
 import { type RowList, SqlNode } from '../../testing/queries/sql-node.ts'
@@ -16,8 +17,8 @@ const BEFORE = [
   [2, 5, 'b'],
 ]
 
-async function withRows(): Promise<SqlNode> {
-  const node = new SqlNode()
+async function withRows(engineLevel = ENGINE_LEVEL): Promise<SqlNode> {
+  const node = new SqlNode({ engineLevel })
   await node.rows(
     `CREATE TABLE t (id INT PRIMARY KEY, n INT, s TEXT); INSERT INTO t VALUES (1, 1, 'a'), (2, 5, 'b')`,
   )
@@ -71,6 +72,7 @@ describe('R16: an error in a result undoes the statement or transaction', () => 
   const big = "REPEAT('x', 12000000 + n)"
   const cases = {
     [`${DEBIT} RETURNING 10 / n`]: 'DIVISION_BY_ZERO 1',
+    [`${DEBIT} RETURNING QUOTE_IDENT(s), 1 / n`]: 'DIVISION_BY_ZERO 1',
     'INSERT INTO t VALUES (3, 1), (4, 0) RETURNING 10 / n': 'DIVISION_BY_ZERO 1',
     'DELETE FROM t RETURNING 10 / (n - 5)': 'DIVISION_BY_ZERO 1',
     'INSERT INTO t VALUES (1, 0) ON CONFLICT (id) DO UPDATE SET n = 0 RETURNING 1 / n': 'DIVISION_BY_ZERO 1',
@@ -100,10 +102,10 @@ describe('R16: an error in a result undoes the statement or transaction', () => 
     assert.deepEqual(await node.rows('SELECT COUNT(*) FROM t'), [[2]])
   })
 
-  test('a function that only the gateway may run fails after the commit, and the error says so', async () => {
-    const node = await withRows()
+  test('at cluster version 9 it fails after the commit, and the error says so', async () => {
+    const node = await withRows(9)
     assert.equal(
-      summary(await node.answer(`${DEBIT} RETURNING QUOTE_IDENT(s), 1 / n`)),
+      summary(await node.answer(`${DEBIT} RETURNING 1 / n`)),
       'ANSWER_FAILED 1 applied',
     )
     assert.deepEqual(await node.rows('SELECT n FROM t WHERE id = 1'), [[0]])
@@ -235,6 +237,14 @@ describe('R13: a repeat gets the first answer and changes nothing', () => {
       })
     }
   }
+
+  test('also of a schema statement that ran at cluster version 9', async () => {
+    const node = await withRows(9)
+    const repeat = async () => summary(await ask(node, 'ALTER TABLE t ADD COLUMN x INT'))
+    assert.equal(await repeat(), 'ok applied')
+    node.executor.engine.raiseLevel(ENGINE_LEVEL)
+    assert.equal(await repeat(), 'ok applied')
+  })
 
   test('also if both copies of a schema statement run at once', async (t) => {
     const node = await withRows()

@@ -1,8 +1,10 @@
 /** Functions give what PostgreSQL gives. */
 
 import assert from 'node:assert/strict'
+import { createHash } from 'node:crypto'
 import { test } from 'node:test'
 import { checkExpressions, shown } from '../../testing/sql/expressions.ts'
+import { keywords } from '../text/words.ts'
 
 /** What the runtime's own search takes many seconds for. */
 const LONG_TEXT = "REPEAT('a', 200000)"
@@ -311,4 +313,9 @@ test('a path of JSON is read in a time that grows with its length', () => {
   `)
   const blanks = `CAST('{}' AS JSON) #> ('{' || REPEAT(' ', 200000) || '"}')`
   assert.throws(() => shown(blanks), { code: 'INVALID_TEXT' })
+})
+
+test('Q2: QUOTE_IDENT quotes the keywords that it quoted when logs were written', () => {
+  const digest = createHash('md5').update([...keywords].sort().join()).digest('hex')
+  assert.equal(digest, '4c5f84b7d750ac5e17b009fad0282693')
 })

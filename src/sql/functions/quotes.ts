@@ -1,6 +1,6 @@
 /** Texts as they stand in SQL: QUOTE_LITERAL and its like. */
 
-import { isColumnWord, isFunctionWord } from '../text/words.ts'
+import { keywords } from '../text/words.ts'
 import { define, general, type SqlFunction, strict } from './function.ts'
 
 /** Not replaceAll(), whose result takes 64 bytes for each match until it is read. */
@@ -13,9 +13,9 @@ function quoteLiteral(text: string): string {
   return text.includes('\\') ? `E${doubled(quoted, '\\')}` : quoted
 }
 
-/** Words that have a meaning anywhere are quoted, too. */
+/** Keywords are quoted too. Replicas run this (Q2), so the keywords that it quotes must never change. */
 function quoteName(name: string): string {
-  const isPlain = /^[a-z_][a-z0-9_]*$/.test(name) && isColumnWord(name) && isFunctionWord(name)
+  const isPlain = /^[a-z_][a-z0-9_]*$/.test(name) && !keywords.has(name)
   return isPlain ? name : `"${doubled(name, '"')}"`
 }
 
@@ -27,6 +27,5 @@ export const quoteFunctions: readonly SqlFunction[] = [
     'shown -> text',
     general(([text]) => (typeof text === 'string' ? quoteLiteral(text) : 'NULL')),
   ),
-  // Later versions may know more words.
-  define(137, 'quote_ident', 'text -> text', strict(quoteName), { isFrozen: false }),
+  define(137, 'quote_ident', 'text -> text', strict(quoteName)),
 ]

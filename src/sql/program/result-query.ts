@@ -4,7 +4,7 @@
  * The encoding is permanent.
  */
 
-import { must } from '../../lib/assert.ts'
+import { assert, must } from '../../lib/assert.ts'
 import { ByteReader } from '../../lib/byte-reader.ts'
 import { ByteWriter } from '../../lib/byte-writer.ts'
 import { readExpression, writeExpression } from '../expression/codec.ts'
@@ -43,11 +43,10 @@ export function projection(items: readonly Expression[]): PipelinePlan {
 
 /**
  * Encodes a query with those values of `frame` that it uses. The WHERE clause is left out, because the statement has
- * applied it. Returns null if replicas may not run one of the functions (Q2). Throws SqlFailure.
+ * applied it. Throws SqlFailure.
  */
-export function encodeResultQuery(plan: PipelinePlan, width: number, frame: Frame): Buffer | null {
+export function encodeResultQuery(plan: PipelinePlan, width: number, frame: Frame): Buffer {
   const { bytes, taken } = encoded.get(plan) ?? encodePlan(plan, width)
-  if (bytes === null) return null
   const writer = new ByteWriter()
   writer.raw(bytes)
   writeValues(writer, valuesOf(taken, frame))
@@ -55,7 +54,7 @@ export function encodeResultQuery(plan: PipelinePlan, width: number, frame: Fram
 }
 
 interface EncodedPlan {
-  readonly bytes: Buffer | null
+  readonly bytes: Buffer
   readonly taken: readonly Expression[]
 }
 
@@ -66,7 +65,7 @@ function encodePlan(plan: PipelinePlan, width: number): EncodedPlan {
   const encoder = new QueryEncoder()
   encoder.writer.u32(width)
   encoder.plan(plan)
-  const made = { bytes: encoder.isFrozen ? Buffer.from(encoder.writer.finish()) : null, taken: encoder.taken }
+  const made = { bytes: Buffer.from(encoder.writer.finish()), taken: encoder.taken }
   encoded.set(plan, made)
   return made
 }
@@ -76,7 +75,6 @@ class QueryEncoder {
   /** What the gateway evaluates: inputs, and functions such as VERSION() that only it can answer. */
   readonly taken: Expression[] = []
   readonly #inputs = new Map<number, Expression>()
-  isFrozen = true
 
   plan({ grouping, items, distinct, order, isSortedLast, limit, offset }: PipelinePlan): void {
     const { writer } = this
@@ -111,7 +109,7 @@ class QueryEncoder {
 
   readonly #expression = (expression: Expression): void => {
     const shipped = replace(expression, this.#take)
-    this.isFrozen &&= isFrozen(shipped)
+    assert(isFrozen(shipped), 'Q2: a function with arguments is frozen')
     writeExpression(this.writer, shipped)
   }
 

@@ -1,4 +1,4 @@
-/** Which words of SQL may be names, as in PostgreSQL. */
+/** Which words of SQL may be names, as in PostgreSQL. QUOTE_IDENT depends on `keywords`, which must not change (Q2). */
 
 function wordsOf(text: string): ReadonlySet<string> {
   return new Set(text.split(' '))
@@ -30,6 +30,9 @@ const notBareAliases = wordsOf(
     'isnull limit minute month notnull offset on order over overlaps precision respect returning second to union ' +
     'varying where window with within without year',
 )
+
+/** The words that some kind of name cannot be without quotes. */
+export const keywords: ReadonlySet<string> = new Set([...reserved, ...functionWords, ...typeWords])
 
 export function isColumnWord(word: string): boolean {
   return !reserved.has(word) && !functionWords.has(word)

@@ -49,6 +49,7 @@ export interface FakeExecutorOptions {
   /** Keeps replies back until release(). */
   readonly isHolding?: boolean
   readonly watchHistoryBytes?: number
+  readonly engineLevel?: number
 }
 
 export class FakeExecutor implements Executor {
@@ -88,7 +89,7 @@ export class FakeExecutor implements Executor {
   constructor(options: FakeExecutorOptions = {}) {
     this.isHolding = options.isHolding ?? false
     this.engine = new KvEngine(this.store)
-    this.engine.raiseLevel(ENGINE_LEVEL)
+    this.engine.raiseLevel(options.engineLevel ?? ENGINE_LEVEL)
     this.engine.openSession(1, 1, 'boot')
     this.effects = new EffectsHub(this.engine)
     const clock = {

@@ -11,7 +11,7 @@ import type {
 import { must } from '../../lib/assert.ts'
 import type { TableDefinition } from '../../sql/schema/definition.ts'
 import type { Value } from '../../sql/types/value.ts'
-import { FakeExecutor } from '../doors/fake-executor.ts'
+import { FakeExecutor, type FakeExecutorOptions } from '../doors/fake-executor.ts'
 import { TestAccount } from './accounts.ts'
 
 export class RowList {
@@ -29,7 +29,11 @@ export class RowList {
 }
 
 export class SqlNode {
-  readonly executor = new FakeExecutor()
+  readonly executor: FakeExecutor
+
+  constructor(options: FakeExecutorOptions = {}) {
+    this.executor = new FakeExecutor(options)
+  }
 
   /** Of root, unless they say otherwise. */
   options(options: Partial<ExecuteOptions> = {}): ExecuteOptions {

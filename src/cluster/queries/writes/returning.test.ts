@@ -3,8 +3,8 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { SqlNode } from '../../../testing/queries/sql-node.ts'
 
-test('RETURNING that the gateway computes leaves other work its turns', async () => {
-  const node = new SqlNode()
+test('RETURNING that the gateway computes at cluster version 9 lets other work run', async () => {
+  const node = new SqlNode({ engineLevel: 9 })
   await node.rows('CREATE TABLE t (id INT PRIMARY KEY)')
   const values = Array.from({ length: 2000 }, (_none, id) => `(${id})`).join()
   await node.rows(`INSERT INTO t VALUES ${values}`)
@@ -16,7 +16,7 @@ test('RETURNING that the gateway computes leaves other work its turns', async ()
   }
   setImmediate(count)
   const { results } = await node.answer(
-    "DELETE FROM t RETURNING QUOTE_IDENT(id::TEXT), LENGTH(MD5(REPEAT('x', 10000 + id)))",
+    "DELETE FROM t RETURNING LENGTH(MD5(REPEAT('x', 10000 + id)))",
   )
   isDone = true
   const [result] = results

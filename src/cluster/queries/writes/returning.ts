@@ -1,6 +1,6 @@
 /**
  * Evaluates RETURNING on the gateway, in time slices, after the write has been committed. This is needed only below
- * cluster version 10, and for functions that replicas may not run (Q2).
+ * cluster version 10.
  */
 
 import type { ReturnedRow } from '../../../engine/programs/returned-rows.ts'

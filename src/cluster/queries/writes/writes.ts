@@ -169,12 +169,7 @@ export class Writes {
   ): ResultsSection | undefined {
     if (messages === null && steps[0]?.output === null) return undefined
     if (this.#tools.host.engine.engineLevel < RESULTS_LEVEL) return undefined
-    const queries: (Buffer | null)[] = []
-    for (const { output } of steps) {
-      const query = output && encodeResultQuery(output.plan, output.columns.length, output.frame)
-      if (output !== null && query === null) return undefined
-      queries.push(query)
-    }
+    const queries = steps.map(({ output }) => output && encodeResultQuery(output.plan, output.columns.length, output.frame))
     const isStored = call.record !== null && isKept
     return {
       queries,
