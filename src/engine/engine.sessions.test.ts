@@ -97,6 +97,19 @@ describe('R13: kept replies', () => {
     assert.equal(run(10, 5, 'set', 'b', '3', 'GET'), '$1\r\n2\r\n')
   })
 
+  test('R13: from cluster version 10 on, a dropped error is not reported as applied', () => {
+    for (const level of [9, 10]) {
+      const { engine, run } = open()
+      engine.raiseLevel(level)
+      const fail = () => run(10, 1, 'eval', "return redis.error_reply(string.rep('x', 5000))", '0')
+      assert.match(fail(), /^-.*x{5000}/)
+      const repeat = fail()
+      assert.match(repeat, level === 9 ? /^-ERR the command was applied once/ : /^-UNKNOWN .*with an error/)
+      engine.load(engine.save())
+      assert.equal(fail(), repeat)
+    }
+  })
+
   test('R13: all together are bounded per session; the floor frees them', () => {
     const { engine, run } = open()
     const value = 'x'.repeat(4000)

@@ -197,7 +197,7 @@ export class KvEngine implements Engine {
     this.#context.scripts.seeds.beginWrite(sessionId, sequence, this.#stampMs)
     this.#session = session
     const reply = this.#run(commandRow(command.code), command, this.#stampMs, true, isOwn)
-    session.record(sequence, reply, this.#context.isTaking)
+    session.record(sequence, reply, this.#context.isTaking, this.engineLevel)
     const { effects, scripts } = this.#context
     scripts.tell()
     if (this.#onEffects !== null && !effects.isEmpty) {

@@ -11,17 +11,24 @@ import {
   EMPTY_ARRAY_REPLY,
   errorCodeReply,
   integerReply,
+  isErrorReply,
   isSmallIntegerReply,
   NULL_ARRAY_REPLY,
   NULL_REPLY,
   OK_REPLY,
 } from '../../protocol/reply.ts'
+import { FIRST_LEVEL, RESULTS_LEVEL } from '../level.ts'
 import { CommandAborted } from '../state/abort.ts'
 import { type KeptRows, keysOf } from './kept-rows.ts'
 import { UNMADE_REPLY } from './needed-replies.ts'
 
 /** Stands in the window for a reply that was too large, or one too many, to be kept. */
 const NOT_KEPT_REPLY = errorCodeReply('REPLY_NOT_KEPT')
+/**
+ * Stands for a dropped error, which NOT_KEPT would report as a success. A script may have written before its error.
+ * It is recognized by identity, because a script can return the same bytes.
+ */
+const LOST_ERROR_REPLY = errorCodeReply('UNKNOWN_OUTCOME', 'it ended with an error that was not kept for the retry')
 
 const NO_ROOM = errorCodeReply('OVERLOADED', 'too many large replies are waiting for delivery; retry shortly')
 
@@ -36,6 +43,7 @@ const CONSTANTS = [
   integerReply(1),
 ] as const
 const SAVED_EMPTY = 0
+const SAVED_LOST_ERROR = 253
 /** Of a reply in rows its size follows. */
 const SAVED_ROWS = 254
 const SAVED_BYTES = 255
@@ -106,7 +114,7 @@ export class NodeSession {
   }
 
   /** Remembers that `sequence`, which was fresh, is executed. `isPrecious`: its reply is kept whatever its size. */
-  record(sequence: number, reply: Buffer, isPrecious = false): void {
+  record(sequence: number, reply: Buffer, isPrecious = false, engineLevel = FIRST_LEVEL): void {
     const cost = reply === UNMADE_REPLY ? Number.POSITIVE_INFINITY : costOf(reply)
     const keep = cost <= limits.keptReplyBytes && this.#keptBytes + cost <= limits.keptRepliesBytes
     if (keep) this.#keptBytes += cost
@@ -114,7 +122,8 @@ export class NodeSession {
       this.#rows.put(this.id, sequence, reply)
       this.#countRows(sequence, reply.length)
     }
-    this.#replies[sequence % limits.sessionWindow] = keep ? reply : NOT_KEPT_REPLY
+    const isLostError = !keep && !isPrecious && engineLevel >= RESULTS_LEVEL && isErrorReply(reply)
+    this.#replies[sequence % limits.sessionWindow] = keep ? reply : isLostError ? LOST_ERROR_REPLY : NOT_KEPT_REPLY
     if (sequence >= this.#end) this.#end = sequence + 1
   }
 
@@ -187,7 +196,7 @@ export class NodeSession {
 
 /** Bytes a kept reply counts for; constants are shared and count for nothing. */
 function costOf(reply: Buffer): number {
-  return constantOf(reply) >= 0 || isSmallIntegerReply(reply) ? 0 : reply.length
+  return reply === LOST_ERROR_REPLY || constantOf(reply) >= 0 || isSmallIntegerReply(reply) ? 0 : reply.length
 }
 
 function constantOf(reply: Buffer): number {
@@ -207,6 +216,8 @@ function saveReply(writer: ByteWriter, reply: Buffer | null): void {
   const constant = reply === null ? -1 : constantOf(reply)
   if (reply === null) {
     writer.u8(SAVED_EMPTY)
+  } else if (reply === LOST_ERROR_REPLY) {
+    writer.u8(SAVED_LOST_ERROR)
   } else if (constant >= 0) {
     writer.u8(constant + 1)
   } else {
@@ -219,6 +230,7 @@ function saveReply(writer: ByteWriter, reply: Buffer | null): void {
 function loadReply(reader: ByteReader): Buffer | number | null {
   const tag = reader.u8()
   if (tag === SAVED_EMPTY) return null
+  if (tag === SAVED_LOST_ERROR) return LOST_ERROR_REPLY
   if (tag === SAVED_ROWS) return reader.u32()
   return tag === SAVED_BYTES ? Buffer.from(reader.bytes()) : (CONSTANTS[tag - 1] as Buffer)
 }
