@@ -178,9 +178,12 @@ describe('keys', () => {
     const applied = async (): Promise<string | undefined> =>
       /applied_index:(\d+)/.exec(await client.command(['INFO', 'everything']))?.[1]
     await client.command(['SET', 'big', 2n ** 62n])
-    const index = await applied()
-    assert.equal(await client.command(['GET', 'big']), `${2n ** 62n}`)
-    assert.deepEqual([index === undefined, await applied()], [false, index])
+    // The leader writes entries of its own, for example to remove the expired keys of other tests.
+    await until('a read that adds no entry', async () => {
+      const index = await applied()
+      assert.equal(await client.command(['GET', 'big']), `${2n ** 62n}`)
+      return index !== undefined && index === (await applied())
+    })
     assert.equal(await client.command(['INCR', 'big']), 2n ** 62n + 1n)
   })
 
