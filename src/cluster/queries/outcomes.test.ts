@@ -35,18 +35,25 @@ function ask(
   return node.answer(text, [], options, { idempotency })
 }
 
-/** Runs the leader's validation of pending schema changes until the test ends. */
+/** Runs the leader's validation of pending schema changes, now and after each command. */
 function validateRows(t: TestContext, node: SqlNode): void {
-  const { engine, store } = node.executor
+  const { executor } = node
+  const { engine, store } = executor
+  const execute = executor.execute.bind(executor)
   const duty = new TableDuty({
     engine,
     store: { fetchRange: (from, to, limit, done) => done(null, store.range(from, to, limit)) },
     stampMs: Date.now,
     submit: ({ code, args }, done) =>
-      node.executor.execute({ spec: commandRow(code), database: 0, args }, node.options(), done),
+      execute({ spec: commandRow(code), database: 0, args }, node.options(), done),
   })
-  const timer = setInterval(() => duty.tick(performance.now()), 5)
-  t.after(() => clearInterval(timer))
+  duty.tick(0)
+  t.mock.method(executor, 'execute', (...[command, options, done]: Parameters<typeof execute>) =>
+    execute(command, options, (result) => {
+      duty.tick(0)
+      setImmediate(done, result)
+    }),
+  )
 }
 
 /** The error's code, the failed statement from 1, and the effect. */
@@ -104,10 +111,7 @@ describe('R16: an error in a result undoes the statement or transaction', () => 
 
   test('at cluster version 9 it fails after the commit, and the error says so', async () => {
     const node = await withRows(9)
-    assert.equal(
-      summary(await node.answer(`${DEBIT} RETURNING 1 / n`)),
-      'ANSWER_FAILED 1 applied',
-    )
+    assert.equal(summary(await node.answer(`${DEBIT} RETURNING 1 / n`)), 'ANSWER_FAILED 1 applied')
     assert.deepEqual(await node.rows('SELECT n FROM t WHERE id = 1'), [[0]])
   })
 })

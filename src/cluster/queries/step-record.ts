@@ -99,12 +99,16 @@ export class StepRecord {
       this.#resolve(stored, done)
     }
     const withMarks = (): void =>
-      marks.begin((stored) => (stored === null && needsNoMarks() ? withoutMarks(null) : this.#resolve(stored, done)))
+      marks.begin((stored) =>
+        stored === null && needsNoMarks() ? withoutMarks(null) : this.#resolve(stored, done),
+      )
     if (!needsNoMarks()) return withMarks()
     this.#recall(this.idempotency, (stored) => {
       if (stored !== null) return withoutMarks(stored)
       // An attempt may have begun before the cluster reached version 10.
-      this.#recall(marks.keyOf('begun'), (begun) => (Buffer.isBuffer(begun) ? withMarks() : withoutMarks(begun)))
+      this.#recall(marks.keyOf('begun'), (begun) =>
+        Buffer.isBuffer(begun) ? withMarks() : withoutMarks(begun),
+      )
     })
   }
 
@@ -114,7 +118,9 @@ export class StepRecord {
     if (job === null) return done(this.replay(reply))
     this.isReplay = true
     const succeed = (): void =>
-      this.#recall(this.#messageKey, (message) => done(this.replay(Buffer.isBuffer(message) ? message : reply)))
+      this.#recall(this.#messageKey, (message) =>
+        done(this.replay(Buffer.isBuffer(message) ? message : reply)),
+      )
     if (job === '') succeed()
     else awaitJob(this.#host, this.#options, job, done, succeed)
   }

@@ -28,7 +28,10 @@ const NOT_KEPT_REPLY = errorCodeReply('REPLY_NOT_KEPT')
  * Stands for a dropped error, which NOT_KEPT would report as a success. A script may have written before its error.
  * It is recognized by identity, because a script can return the same bytes.
  */
-const LOST_ERROR_REPLY = errorCodeReply('UNKNOWN_OUTCOME', 'it ended with an error that was not kept for the retry')
+const LOST_ERROR_REPLY = errorCodeReply(
+  'UNKNOWN_OUTCOME',
+  'it ended with an error that was not kept for the retry',
+)
 
 const NO_ROOM = errorCodeReply('OVERLOADED', 'too many large replies are waiting for delivery; retry shortly')
 
@@ -123,7 +126,11 @@ export class NodeSession {
       this.#countRows(sequence, reply.length)
     }
     const isLostError = !keep && !isPrecious && engineLevel >= RESULTS_LEVEL && isErrorReply(reply)
-    this.#replies[sequence % limits.sessionWindow] = keep ? reply : isLostError ? LOST_ERROR_REPLY : NOT_KEPT_REPLY
+    this.#replies[sequence % limits.sessionWindow] = keep
+      ? reply
+      : isLostError
+        ? LOST_ERROR_REPLY
+        : NOT_KEPT_REPLY
     if (sequence >= this.#end) this.#end = sequence + 1
   }
 

@@ -316,6 +316,8 @@ test('a path of JSON is read in a time that grows with its length', () => {
 })
 
 test('Q2: QUOTE_IDENT quotes the keywords that it quoted when logs were written', () => {
-  const digest = createHash('md5').update([...keywords].sort().join()).digest('hex')
+  const digest = createHash('md5')
+    .update([...keywords].sort().join())
+    .digest('hex')
   assert.equal(digest, '4c5f84b7d750ac5e17b009fad0282693')
 })

@@ -75,7 +75,11 @@ export function changeSchema(
     const { reply } = result
     if (record !== null && reply[0] === ARRAY) {
       return record.follow(decodeOnceReply(reply).reply, (earlier) =>
-        done(earlier.kind === 'error' ? earlier : { kind: 'result', result: earlier.results[0] as StatementResult }),
+        done(
+          earlier.kind === 'error'
+            ? earlier
+            : { kind: 'result', result: earlier.results[0] as StatementResult },
+        ),
       )
     }
     const job = jobOf(reply)
@@ -169,7 +173,10 @@ export function failed(failure: SqlFailure): Failed {
 }
 
 /** The deadline has passed while rows are validated. `where` tells the user where the outcome will appear. */
-export function stillValidating({ namespace, name }: Pick<TableDefinition, 'namespace' | 'name'>, where: string): Failed {
+export function stillValidating(
+  { namespace, name }: Pick<TableDefinition, 'namespace' | 'name'>,
+  where: string,
+): Failed {
   const failure = new SqlFailure('ROWS_NOT_SEEN', [`${namespace}.${name}`, where])
   return { kind: 'error', error: { kind: 'sql', failure, effect: 'unknown' } }
 }

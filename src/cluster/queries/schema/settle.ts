@@ -11,7 +11,15 @@ import { isBeingChanged, unvalidatedOf } from '../../../sql/schema/pending-chang
 import type { ExecuteOptions } from '../../execute.ts'
 import type { QueryHost, StatementCall } from '../host.ts'
 import { poll } from './poll.ts'
-import { changeSchema, type Done, type Failed, failed, replaced, stillValidating, unknownOutcome } from './runner.ts'
+import {
+  changeSchema,
+  type Done,
+  type Failed,
+  failed,
+  replaced,
+  stillValidating,
+  unknownOutcome,
+} from './runner.ts'
 import { addConstraintAtLevel9 } from './settle-level-9.ts'
 
 interface TableChange {

@@ -15,9 +15,7 @@ test('RETURNING that the gateway computes at cluster version 9 lets other work r
     if (!isDone) setImmediate(count)
   }
   setImmediate(count)
-  const { results } = await node.answer(
-    "DELETE FROM t RETURNING LENGTH(MD5(REPEAT('x', 10000 + id)))",
-  )
+  const { results } = await node.answer("DELETE FROM t RETURNING LENGTH(MD5(REPEAT('x', 10000 + id)))")
   isDone = true
   const [result] = results
   assert.ok(result?.kind === 'changed' && result.returned?.count === 2000)

@@ -169,7 +169,9 @@ export class Writes {
   ): ResultsSection | undefined {
     if (messages === null && steps[0]?.output === null) return undefined
     if (this.#tools.host.engine.engineLevel < RESULTS_LEVEL) return undefined
-    const queries = steps.map(({ output }) => output && encodeResultQuery(output.plan, output.columns.length, output.frame))
+    const queries = steps.map(
+      ({ output }) => output && encodeResultQuery(output.plan, output.columns.length, output.frame),
+    )
     const isStored = call.record !== null && isKept
     return {
       queries,
