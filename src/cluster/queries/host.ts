@@ -61,13 +61,16 @@ export interface StatementCall {
   readonly rows: SqlRequest['rows']
 }
 
-/** What a write needs of its StepRecord. */
+/** What a write or a schema change needs of its StepRecord. */
 export interface WriteRecord {
   readonly idempotency: KvIdempotency
   /** To be set once the write has looked its key up at apply. */
   isChecked: boolean
   /** The outcome of the earlier request that stored `reply`. */
   replay(reply: Buffer): StepOutcome
+  readonly isStoredBySchemaChange: boolean
+  /** Like replay(), but waits for a pending schema change. */
+  follow(reply: Buffer, done: (outcome: StepOutcome) => void): void
 }
 
 /** again: the schema has changed since it was planned; it did nothing. */

@@ -112,7 +112,6 @@ export class StepRecord {
     })
   }
 
-  /** Like replay(), but waits for the outcome of a schema change that the earlier request has only begun. */
   follow(reply: Buffer, done: (outcome: StepOutcome) => void): void {
     const job = this.isStoredBySchemaChange ? jobOf(reply) : null
     if (job === null) return done(this.replay(reply))
