@@ -47,6 +47,7 @@ export function projection(items: readonly Expression[]): PipelinePlan {
  */
 export function encodeResultQuery(plan: PipelinePlan, width: number, frame: Frame): Buffer {
   const { bytes, taken } = encoded.get(plan) ?? encodePlan(plan, width)
+  if (taken.length === 0) return bytes
   const writer = new ByteWriter()
   writer.raw(bytes)
   writeValues(writer, valuesOf(taken, frame))
@@ -54,6 +55,7 @@ export function encodeResultQuery(plan: PipelinePlan, width: number, frame: Fram
 }
 
 interface EncodedPlan {
+  /** The whole query if it takes no values; otherwise they must be appended. */
   readonly bytes: Buffer
   readonly taken: readonly Expression[]
 }
@@ -65,6 +67,7 @@ function encodePlan(plan: PipelinePlan, width: number): EncodedPlan {
   const encoder = new QueryEncoder()
   encoder.writer.u32(width)
   encoder.plan(plan)
+  if (encoder.taken.length === 0) writeValues(encoder.writer, [])
   const made = { bytes: Buffer.from(encoder.writer.finish()), taken: encoder.taken }
   encoded.set(plan, made)
   return made

@@ -1,6 +1,7 @@
 /** What RETURNING computes of many rows. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { decodeHead } from '../../../sql/program/codec.ts'
 import { SqlNode } from '../../../testing/queries/sql-node.ts'
 
 test('RETURNING that the gateway computes at cluster version 9 lets other work run', async () => {
@@ -35,4 +36,15 @@ test('what a node writes to the log does not depend on other nodes of the proces
   }
   assert.ok((logged[0]?.length ?? 0) > 4)
   assert.deepEqual(logged[0], logged[1])
+})
+
+test('a point statement sends its RETURNING to the replicas only if that can fail', async () => {
+  const node = new SqlNode()
+  await node.rows("CREATE TABLE t (id INT PRIMARY KEY, n INT, s TEXT); INSERT INTO t VALUES (1, 1, 'a')")
+  node.executor.isRecording = true
+  for (const [list, isSent] of Object.entries({ 'id, n': false, s: true, '1 / n': true })) {
+    const { error } = await node.answer(`UPDATE t SET n = n + 1 WHERE id = 1 RETURNING ${list}`)
+    const head = decodeHead(node.executor.seen.at(-1)?.command.args[0] as Buffer)
+    assert.deepEqual([error, head.results !== undefined], [null, isSent], list)
+  }
 })

@@ -1,6 +1,6 @@
 /**
  * Evaluates RETURNING on the gateway, in time slices, after the write has been committed. This is needed only below
- * cluster version 10.
+ * cluster version 10, and it is the cheaper way for a result that cannot fail.
  */
 
 import type { ReturnedRow } from '../../../engine/programs/returned-rows.ts'

@@ -8,6 +8,7 @@ import type { ResultsSection } from '../../../sql/program/codec.ts'
 import { failureOfRow, type WritePlan } from '../../../sql/program/plan.ts'
 import { encodeResultQuery } from '../../../sql/program/result-query.ts'
 import { NO_MEMO } from '../../../sql/program/results-reply.ts'
+import { LONG_KINDS } from '../../../sql/types/sql-type.ts'
 import { errorOf } from '../effect.ts'
 import type { QueryHost, RunStatement, RunTransaction, StatementCall, TransactionOutcome } from '../host.ts'
 import { encodeMemo, type MemoEntry } from '../memo.ts'
@@ -20,7 +21,7 @@ import { type MakeResult, makeResults } from './answers.ts'
 import { deliverResult } from './computed-result.ts'
 import { explainRunner } from './explain.ts'
 import { OriginMoment } from './origin-moment.ts'
-import type { Part, Step, Tools } from './part.ts'
+import { isFinder, type Output, type Part, type Step, type Tools } from './part.ts'
 import { ProgramRequest } from './program-request.ts'
 import { selectPart } from './select-part.ts'
 import type { AppliedPrograms } from './send.ts'
@@ -41,6 +42,8 @@ interface Execution {
 export class Writes {
   readonly #tools: Tools
   readonly #plans: PlanCache<WritePlan>
+  /** The memos of single statements, by the result columns of their cached plans. */
+  readonly #memos = new WeakMap<Output['columns'], Buffer>()
   #bootId = ''
   /** Tells the transactions of this node apart for those who read logs. */
   #transactions = 0
@@ -167,16 +170,17 @@ export class Writes {
     steps: readonly Step[],
     { call, isKept, messages }: Execution,
   ): ResultsSection | undefined {
-    if (messages === null && steps[0]?.output === null) return undefined
+    const first = steps[0] as Step
+    if (messages === null && (first.output === null || (call.record === null && cannotFail(first)))) return undefined
     if (this.#tools.host.engine.engineLevel < RESULTS_LEVEL) return undefined
     const queries = steps.map(
       ({ output }) => output && encodeResultQuery(output.plan, output.columns.length, output.frame),
     )
-    const isStored = call.record !== null && isKept
-    return {
-      queries,
-      memo: isStored ? memoFor(messages === null ? parts : [messages[0], ...parts, messages[1]]) : NO_MEMO,
-    }
+    if (call.record === null || !isKept) return { queries, memo: NO_MEMO }
+    if (messages !== null) return { queries, memo: memoFor([messages[0], ...parts, messages[1]]) }
+    const { columns } = first.output as Output
+    if (!this.#memos.has(columns)) this.#memos.set(columns, Buffer.from(memoFor(parts)))
+    return { queries, memo: this.#memos.get(columns) as Buffer }
   }
 
   #makers(
@@ -198,6 +202,12 @@ export class Writes {
       return (take) => deliverResult(this.#tools.reads, call, result, take)
     })
   }
+}
+
+/** A result of one row of fixed-size columns, such as RETURNING id, gives the replicas nothing to check. */
+function cannotFail({ inputs, output }: Step): boolean {
+  if (isFinder(inputs) || inputs.rows.length + inputs.keys.length !== 1) return false
+  return (output as Output).plan.items.every(({ kind, type }) => kind === 'column' && !LONG_KINDS.has(type.kind))
 }
 
 /** Empty when it is too large to be stored. */
