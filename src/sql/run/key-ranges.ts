@@ -39,13 +39,16 @@ export function keyRanges(table: TableDefinition, access: Access, frame: Frame):
   const types = columns.map((column) => columnOf(table, column).type)
   const coder = access.index === null ? keyCoder(types) : indexCoder(types)
   const starts = combinations(access.points.map((points) => valuesOf(points, frame)))
-  const bounds = [access.low, access.high].flatMap((bound) =>
-    bound === null ? [] : constantOf(bound.value, frame),
-  )
-  const ranges = starts.flatMap((values) => {
+  // Every point statement comes this way, and flatMap() is several times slower than a loop.
+  const bounds: Value[] = []
+  for (const bound of [access.low, access.high])
+    if (bound !== null) bounds.push(constantOf(bound.value, frame))
+  const ranges: KeyRange[] = []
+  for (const values of starts) {
     chargeKey(frame, [...values, ...bounds])
-    return rangeBehind(values, access, coder, frame)
-  })
+    ranges.push(...rangeBehind(values, access, coder, frame))
+  }
+  if (ranges.length === 1) return ranges
   return ranges
     .sort((a, b) => (a.from < b.from ? -1 : a.from > b.from ? 1 : 0))
     .filter(({ from }, at) => at === 0 || from !== ranges[at - 1]?.from)
@@ -75,7 +78,11 @@ function constantOf(expression: Expression, { values }: Frame): Value {
 
 function combinations(points: readonly (readonly Value[])[]): readonly (readonly Value[])[] {
   let all: (readonly Value[])[] = [[]]
-  for (const values of points) all = all.flatMap((start) => values.map((value) => [...start, value]))
+  for (const values of points) {
+    const longer: Value[][] = []
+    for (const start of all) for (const value of values) longer.push([...start, value])
+    all = longer
+  }
   return all
 }
 

@@ -171,7 +171,8 @@ export class Writes {
     { call, isKept, messages }: Execution,
   ): ResultsSection | undefined {
     const first = steps[0] as Step
-    if (messages === null && (first.output === null || (call.record === null && cannotFail(first)))) return undefined
+    if (messages === null && (first.output === null || (call.record === null && cannotFail(first))))
+      return undefined
     if (this.#tools.host.engine.engineLevel < RESULTS_LEVEL) return undefined
     const queries = steps.map(
       ({ output }) => output && encodeResultQuery(output.plan, output.columns.length, output.frame),
@@ -207,7 +208,9 @@ export class Writes {
 /** A result of one row of fixed-size columns, such as RETURNING id, gives the replicas nothing to check. */
 function cannotFail({ inputs, output }: Step): boolean {
   if (isFinder(inputs) || inputs.rows.length + inputs.keys.length !== 1) return false
-  return (output as Output).plan.items.every(({ kind, type }) => kind === 'column' && !LONG_KINDS.has(type.kind))
+  return (output as Output).plan.items.every(
+    ({ kind, type }) => kind === 'column' && !LONG_KINDS.has(type.kind),
+  )
 }
 
 /** Empty when it is too large to be stored. */
