@@ -8,6 +8,7 @@ import { limits } from '../protocol/limits.ts'
 import { EngineClient, type Word } from '../testing/engine/engine-client.ts'
 import { kvDelete, kvGet, kvIfRevision, kvPut, runKv } from '../testing/engine/kv-requests.ts'
 import { MapStore } from '../testing/storage/map-store.ts'
+import type { RecordChange } from './effects/effects.ts'
 import { leaseCommands } from './leases/commands.ts'
 import { ENGINE_LEVEL, LEASES_LEVEL } from './level.ts'
 import { transactionCommand } from './transactions/transaction-command.ts'
@@ -102,6 +103,14 @@ test('a value that a transaction writes again and again counts once, and listene
   assert.deepEqual(sizes, [3])
 })
 
+test('C13: the messages that a script publishes count as its memory', () => {
+  const client = new EngineClient()
+  const publish = "for i = 1, ARGV[1] do redis.call('PUBLISH', 'c', ARGV[2]) end"
+  assert.equal(client.run('EVAL', publish, 0, 10, VALUE), '$-1\r\n')
+  assert.match(client.run('EVAL', publish, 0, 40, VALUE), NO_MEMORY)
+  assert.match(client.run('EVAL', publish, 0, 10_000, ''), NO_MEMORY)
+})
+
 /** Runs commands in one entry. */
 function inOneEntry(client: EngineClient) {
   let sequence = 1_000
@@ -137,4 +146,31 @@ test('a transaction that writes more than an entry may is not cut in half', () =
   const bits = Array.from({ length: 20 }, (_, i) => ['SETBIT', 'bits', 8 * limits.valueBytes - 1 - i, 1])
   const transfer = [['DECRBY', 'a', 10], ...bits, ['INCRBY', 'b', 10]]
   assert.match(new EngineClient().transaction(transfer), /^\*22\r\n:-10\r\n(:0\r\n){20}:10\r\n$/)
+})
+
+test('C13: what a long script has staged does not keep the garbage of its other commands in memory', () => {
+  const client = new EngineClient()
+  const memory = new Set<ArrayBufferLike>()
+  const put = client.store.put.bind(client.store)
+  client.store.put = (key, value) => {
+    if (value !== null) memory.add(value.buffer)
+    put(key, value)
+  }
+  client.engine.wantNotices(-1)
+  client.engine.onEffects(({ changes, notices, messages }) => {
+    for (const { key, record } of changes as RecordChange[])
+      memory.add(key.buffer).add(must(record, 'record').buffer)
+    for (const { key } of notices) memory.add(key.buffer)
+    for (const { payload } of messages) memory.add(payload.buffer)
+  })
+  const garbage = 'x'.repeat(4_000)
+  const script = `for i = 1, 1500 do
+    redis.call('INCR', i)
+    redis.call('PUBLISH', 'c', i)
+    redis.call('EXISTS', ARGV[1], ARGV[1])
+  end`
+  assert.equal(client.run('EVAL', script, 0, garbage), '$-1\r\n')
+  assert.equal(client.run('MGET', 1, 1_500), '*2\r\n$1\r\n1\r\n$1\r\n1\r\n')
+  const bytes = [...memory].reduce((sum, { byteLength }) => sum + byteLength, 0)
+  assert.ok(bytes < 2 * MiB, `${bytes} bytes`)
 })

@@ -4,8 +4,9 @@
  * table tells nothing. The same log gives the same effects in the same order on every replica. Without a listener
  * nothing is staged. Who waits for keys is served by what stands there behind the whole command (C17).
  */
-import type { ByteString } from '../../lib/bytes.ts'
+import { type ByteString, copyToKeep } from '../../lib/bytes.ts'
 import { StringMap } from '../../lib/string-map.ts'
+import type { Unpool } from '../state/unpool.ts'
 import { type NoticeClass, noticeClasses } from './notice-classes.ts'
 
 /**
@@ -86,6 +87,8 @@ export interface Effects {
   readonly stampMs: number
   readonly changes: readonly KeyChange[]
   readonly notices: readonly Notice[]
+  /** The command caused too many notices, and the later ones are missing. */
+  readonly hasLostNotices: boolean
   readonly messages: readonly Message[]
   /** Of tables whose rows somebody wants. */
   readonly rows: readonly RowEvent[]
@@ -108,6 +111,12 @@ const NO_TABLES: ReadonlySet<number> = new Set()
 /** Nobody pushes onto it. */
 const NO_CHANGES: StagedChange[] = []
 const NO_BYTES = Buffer.alloc(0)
+/**
+ * The memory for the notices of one command, and what each takes besides its key. The cost meter cannot count them:
+ * whether there are any depends on the subscribers and the configuration of each node.
+ */
+const NOTICES_BYTES = 64 * 1024 * 1024
+const NOTICE_BYTES = 200
 
 /** What the command in execution has done so far. */
 export class EffectsStage {
@@ -132,6 +141,7 @@ export class EffectsStage {
     stampMs: 0,
     changes: NOTHING,
     notices: NOTHING,
+    hasLostNotices: false,
     messages: NOTHING,
     rows: NOTHING,
     accounts: NOTHING,
@@ -140,6 +150,7 @@ export class EffectsStage {
     killed: '',
   }
   #notices: Notice[] = []
+  #noticesBytes = 0
   #messages: Message[] = []
   #rows: RowEvent[] = []
   #accounts: AccountEvent[] = []
@@ -150,6 +161,8 @@ export class EffectsStage {
   /** Once a key is changed twice: the position of each key's last change since the last flush or swap. */
   #positions: StringMap<number> | null = null
   #order = 0
+  /** How many of the changes unpool() has seen. */
+  #unpooled = 0
 
   get isEmpty(): boolean {
     return this.#isEmpty
@@ -193,7 +206,17 @@ export class EffectsStage {
   notice(noticeClass: NoticeClass, event: string, database: number, key: Buffer): void {
     if ((this.wanted & noticeClasses[noticeClass]) === 0) return
     this.#isEmpty = false
-    this.#notices.push({ class: noticeClass, event, database, key, order: this.#order++, place: this.place })
+    this.#noticesBytes += NOTICE_BYTES + key.length
+    if (this.#noticesBytes > NOTICES_BYTES) return
+    const { place } = this
+    this.#notices.push({
+      class: noticeClass,
+      event,
+      database,
+      key: this.#kept(key),
+      order: this.#order++,
+      place,
+    })
   }
 
   message(channel: Buffer, payload: Buffer, sharded: boolean): void {
@@ -201,7 +224,24 @@ export class EffectsStage {
     if (!this.isOn) return
     this.#isEmpty = false
     const { place, isScripted } = this
-    this.#messages.push({ channel, payload, sharded, order: this.#order++, place, isScripted })
+    this.#messages.push({
+      channel: this.#kept(channel),
+      payload: this.#kept(payload),
+      sharded,
+      order: this.#order++,
+      place,
+      isScripted,
+    })
+  }
+
+  /** Replaces the buffers of the changes that were staged since the last call with copies. */
+  unpool(copy: Unpool): void {
+    for (const change of this.#changes.slice(this.#unpooled)) {
+      if (change === null || 'other' in change) continue
+      change.key = copy(change.key)
+      change.record &&= copy(change.record)
+    }
+    this.#unpooled = this.#changes.length
   }
 
   /** For whoever has found its table among `rowTables`. */
@@ -241,6 +281,7 @@ export class EffectsStage {
     told.stampMs = stampMs
     told.changes = this.#positions === null ? (this.#changes as StagedChange[]) : netChanges(this.#changes)
     told.notices = this.#notices.length === 0 ? NOTHING : this.#notices
+    told.hasLostNotices = this.#noticesBytes > NOTICES_BYTES
     told.messages = this.#messages.length === 0 ? NOTHING : this.#messages
     told.rows = this.#rows.length === 0 ? NOTHING : this.#rows
     told.accounts = this.#accounts.length === 0 ? NOTHING : this.#accounts
@@ -269,6 +310,15 @@ export class EffectsStage {
     this.#isEmpty = true
     this.#positions = null
     this.#order = 0
+    this.#noticesBytes = 0
+    this.#unpooled = 0
+  }
+
+  /** The arguments of a script's commands lie in the buffer pool (state/unpool.ts). */
+  #kept(argument: Buffer): Buffer {
+    return this.isScripted && argument.length < Buffer.poolSize
+      ? copyToKeep(argument, 0, argument.length)
+      : argument
   }
 
   #stage(change: StagedChange): void {

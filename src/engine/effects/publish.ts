@@ -15,17 +15,15 @@ const row = {
 } as const
 
 const NO_RECEIVERS = integerReply(0)
+/** The memory of a message besides its bytes, while it is staged and while it is delivered. */
+const MESSAGE_BYTES = 600
 
 export const publish = command(980, 'publish', {
   ...row,
   syntax: 'channel:string message:string',
   since: '2.0.0',
   summary: 'Sends a message to the subscribers of all nodes.',
-  execute: (context, args) => {
-    const [channel, payload] = args as [Buffer, Buffer]
-    context.effects.message(channel, payload, false)
-    return receivers(context, channel, false)
-  },
+  execute: (context, args) => send(context, args, false),
 })
 
 export const spublish = command(981, 'spublish', {
@@ -33,13 +31,17 @@ export const spublish = command(981, 'spublish', {
   syntax: 'shardchannel:channel message:string',
   since: '7.0.0',
   summary: 'Sends a message to the subscribers of a shard channel.',
-  execute: (context, args) => {
-    const [channel, payload] = args as [Buffer, Buffer]
-    context.effects.message(channel, payload, true)
-    return receivers(context, channel, true)
-  },
+  execute: (context, args) => send(context, args, true),
 })
 
-function receivers({ effects, scripts }: CommandContext, channel: Buffer, isSharded: boolean): Buffer {
+function send(
+  { effects, meter, scripts }: CommandContext,
+  args: readonly Buffer[],
+  isSharded: boolean,
+): Buffer {
+  const [channel, payload] = args as [Buffer, Buffer]
+  // A node with listeners keeps the message until the whole transaction or script has ended.
+  meter.hold(MESSAGE_BYTES + channel.length + payload.length)
+  effects.message(channel, payload, isSharded)
   return effects.isScripted ? integerReply(scripts.receiversOf(channel, isSharded)) : NO_RECEIVERS
 }

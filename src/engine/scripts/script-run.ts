@@ -22,6 +22,7 @@ import { errorReply, NULL_REPLY } from '../../protocol/reply.ts'
 import type { CommandContext } from '../context.ts'
 import { SCRIPT_SEEDS_LEVEL } from '../level.ts'
 import { CommandAborted } from '../state/abort.ts'
+import { newUnpool } from '../state/unpool.ts'
 import { CHUNK } from './compiled.ts'
 import { uncaught } from './errors.ts'
 import { guardGlobals } from './globals.ts'
@@ -38,6 +39,8 @@ const ARGUMENT_COST = 150
  */
 const LOOKAHEAD_FACTOR = 4
 const LOOKAHEAD_COST = 2_000_000
+/** Staged changes are copied out of the buffer pool after this many commands. */
+const UNPOOL_EVERY = 256
 
 export interface ScriptCall {
   readonly sha: string
@@ -78,6 +81,11 @@ export class ScriptRun {
   #execute(command: DecodedCommand): Buffer {
     const { context, machine } = this
     const { spec, database, meter, rows } = context
+    if (++context.scripts.commands % UNPOOL_EVERY === 0) {
+      const copy = newUnpool()
+      rows.unpool(copy)
+      context.effects.unpool(copy)
+    }
     context.effects.isScripted = true
     try {
       return context.runInner(command)

@@ -1,4 +1,5 @@
 /** What the scripts of the command in execution share, and what is told of them. */
+import { copyToKeep } from '../../lib/bytes.ts'
 import { channelKey, type ReceiverCounts, wantedReply } from '../../protocol/receivers.ts'
 import { CommandAborted } from '../state/abort.ts'
 import type { CompiledScript } from './compiled.ts'
@@ -19,6 +20,8 @@ export class ScriptWork {
   /** What the scripts of this command have used of the limits in legacy-limits.ts. */
   steps = 0
   callSteps = 0
+  /** How many commands the scripts of this command have run. */
+  commands = 0
   /** The scripts whose compilation this command was charged for, by how it named them. */
   readonly compiled = new Map<string, CompiledScript>()
   readonly seeds = new ScriptSeeds()
@@ -40,6 +43,7 @@ export class ScriptWork {
   begin(isOwn: boolean): void {
     this.steps = 0
     this.callSteps = 0
+    this.commands = 0
     if (this.compiled.size > 0) this.compiled.clear()
     this.#isHeard = isOwn && this.#listener !== null
     this.forgetCalls()
@@ -78,7 +82,8 @@ export class ScriptWork {
     if (!this.#isHeard) return
     // The cost meter cannot count this: only one node has a listener.
     for (const word of words) this.#callsBytes += WORD_BYTES + word.length
-    if (this.#callsBytes <= CALLS_BYTES) this.#calls.push({ database, words })
+    if (this.#callsBytes > CALLS_BYTES) return
+    this.#calls.push({ database, words: words.map((word) => copyToKeep(word, 0, word.length)) })
   }
 
   /** The command has taken effect. */

@@ -7,6 +7,7 @@ import type { ByteString } from '../../lib/bytes.ts'
 import { lowerBound } from '../../lib/lower-bound.ts'
 import { StringMap } from '../../lib/string-map.ts'
 import type { EngineStore } from '../types.ts'
+import type { Unpool } from './unpool.ts'
 
 const INDEXED_FROM = 8
 /** From one new key among so many on, all are sorted; fewer are put in their places. */
@@ -23,6 +24,8 @@ export class Overlay {
   readonly #index = new StringMap<number>()
   /** The first keys, as many as were there when they were asked for in order. */
   #ordered: ByteString[] = []
+  /** The positions that were set since unpool() last ran; null before its first run. */
+  #recent: Set<number> | null = null
 
   get size(): number {
     return this.#size
@@ -45,7 +48,17 @@ export class Overlay {
       else if (this.#size === INDEXED_FROM) this.#indexAll()
     }
     this.#values[at] = value
+    this.#recent?.add(at)
     return replaced
+  }
+
+  /** Replaces the values that were staged since the last call with copies. */
+  unpool(copy: Unpool): void {
+    for (const at of this.#recent ?? this.#values.keys()) {
+      const value = this.#values[at] ?? null
+      if (value !== null) this.#values[at] = copy(value)
+    }
+    this.#recent = new Set()
   }
 
   /** What the next keysInOrder() costs, in units of the cost meter. */
@@ -79,6 +92,7 @@ export class Overlay {
   }
 
   clear(): void {
+    this.#recent = null
     if (this.#ordered.length > 0) this.#ordered = []
     if (this.#size >= INDEXED_FROM) {
       this.#index.clear()

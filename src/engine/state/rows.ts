@@ -12,6 +12,7 @@ import { databaseRange } from '../keyspace/keys.ts'
 import type { EngineStore, FetchPlan, Row, RowRange } from '../types.ts'
 import { Overlay } from './overlay.ts'
 import { KEY_OVERHEAD, StoredRows } from './stored-rows.ts'
+import type { Unpool } from './unpool.ts'
 import type { ValuePrefix } from './value-prefix.ts'
 import type { Work } from './work.ts'
 
@@ -196,6 +197,10 @@ export class Rows {
   wrote(bytes: number): void {
     this.#stagedBytes += bytes
     this.#legacyStagedBytes += bytes
+  }
+
+  unpool(copy: Unpool): void {
+    this.#overlay.unpool(copy)
   }
 
   drop(physicalDatabase: number): void {

@@ -449,6 +449,23 @@ describe('subscriptions', () => {
 })
 
 describe('keyspace notices', () => {
+  test('C13: too many in one command disconnect the subscribers that may miss some, and no other', async () => {
+    await fixture.close()
+    fixture = await openFixture({ notifyKeyspaceEvents: 'KEA' })
+    const affected = [
+      await subscriber('SUBSCRIBE', '__keyspace@0__:last'),
+      await subscriber('PSUBSCRIBE', '_*t'),
+    ]
+    const other = await subscriber('PSUBSCRIBE', 'news.*')
+    const writer = await fixture.client()
+    const script = "for i = 1, 1100 do redis.call('INCR', KEYS[1]) end return redis.call('INCR', 'last')"
+    writer.command('EVAL', script, '1', 'k'.repeat(limits.keyBytes))
+    assert.equal(await writer.takeUntil('\r\n'), ':1\r\n')
+    for (const client of affected) await client.until(() => client.isClosed || client.hasEnded)
+    writer.command('PUBLISH', 'news.1', 'hello')
+    await other.takeUntil('hello\r\n')
+  })
+
   test('are told on both channels, in the order of the commands and of PUBLISH', async () => {
     await fixture.close()
     fixture = await openFixture({ notifyKeyspaceEvents: 'KEA' })

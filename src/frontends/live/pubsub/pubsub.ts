@@ -24,6 +24,8 @@ const VERBS = {
 
 /** Names of channels that may go into the log with each script that publishes. */
 const FEW_BYTES = 1024
+/** The channels of keyspace notifications begin with `__key`, and a pattern may have a wildcard within that. */
+const MAY_MATCH_NOTICES = /^(__key|[_key]*[*?[\\])/
 
 export interface PubSubOptions {
   readonly executor: Executor
@@ -129,7 +131,7 @@ export class PubSub implements EffectsListener {
     if (this.#orders.delete(session)) this.#listen()
   }
 
-  effects({ notices, messages, settingsChanged }: Effects, author: Session | null): void {
+  effects({ notices, hasLostNotices, messages, settingsChanged }: Effects, author: Session | null): void {
     this.#receivers.length = 0
     if (settingsChanged) this.#chooseNotices()
     const runBefore = author === null ? undefined : this.#orders.get(author)
@@ -150,6 +152,7 @@ export class PubSub implements EffectsListener {
       if (!message.isScripted) this.#receivers.push(count)
     }
     tellUntil(Number.POSITIVE_INFINITY)
+    if (hasLostNotices) this.#disconnectFromNotices()
   }
 
   reset(): void {
@@ -207,15 +210,27 @@ export class PubSub implements EffectsListener {
     let count = audience === undefined ? 0 : pushAll(audience, messageFrame('message', channel, payload))
     for (const followers of this.subscriptions.pattern.values()) {
       const matches = this.#matcher.matches(followers.name, channel)
-      if (matches === null) this.#disconnect(followers)
+      if (matches === null) this.#disconnect(followers, 'their pattern takes too long to match')
       else if (matches) count += pushAll(followers, patternFrame(followers.name, channel, payload))
     }
     return count
   }
 
+  /** Disconnects the subscribers of all channels and patterns that a keyspace notification might have reached. */
+  #disconnectFromNotices(): void {
+    const { channel, pattern } = this.subscriptions
+    for (const audience of [...channel.values(), ...pattern.values()]) {
+      if (
+        audience.clients.size > 0 &&
+        MAY_MATCH_NOTICES.test(audience.name.toString('latin1', 0, '__key'.length))
+      )
+        this.#disconnect(audience, 'one command caused too many keyspace notifications')
+    }
+  }
+
   /** They may miss a message, and a closed connection is how subscribers learn of that. */
-  #disconnect({ clients }: Audience): void {
-    this.#options.log('warn', 'Subscribers are disconnected: their pattern takes too long to match', {
+  #disconnect({ clients }: Audience, reason: string): void {
+    this.#options.log('warn', `Subscribers are disconnected: ${reason}`, {
       clients: clients.size,
     })
     for (const client of [...clients]) {
