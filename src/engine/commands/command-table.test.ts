@@ -282,6 +282,7 @@ const CODES: Readonly<Record<number, Readonly<Record<string, number>>>> = {
     'internal|readlease': 57,
     'internal|endleases': 58,
   },
+  10: { 'internal|remember': 16 },
 }
 
 const rowOf = (name: string) => must(commandTable.get(name), name)

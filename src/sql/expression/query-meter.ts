@@ -1,6 +1,7 @@
 /**
  * The cost meter of the gateway node. A query may run for as long as its client waits, but each uninterrupted step has
- * the limits of a command: planning a statement or transaction and computing its constants, or processing one row.
+ * the limits of a command: planning a statement or transaction and computing its constants, or processing one row
+ * (Q11).
  */
 
 import type { Slice } from '../../lib/slice.ts'
