@@ -274,14 +274,15 @@ test('R13: under an idempotency key a statement takes effect once', async () => 
   assert.deepEqual(await ask(`${text} RETURNING age`, 'c'), [[1, [[33]]]])
   assert.deepEqual(await ask(`${text} RETURNING age`, 'c'), [[1, [[33]]]])
   const transaction = `BEGIN; ${text}; INSERT INTO people VALUES (2, 'Bob', 1); SELECT COUNT(*) FROM people; COMMIT`
-  const committed = await ask(transaction, 'e')
+  assert.match(String(await ask(transaction, 'e')), /IDEMPOTENCY_REUSED/)
+  const committed = await ask(transaction, 'h')
   assert.equal(committed.length, 5)
-  assert.deepEqual(await ask(transaction, 'e'), committed)
+  assert.deepEqual(await ask(transaction, 'h'), committed)
   await node.rows('DELETE FROM people WHERE id = 2')
   const failing = "INSERT INTO people VALUES (1, 'x', 1)"
-  assert.match(String(await ask(failing, 'd')), /already exists/)
+  assert.match(String(await ask(failing, 'i')), /already exists/)
   await node.rows('DELETE FROM people')
-  assert.deepEqual(await ask(failing, 'd'), ['insert 1'])
+  assert.deepEqual(await ask(failing, 'i'), ['insert 1'])
 })
 
 test('a table without a primary key keeps its rows in the order in which they came', async () => {
