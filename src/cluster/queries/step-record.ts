@@ -6,8 +6,8 @@
  * Invariants:
  * - A key holds one answer, the first that reaches the log, and every copy of the request reports that one.
  * - A write stores its answer in the command that applies it. Every other step stores it afterwards.
- * - A schema change stores its reply in the command that makes it, so a repeat can follow its job. Its message is stored
- *   afterwards under a second key, and is the only thing that the death of its node can lose.
+ * - A schema change stores its reply in the command that makes it, so a repeat can follow its job. Its message is
+ *   stored afterwards under a second key, and is the only thing that the death of its node can lose.
  * - No failure is reported before the key was looked up: an earlier copy may have succeeded, and then have changed the
  *   schema or the rows so that this one cannot even be planned.
  */
