@@ -30,7 +30,7 @@ const LIFE_MS: Readonly<Record<ConsoleKind, number>> = {
 const ENDED_MAX = 10_000
 /** How long a logout waits for its log entry. */
 const ANNOUNCE_MS = 1_000
-/** A logout travels through the log as KILL LIVE QUERY of this prefix and the session id. No live query has such an id. */
+/** A logout travels through the log as KILL LIVE QUERY of this prefix and the session id. */
 const KILL_PREFIX = 'console '
 const NO_SESSION: Refusal = { ...authRefusal('MISSING_AUTHORIZATION'), detail: 'log in to the console' }
 
