@@ -63,8 +63,6 @@ export interface EngineStore {
 /** G5: while `leftMs` is positive, the store waits for the disk instead of missing, and subtracts the time. */
 export interface BlockingReads {
   leftMs: number
-  /** Larger blocks are not read this way. */
-  blockBytes: number
 }
 
 export type ReadOutcome =

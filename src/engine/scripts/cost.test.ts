@@ -163,9 +163,8 @@ describe('R2: misses', () => {
     assert.ok(costs.length > 1 && total < 4 * (costs.at(-1) ?? 0), `${costs}`)
   })
 
-  test('G5: a script whose every key depends on the last reply waits for a cold disk instead of starting over', () => {
-    const client = new EngineClient()
-    client.run('EVAL', "for i = 1, 4000 do redis.call('set', i, i + 1 .. (' '):rep(500)) end", 0)
+  /** Another engine with the same state, all of it in files that no cache holds. */
+  function onColdDisk(client: EngineClient) {
     const fixture = new StoreFixture({ blockCacheBytes: 0, disk: { warmth: { warm: 0, cold: 1 } } })
     const store = fixture.open()
     for (const { key, value } of client.store.range('', null, Number.POSITIVE_INFINITY)) store.put(key, value)
@@ -173,25 +172,54 @@ describe('R2: misses', () => {
     fixture.flush(1)
     const engine = new KvEngine(store)
     engine.load(client.engine.save())
-    const script = `
-      for i = 1, 500000 do end
-      local key = 1 for i = 1, 4000 do key = tonumber(redis.call('get', key)) end return key`
-    const command = client.command('EVAL_RO', script, 0) ?? assert.fail()
-    for (let attempt = 1; ; attempt++) {
-      try {
-        assert.deepEqual(engine.executeRead(command, client.nowMs), {
-          kind: 'reply',
-          reply: Buffer.from(':4001\r\n'),
-        })
-        break
-      } catch (error) {
-        if (error !== MISS) throw error
-        assert.ok(attempt < 3, 'it starts over')
-        fixture.fetch(engine.missedKeys)
-      }
+    return { fixture, store, engine }
+  }
+
+  test('G5: a command that waits for the disk reads each row once, however often it asks for it', () => {
+    const client = new EngineClient()
+    client.run('SET', 'big', 'x'.repeat(100_000))
+    const { store, engine } = onColdDisk(client)
+    const get = store.get.bind(store)
+    let reads = 0
+    store.get = (key) => {
+      const value = get(key)
+      if (value !== null) reads++
+      return value
     }
-    assert.equal(store.blockingReads.leftMs, 0)
+    const script =
+      "for i = 1, 500000 do end for i = 1, 20 do redis.call('strlen', 'big') redis.call('getbit', 'big', 1) end"
+    engine.executeRead(client.command('EVAL_RO', script, 0) ?? assert.fail(), client.nowMs)
+    assert.equal(reads, 2, 'its header, then its value')
   })
+
+  for (const { read, keys, bytes, next } of [
+    { read: 'value', keys: 4_000, bytes: 500, next: "tonumber(redis.call('get', key))" },
+    { read: 'header', keys: 20, bytes: 100_000, next: "key + redis.call('exists', key)" },
+  ]) {
+    test(`G5: a script whose every key depends on the last ${read} waits for a cold disk instead of starting over`, () => {
+      const client = new EngineClient()
+      client.run('EVAL', `for i = 1, ${keys} do redis.call('set', i, i + 1 .. (' '):rep(${bytes})) end`, 0)
+      const { fixture, store, engine } = onColdDisk(client)
+      const script = `
+      for i = 1, 500000 do end
+      local key = 1 for i = 1, ${keys} do key = ${next} end return key`
+      const command = client.command('EVAL_RO', script, 0) ?? assert.fail()
+      for (let attempt = 1; ; attempt++) {
+        try {
+          assert.deepEqual(engine.executeRead(command, client.nowMs), {
+            kind: 'reply',
+            reply: Buffer.from(`:${keys + 1}\r\n`),
+          })
+          break
+        } catch (error) {
+          if (error !== MISS) throw error
+          assert.ok(attempt < 3, 'it starts over')
+          fixture.fetch(engine.missedKeys)
+        }
+      }
+      assert.equal(store.blockingReads.leftMs, 0)
+    })
+  }
 
   test('an attempt that met a miss decides nothing, and does not use up the limit', () => {
     for (const blind of ['while true do end', "string.rep('x', 1e8):rep(1)", "error('no')", 'return 0']) {

@@ -209,6 +209,7 @@ export class Rows {
   }
 
   commit(): void {
+    this.#stored.end()
     this.#overlay.moveTo(this.#store)
     this.#entryBytes += this.#stagedBytes
     this.#legacyEntryBytes += this.#legacyStagedBytes
@@ -224,6 +225,7 @@ export class Rows {
   }
 
   rollBack(): void {
+    this.#stored.end()
     this.#overlay.clear()
     this.#dropped.length = 0
     this.#stagedBytes = 0

@@ -4,10 +4,11 @@
  * because a charge must not depend on caches.
  */
 import type { ByteString } from '../../lib/bytes.ts'
+import { StringMap } from '../../lib/string-map.ts'
 import type { CostMeter } from '../../protocol/cost-meter.ts'
 import type { EngineStore, FetchPlan, Row, RowRange } from '../types.ts'
 import { Touched } from './touched.ts'
-import { PREFIX_BYTES, type ValuePrefix } from './value-prefix.ts'
+import { PREFIX_BYTES, prefixOf, ValuePrefix } from './value-prefix.ts'
 
 /** In units of the cost meter. A prefix costs as much as its value, because the whole block is read and checked. */
 const COST = { absentRow: 1_000, row: 3_000, range: 10_000, rangeRow: 700, byte: 1 } as const
@@ -21,8 +22,6 @@ const VALUE_OVERHEAD = 100
 const BLOCKING_FROM_MS = 5
 const BLOCKING_MS_MAX = 500
 const COST_PER_MS = 1_000_000
-/** The meter holds no memory for the rest of a value that is wanted in part, so large blocks are left to a fetch. */
-const PARTIAL_BLOCK_BYTES = 64 * 1024
 
 export class StoredRows {
   readonly #store: EngineStore
@@ -43,6 +42,8 @@ export class StoredRows {
   cachedCost = 0
   /** How long the attempt has waited for the disk. It has no part in any result. */
   #blockedMs = 0
+  /** The rows that it waited for. No cache has them, and the meter counts one copy however often a row is read. */
+  #waitedFor: StringMap<Buffer | ValuePrefix | null> | null = null
 
   constructor(store: EngineStore, meter: CostMeter) {
     this.#store = store
@@ -58,6 +59,11 @@ export class StoredRows {
     this.#blockedMs = 0
   }
 
+  /** The attempt is over. */
+  end(): void {
+    this.#waitedFor = null
+  }
+
   get repeatCost(): number {
     return this.#meter.cost - this.cachedCost
   }
@@ -68,7 +74,7 @@ export class StoredRows {
     try {
       value = this.#store.get(key)
     } catch (error) {
-      value = this.#blocking(error, 'whole', () => this.#store.get(key))
+      value = this.#waitFor(key, error, 'whole') as Buffer | null
     }
     if (isFirst) this.#charge(key, value, Number.POSITIVE_INFINITY)
     return value
@@ -81,7 +87,7 @@ export class StoredRows {
     try {
       value = store.getPrefix === undefined ? store.get(key) : store.getPrefix(key)
     } catch (error) {
-      value = this.#blocking(error, 'prefix', () => this.#store.get(key))
+      value = this.#waitFor(key, error, 'prefix')
     }
     if (isFirst) this.#charge(key, value, PREFIX_BYTES)
     return value
@@ -122,6 +128,16 @@ export class StoredRows {
     this.#meter.hold(KEY_OVERHEAD + key.length + held)
   }
 
+  #waitFor(key: ByteString, miss: unknown, wanted: 'whole' | 'prefix'): Buffer | ValuePrefix | null {
+    const known = this.#waitedFor?.get(key)
+    if (known !== undefined && !(wanted === 'whole' && known instanceof ValuePrefix)) return known
+    const whole = this.#blocking(miss, wanted, () => this.#store.get(key))
+    const value = wanted === 'prefix' && whole !== null ? prefixOf(whole) : whole
+    this.#waitedFor ??= new StringMap()
+    this.#waitedFor.set(key, value)
+    return value
+  }
+
   /** After `miss`: repeats the read and waits for the disk, if the command may; else throws. */
   #blocking<T>(miss: unknown, wanted: 'whole' | 'prefix' | 'range', read: () => T): T {
     const reads = this.#store.blockingReads
@@ -130,7 +146,6 @@ export class StoredRows {
     if (reads === undefined || leftMs <= 0 || this.miss !== null)
       throw this.#missed(miss, wanted === 'prefix')
     reads.leftMs = leftMs
-    reads.blockBytes = wanted === 'whole' ? Number.POSITIVE_INFINITY : PARTIAL_BLOCK_BYTES
     try {
       return read()
     } catch (error) {

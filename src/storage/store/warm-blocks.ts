@@ -20,7 +20,7 @@ const WAITING_READS = 64
 const BLOCKING_MS_MIN = 0.002
 
 export class WarmBlocks {
-  readonly blocking: BlockingReads = { leftMs: 0, blockBytes: Number.POSITIVE_INFINITY }
+  readonly blocking: BlockingReads = { leftMs: 0 }
   readonly #clock: Clock
   readonly #buffer = Buffer.allocUnsafeSlow(PASSING_BYTES)
   /** Since the last turn whose end was waited for. */
@@ -57,7 +57,6 @@ export class WarmBlocks {
 
   /** G5: into a buffer of its own, however long the disk takes. */
   #readBlocking(file: DiskFile, offset: number, size: number): Buffer | null {
-    if (size > this.blocking.blockBytes) return null
     const bytes = Buffer.allocUnsafe(size)
     const sinceMs = this.#clock.monotonicMs()
     const outcome = file.readNow(offset, bytes, true)
