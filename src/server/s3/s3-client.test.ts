@@ -69,7 +69,8 @@ function list(): Promise<readonly StoredObject[]> {
 function page(names: readonly string[], token = ''): Answer {
   const items = names.map((name) => `<Contents><Key>${name}</Key><Size>7</Size><Owner/></Contents>`)
   const next = token === '' ? '' : `<NextContinuationToken>${token}</NextContinuationToken>`
-  return { body: `<?xml version="1.0"?><ListBucketResult>${next}${items.join('')}</ListBucketResult>` }
+  const truncated = `<IsTruncated>${next !== ''}</IsTruncated>`
+  return { body: `<?xml version="1.0"?><ListBucketResult>${truncated}${next}${items.join('')}</ListBucketResult>` }
 }
 
 test('a listing follows its pages, and takes no name that leads elsewhere', async () => {
@@ -95,8 +96,10 @@ test('a listing that is an error, cut off or truncated is never taken for comple
     answers = [page(['place/log/a'], 'next'), ...Array(3).fill({ body: bad })]
     await assert.rejects(list(), { code: 'REFUSED', message: /InternalError|incomplete response/ })
   }
-  answers = [{ body: body.replace('<Contents>', '<IsTruncated>true</IsTruncated><Contents>') }]
-  await assert.rejects(list(), { code: 'INCOMPLETE' })
+  for (const truncated of ['<IsTruncated>true</IsTruncated>', '']) {
+    answers = [{ body: body.replace('<IsTruncated>false</IsTruncated>', truncated) }]
+    await assert.rejects(list(), { code: 'INCOMPLETE' })
+  }
   answers = [page([], 'same'), page([], 'same')]
   await assert.rejects(list(), { code: 'INCOMPLETE' })
   answers = [{ body: error }, { body }]
@@ -210,7 +213,7 @@ test('an upload that the store cannot end is no success, though its answer begin
 test('an object that was put together counts, though the answer was lost', async () => {
   const gone = { status: 404, body: '<Error><Code>NoSuchUpload</Code></Error>' }
   const object = (size: number): Answer => ({
-    body: `<ListBucketResult><Contents><Key>place/a</Key><Size>${size}</Size></Contents></ListBucketResult>`,
+    body: (page(['place/a']).body ?? '').replace('<Size>7<', `<Size>${size}<`),
   })
   for (const size of [PART, PART - 1]) {
     answers = [

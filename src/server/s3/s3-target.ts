@@ -96,9 +96,9 @@ class S3Target implements BackupTarget {
         if (key.startsWith(this.#prefix) && isObjectName(name)) found.push({ name, size })
       }
       token = xmlText(xml, 'NextContinuationToken')
-      if (token === '' && xmlText(xml, 'IsTruncated').trim().toLowerCase() !== 'true') return found
+      if (token === '' && xmlText(xml, 'IsTruncated').trim().toLowerCase() === 'false') return found
       if (token === '' || tokens.has(token)) {
-        const why = 'the store truncated it and gave no new continuation token'
+        const why = 'the store neither said that it is complete nor gave a new continuation token'
         throw new PlaceError('INCOMPLETE', `The listing of ${this.place} is incomplete: ${why}`)
       }
       tokens.add(token)
