@@ -93,6 +93,8 @@ export const limits = {
   /** The same when it stays above for `pushSoftMs`. */
   pushSoftBytes: 8 * MiB,
   pushSoftMs: 60_000,
+  /** Messages or invalidated keys of one command, times their receivers on one node. */
+  commandDeliveries: 8_000_000,
   /** Channels and patterns of one connection. */
   subscriptions: 65_536,
   /** Names of all subscriptions of one node, each with 64 bytes more, in bytes. */

@@ -4,6 +4,9 @@
  */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { KvEngine } from '../../engine/engine.ts'
+import { CostMeter } from '../../protocol/cost-meter.ts'
+import { patch } from '../patch.ts'
 import { corpus } from './corpus.ts'
 import { WITHOUT_WATCHERS } from './params.ts'
 import { runNodeSeeds } from './seeds.ts'
@@ -16,9 +19,40 @@ test('R1-R17, C1, C3, C8: whole nodes keep their promises under faults, in a few
   assert.ok((totals.acknowledged ?? 0) > 1_000)
 })
 
-test('G8: replicas whose caches and disks differ end with the same records', () => {
-  for (const seed of [3, 8])
+test('G8, C13: replicas whose caches and disks differ charge the same, and end with the same records', (t) => {
+  const meters: CostMeter[] = []
+  const charges = new Map<string, string>()
+  let compared = 0
+  t.after(
+    patch(CostMeter.prototype, 'begin', (begin) => {
+      return function (this: CostMeter, ...how) {
+        meters[0] ??= this
+        begin.apply(this, how)
+      }
+    }),
+  )
+  t.after(
+    patch(KvEngine.prototype, 'executeWrite', (executeWrite) => {
+      return function (this: KvEngine, command, session, sequence, isOwn) {
+        const write = `command ${command.code} of ${session}:${sequence} at ${this.revision}, ${this.stampMs}`
+        meters.length = 0
+        const reply = executeWrite.call(this, command, session, sequence, isOwn)
+        // A repeat is answered without running.
+        for (const { cost, heldBytes } of meters) {
+          const charge = `${cost} units, ${heldBytes} bytes`
+          if (charges.has(write)) compared++
+          assert.equal(charge, charges.get(write) ?? charge, write)
+          charges.set(write, charge)
+        }
+        return reply
+      }
+    }),
+  )
+  for (const seed of [3, 8]) {
+    charges.clear()
     assert.equal(runNodeSeed(seed, { params: { ownMemory: true } }).violation, null, `seed ${seed}`)
+  }
+  assert.ok(compared > 100, `${compared} writes compared`)
 })
 
 test('seeds that found bugs pass', () => {

@@ -441,6 +441,19 @@ describe('subscriptions', () => {
     await expensive.until(() => expensive.isClosed || expensive.hasEnded)
   })
 
+  test('C13: those that one command would send too many messages to are disconnected, and no other', async (t) => {
+    const { commandDeliveries } = limits
+    Object.assign(limits, { commandDeliveries: 5 })
+    t.after(() => Object.assign(limits, { commandDeliveries }))
+    const flooded = [await subscriber('SUBSCRIBE', 'a'), await subscriber('SUBSCRIBE', 'a')]
+    const other = await subscriber('SUBSCRIBE', 'b')
+    const publisher = await fixture.client()
+    publisher.command('EVAL', "for i = 1, 3 do redis.call('PUBLISH', 'a', i) end", '0')
+    for (const client of flooded) await client.until(() => client.isClosed || client.hasEnded)
+    publisher.command('EVAL', "for i = 1, 5 do redis.call('PUBLISH', 'b', 'm' .. i) end", '0')
+    await other.takeUntil('m5\r\n')
+  })
+
   test('are cut off when a snapshot passed over messages', async () => {
     const client = await subscriber('SUBSCRIBE', 'a')
     fixture.executor.effects.reset()

@@ -8,6 +8,7 @@ import type { EffectsListener, Executor, Session } from '../../../cluster/execut
 import type { Effects, Message, Notice } from '../../../engine/effects/effects.ts'
 import { noticeClasses, parseNoticeClasses } from '../../../engine/effects/notice-classes.ts'
 import { toByteString } from '../../../lib/bytes.ts'
+import { limits } from '../../../protocol/limits.ts'
 import { channelKey } from '../../../protocol/receivers.ts'
 import type { Client } from '../../connection/client.ts'
 import type { Log } from '../../settings/config.ts'
@@ -40,6 +41,8 @@ export class PubSub implements EffectsListener {
   readonly #matcher = new PatternMatcher()
   #stopListening: (() => void) | null = null
   #classes = 0
+  /** How many more frames the current command may send to subscribers. */
+  #deliveriesLeft = 0
   /** Receivers here of what was published by the command applied last; what is not asked for is dropped. */
   #receivers: number[] = []
   /** By who gave a transaction that changes subscriptions: is called ahead of what each of its commands tells. */
@@ -133,6 +136,7 @@ export class PubSub implements EffectsListener {
 
   effects({ notices, hasLostNotices, messages, settingsChanged }: Effects, author: Session | null): void {
     this.#receivers.length = 0
+    this.#deliveriesLeft = limits.commandDeliveries
     if (settingsChanged) this.#chooseNotices()
     const runBefore = author === null ? undefined : this.#orders.get(author)
     // A keyspace notification has two channels.
@@ -201,18 +205,34 @@ export class PubSub implements EffectsListener {
   #deliver({ channel, payload, sharded }: Message): number {
     if (!sharded) return this.#send(channel, payload)
     const audience = this.subscriptions.shard.get(toByteString(channel))
-    return audience === undefined ? 0 : pushAll(audience, messageFrame('smessage', channel, payload))
+    return audience === undefined ? 0 : this.#pushAll(audience, messageFrame('smessage', channel, payload))
   }
 
   /** To the subscribers of the channel, then to those of patterns; how many got it. */
   #send(channel: Buffer, payload: Buffer): number {
     const audience = this.subscriptions.channel.get(toByteString(channel))
-    let count = audience === undefined ? 0 : pushAll(audience, messageFrame('message', channel, payload))
+    let count =
+      audience === undefined ? 0 : this.#pushAll(audience, messageFrame('message', channel, payload))
     for (const followers of this.subscriptions.pattern.values()) {
       const matches = this.#matcher.matches(followers.name, channel)
       if (matches === null) this.#disconnect(followers, 'their pattern takes too long to match')
-      else if (matches) count += pushAll(followers, patternFrame(followers.name, channel, payload))
+      else if (matches) count += this.#pushAll(followers, patternFrame(followers.name, channel, payload))
     }
+    return count
+  }
+
+  /** One that is cut off for not taking its messages leaves the set meanwhile. */
+  #pushAll(audience: Audience, frame: Frame): number {
+    if (audience.clients.size > this.#deliveriesLeft) {
+      this.#disconnect(audience, 'one command sends too many messages to too many subscribers')
+      return 0
+    }
+    let count = 0
+    for (const client of audience.clients) {
+      client.push(frame.in(client.protocol))
+      count++
+    }
+    this.#deliveriesLeft -= count
     return count
   }
 
@@ -238,14 +258,4 @@ export class PubSub implements EffectsListener {
       client.destroy()
     }
   }
-}
-
-/** One that is cut off for not taking its messages leaves the set meanwhile. */
-function pushAll({ clients }: Audience, frame: Frame): number {
-  let count = 0
-  for (const client of clients) {
-    client.push(frame.in(client.protocol))
-    count++
-  }
-  return count
 }

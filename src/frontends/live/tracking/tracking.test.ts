@@ -224,6 +224,16 @@ describe('BCAST', () => {
     assert.match(await client.takeUntil('\r\n'), /^-ERR .*seconds of CPU time/)
   })
 
+  test('C13: invalidates everything when one command changes too many keys for too many clients', async (t) => {
+    const { commandDeliveries } = limits
+    Object.assign(limits, { commandDeliveries: 5 })
+    t.after(() => Object.assign(limits, { commandDeliveries }))
+    const clients = [await open3(), await open3()]
+    for (const client of clients) await run(client, 'CLIENT TRACKING on BCAST')
+    await run(await fixture.client(), 'MSET a 1 b 1 c 1', 'MSET a 2 b 2')
+    for (const client of clients) await expect(client, INVALIDATE_ALL, invalidate('a', 'b'))
+  })
+
   test('without a prefix tells of every change', async () => {
     const client = await open3()
     await run(client, 'CLIENT TRACKING on BCAST NOLOOP', 'SET own 1')

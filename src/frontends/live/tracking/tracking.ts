@@ -8,6 +8,7 @@ import type { Effects, RecordChange } from '../../../engine/effects/effects.ts'
 import { type ByteString, fromByteString, toByteString } from '../../../lib/bytes.ts'
 import { lowerBound } from '../../../lib/lower-bound.ts'
 import type { Command } from '../../../protocol/commands.ts'
+import { limits } from '../../../protocol/limits.ts'
 import { arrayReply, bulkReply, integerReply } from '../../../protocol/reply.ts'
 import type { Client } from '../../connection/client.ts'
 import { mayHearOf } from '../../gate/judge.ts'
@@ -24,6 +25,8 @@ const MESSAGE = bulkReply(Buffer.from('message'))
 const CHANNEL = bulkReply(Buffer.from('__redis__:invalidate'))
 const RESP3_NULL = Buffer.from('_\r\n')
 const RESP2_NULL = Buffer.from('$-1\r\n')
+/** Each client gets its own copy of a key, so this many bytes count as one more delivery. */
+const DELIVERY_BYTES = 8
 
 export class Tracking implements EffectsListener {
   readonly #executor: Executor
@@ -160,10 +163,15 @@ export class Tracking implements EffectsListener {
   #broadcast(changes: readonly RecordChange[], author: Session | null): void {
     // Sorted, so that the work is not the product of prefixes and keys.
     const changed = changes.map(({ key }) => toByteString(key)).sort()
+    let deliveriesLeft: number = limits.commandDeliveries
     for (const [prefix, clients] of this.#prefixes) {
       const keys: Buffer[] = []
       for (let at = lowerBound(changed, prefix); changed[at]?.startsWith(prefix); at++) {
-        keys.push(fromByteString(changed[at] as ByteString))
+        const key = changed[at] as ByteString
+        deliveriesLeft -= clients.size * (1 + key.length / DELIVERY_BYTES)
+        // C13: it is always correct, and much cheaper, to invalidate everything.
+        if (deliveriesLeft < 0) return this.#everythingChanged()
+        keys.push(fromByteString(key))
       }
       if (keys.length === 0) continue
       for (const client of clients) {
