@@ -51,7 +51,8 @@ for (const version of ['', '7.4']) {
       const random = new SeededRandom(5)
       const client = new EngineClient()
       const letter = (): string => 'abcdef'.charAt(random.below(6))
-      const bound = (): string => ['-', '+', `[${letter()}`, `[${letter()}`, `(${letter()}`][random.below(5)] as string
+      const bound = (): string =>
+        ['-', '+', `[${letter()}`, `[${letter()}`, `(${letter()}`][random.below(5)] as string
       const same = async (...words: Word[]): Promise<void> => {
         assert.equal(asSent(client.run(...words), 2), await redis.client.text(...words), words.join(' '))
       }

@@ -29,7 +29,8 @@ export function insertRows(
   const made = makeRows(tables, rows, program, inputs, found, frame)
   const madeBytes = meter.heldBytes - held
   mapRows(made, (row) => checkRow(row, rows.shape, frame.moment))
-  const effect = program.conflict === null ? insertAll(rows, made) : new Upsert(rows, program.conflict, frame).run(made)
+  const effect =
+    program.conflict === null ? insertAll(rows, made) : new Upsert(rows, program.conflict, frame).run(made)
   // Only the encoded rows outlive the statement.
   meter.release(madeBytes)
   return effect

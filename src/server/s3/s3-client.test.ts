@@ -70,7 +70,9 @@ function page(names: readonly string[], token = ''): Answer {
   const items = names.map((name) => `<Contents><Key>${name}</Key><Size>7</Size><Owner/></Contents>`)
   const next = token === '' ? '' : `<NextContinuationToken>${token}</NextContinuationToken>`
   const truncated = `<IsTruncated>${next !== ''}</IsTruncated>`
-  return { body: `<?xml version="1.0"?><ListBucketResult>${truncated}${next}${items.join('')}</ListBucketResult>` }
+  return {
+    body: `<?xml version="1.0"?><ListBucketResult>${truncated}${next}${items.join('')}</ListBucketResult>`,
+  }
 }
 
 test('a listing follows its pages, and takes no name that leads elsewhere', async () => {

@@ -11,7 +11,6 @@ function list(length: number, item: (at: number) => string, separator = ', '): s
   return Array.from({ length }, (_none, at) => item(at)).join(separator)
 }
 
-
 export const SQL_CASES: readonly SqlCase[] = [
   {
     name: 'UPDATE that parses 1 MB of JSON 35 times',
