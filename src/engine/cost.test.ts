@@ -83,6 +83,12 @@ test('LREM finds the last of 100 000 elements that are rows of their own', () =>
   assert.equal(client.run('LLEN', 'l'), ':99999\r\n')
 })
 
+test('a stored row is charged each time that it is read, because no cache may have it', () => {
+  const client = new EngineClient()
+  client.run('RPUSH', 'l', ...times(5_000, (i) => String(i).padStart(200, 'x')))
+  assert.match(client.transaction(times(400, () => ['LPOS', 'l', 'x'.repeat(200)])), TOO_SLOW)
+})
+
 test('collections beyond the former limits on rows and entries are copied, sorted and combined', () => {
   const client = new EngineClient()
   assert.equal(run(client, ['SADD', 's', ...times(70_000, String)]), ':70000\r\n')

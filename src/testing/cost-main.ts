@@ -28,6 +28,7 @@ interface Case {
   readonly name: (size: number) => string
   /** 1: there is no smaller one, and the meter may end it. */
   readonly size: number
+  readonly isBatched?: boolean
   readonly setup: (node: NodeProcess) => Promise<unknown>
   /** Resolves with the error, or null. */
   readonly request: (node: NodeProcess, size: number) => Promise<string | null>
@@ -52,9 +53,8 @@ async function send(
 }
 
 const cases: Case[] = [
-  ...REDIS_CASES.map(({ name, size, setup, request }) => ({
-    name,
-    size,
+  ...REDIS_CASES.map(({ setup, request, ...rest }) => ({
+    ...rest,
     setup: async (node: NodeProcess) => {
       for (const words of setup()) {
         const error = await send(node, [words])
@@ -93,7 +93,7 @@ function peakMiB({ pid }: NodeProcess): number {
   )
 }
 
-async function measure(node: NodeProcess, { name, size, setup, request }: Case): Promise<void> {
+async function measure(node: NodeProcess, { name, size, isBatched, setup, request }: Case): Promise<void> {
   await setup(node)
   node.signal('SIGTERM')
   await node.exited()
@@ -109,7 +109,7 @@ async function measure(node: NodeProcess, { name, size, setup, request }: Case):
     if (error !== null && wanted > 1) continue
     const peak = peakMiB(node)
     console.log(`| ${name(wanted)} | ${seconds.toFixed(1)} s | ${peak} MiB |`)
-    if (seconds > PAUSE_SECONDS || peak > MEMORY_MIB) process.exitCode = 1
+    if ((seconds > PAUSE_SECONDS && isBatched !== true) || peak > MEMORY_MIB) process.exitCode = 1
     return
   }
 }

@@ -11,7 +11,9 @@ import { Touched } from './touched.ts'
 import { PREFIX_BYTES, prefixOf, ValuePrefix } from './value-prefix.ts'
 
 /** In units of the cost meter. A prefix costs as much as its value, because the whole block is read and checked. */
-const COST = { absentRow: 1_000, row: 3_000, range: 10_000, rangeRow: 700, byte: 1 } as const
+const COST = { absentRow: 1_000, row: 5_000, range: 10_000, rangeRow: 700, byte: 1 } as const
+/** An uncached row is read from its file each time that it is wanted, unless it is larger than this and so pinned. */
+const REREAD_BYTES_MAX = 64 * 1024
 /** The memory of the objects that refer to a key, and of those that refer to its value, in bytes. */
 export const KEY_OVERHEAD = 100
 const VALUE_OVERHEAD = 100
@@ -76,7 +78,7 @@ export class StoredRows {
     } catch (error) {
       value = this.#waitFor(key, error, 'whole') as Buffer | null
     }
-    if (isFirst) this.#charge(key, value, Number.POSITIVE_INFINITY)
+    this.#charge(key, value, isFirst, Number.POSITIVE_INFINITY)
     return value
   }
 
@@ -89,7 +91,7 @@ export class StoredRows {
     } catch (error) {
       value = this.#waitFor(key, error, 'prefix')
     }
-    if (isFirst) this.#charge(key, value, PREFIX_BYTES)
+    this.#charge(key, value, isFirst, PREFIX_BYTES)
     return value
   }
 
@@ -122,9 +124,11 @@ export class StoredRows {
     }
   }
 
-  #charge(key: ByteString, value: Buffer | ValuePrefix | null, heldMax: number): void {
+  #charge(key: ByteString, value: Buffer | ValuePrefix | null, isFirst: boolean, heldMax: number): void {
+    const bytes = Math.min(value?.length ?? 0, isFirst ? Number.POSITIVE_INFINITY : REREAD_BYTES_MAX)
+    this.#meter.charge(value === null ? COST.absentRow : COST.row + COST.byte * bytes)
+    if (!isFirst) return
     const held = value === null ? 0 : VALUE_OVERHEAD + Math.min(value.length, heldMax)
-    this.#meter.charge(value === null ? COST.absentRow : COST.row + COST.byte * value.length)
     this.#meter.hold(KEY_OVERHEAD + key.length + held)
   }
 

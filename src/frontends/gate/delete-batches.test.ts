@@ -45,5 +45,5 @@ test('C13: when only some batches fail, the outcome is unknown', () => {
     )
     return error
   }
-  assert.deepEqual([0, 1, 5].map(errorWith), ['NO_QUORUM', 'UNKNOWN_OUTCOME', null])
+  assert.deepEqual([0, 1, KEYS.length].map(errorWith), ['NO_QUORUM', 'UNKNOWN_OUTCOME', null])
 })

@@ -8,7 +8,7 @@ import type { Command } from '../../protocol/commands.ts'
 import { limits } from '../../protocol/limits.ts'
 import { errorCodeReply, integerReply, isErrorReply } from '../../protocol/reply.ts'
 
-const BATCH_KEYS = 50_000
+const BATCH_KEYS = 20_000
 const PARTLY_DELETED: Result = {
   reply: errorCodeReply('UNKNOWN_OUTCOME', 'some of the keys may have been deleted: repeat the command'),
   error: 'UNKNOWN_OUTCOME',

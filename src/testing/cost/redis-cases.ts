@@ -10,6 +10,8 @@ export interface RedisCase {
   readonly name: (size: number) => string
   /** A size that is a little beyond the limit, or the largest that other limits allow. */
   readonly size: number
+  /** The node works in several steps, so the CPU time is not one pause. */
+  readonly isBatched?: boolean
   readonly setup: () => Commands
   readonly request: (size: number) => Commands
 }
@@ -40,7 +42,7 @@ export const REDIS_CASES: readonly RedisCase[] = [
     request: (size) => [['BITOP', 'XOR', 'd', ...times(size, () => 'b')]],
   },
   {
-    name: (size) => `MULTI of ${size} SETBITs on 16 MiB`,
+    name: (size) => `MULTI of ${size} BITFIELDs on 16 MiB`,
     size: 200,
     setup: bitmap,
     request: (size) => transaction(times(size, (i) => ['BITFIELD', 'b', 'INCRBY', 'u8', i, 1])),
@@ -64,7 +66,8 @@ export const REDIS_CASES: readonly RedisCase[] = [
     request: (size) => [['MSET', ...times(size, (i) => [`k${i}`, i]).flat()]],
   },
   {
-    name: (size) => `DEL of ${size} keys`,
+    name: (size) => `DEL of ${size} keys, in batches`,
+    isBatched: true,
     size: 1_000_000,
     setup: () => batches(['MSET'], 1_000_000, (i) => [`k${i}`, i]),
     request: (size) => [['DEL', ...times(size, (i) => `k${i}`)]],
@@ -95,13 +98,13 @@ export const REDIS_CASES: readonly RedisCase[] = [
   },
   {
     name: (size) => `MULTI of ${size} LPOS in 200 000 elements of 200 bytes`,
-    size: 30,
+    size: 6,
     setup: () => batches(['RPUSH', 'l'], 200_000, (i) => [String(i).padStart(200, 'x')]),
     request: (size) => transaction(times(size, () => ['LPOS', 'l', 'x'.repeat(200)])),
   },
   {
     name: (size) => `MGET of ${size} values of 4 MiB`,
-    size: 20,
+    size: 9,
     setup: largeValues,
     request: (size) => [['MGET', ...times(size, (i) => `k${i}`)]],
   },
