@@ -1,5 +1,5 @@
 /** What stands between the engine and the code of a command: the refusals that hold for all of them. */
-import { assert } from '../lib/assert.ts'
+import { AssertionError } from '../lib/assert.ts'
 import type { DecodedCommand } from '../protocol/commands.ts'
 import { limits } from '../protocol/limits.ts'
 import { errorCodeReply, errorReply, isErrorReply } from '../protocol/reply.ts'
@@ -49,10 +49,9 @@ export function execute(context: CommandContext, row: CommandRow, args: readonly
   if (row.isTaking && context.engineLevel >= ORDERS_LEVEL) context.isTaking = true
   const reply = row.execute(context, args)
   // As in Redis, what a script did before it failed stays.
-  assert(
-    !isErrorReply(reply) || context.staged === staged || row.group === 'scripting',
-    () => `Failed ${row.name} left changes behind`,
-  )
+  if (isErrorReply(reply) && context.staged !== staged && row.group !== 'scripting') {
+    throw new AssertionError(`Failed ${row.name} left changes behind`)
+  }
   // What runs other commands passes on their errors, which are converted already, or those that a script made up.
   return row.runsCommands ? reply : errorAtLevel(context.engineLevel, reply)
 }

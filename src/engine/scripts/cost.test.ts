@@ -196,7 +196,7 @@ describe('R2: misses', () => {
     { read: 'value', keys: 4_000, bytes: 500, next: "tonumber(redis.call('get', key))" },
     { read: 'header', keys: 20, bytes: 100_000, next: "key + redis.call('exists', key)" },
   ]) {
-    test(`G5: a script whose every key depends on the last ${read} waits for a cold disk instead of starting over`, () => {
+    test(`G5: a script whose keys each depend on the last ${read} waits for a cold disk and does not restart`, () => {
       const client = new EngineClient()
       client.run('EVAL', `for i = 1, ${keys} do redis.call('set', i, i + 1 .. (' '):rep(${bytes})) end`, 0)
       const { fixture, store, engine } = onColdDisk(client)

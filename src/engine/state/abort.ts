@@ -25,6 +25,6 @@ const LIMITS: Readonly<Record<Resource, string>> = {
 export function costLimitReply(resource: Resource): Buffer {
   return errorCodeReply(
     'TOO_LARGE',
-    `the command needs more than ${LIMITS[resource]}; nothing was changed: split it into smaller commands`,
+    `the command needs more than ${LIMITS[resource]}; nothing was changed: send fewer keys, elements or commands at once, or keep the key smaller`,
   )
 }

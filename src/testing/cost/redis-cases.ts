@@ -109,7 +109,7 @@ export const REDIS_CASES: readonly RedisCase[] = [
     request: (size) => [['MGET', ...times(size, (i) => `k${i}`)]],
   },
   {
-    name: (size) => `MULTI that copies ${size} values of 4 MiB`,
+    name: (size) => `MULTI that copies ${size} keys of 4 MiB each`,
     size: 28,
     setup: largeValues,
     request: (size) => transaction(times(size, (i) => ['COPY', `k${i}`, `c${i}`])),

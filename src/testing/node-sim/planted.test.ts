@@ -18,7 +18,7 @@ const planted: Planted = [
   ['readWithoutRound', [1], /without a majority|Order on a connection|Not linearizable|Stale reads/],
   ['expiresUnconditionally', [44, 10, 16], /Not linearizable/],
   ['duplicatesExecuted', [33, 16, 20, 23], /Not linearizable|executed twice|Order on a connection/],
-  ['readsOvertaken', [4], /Order on a connection/],
+  ['readsOvertaken', [6], /Order on a connection/],
   ['acknowledgedBeforeSync', [5], /damaged|lost|missing|committed entry/],
 ]
 
@@ -26,7 +26,7 @@ const planted: Planted = [
 const plantedForWatchers: Planted = [
   ['idempotencyKeysNotKept', [2], /Write \d+ of once0 found revision|wrote different rows/],
   ['pinsForgetOverwritten', [1], /Two histories/],
-  ['watchSkipsRest', [8], /Two histories|comes after/],
+  ['watchSkipsRest', [15], /Two histories|comes after/],
 ]
 
 const plantedForLevels: Planted = [['levelNotAsked', [7, 11], /is at engine level \d+, n\d knows 1/]]
@@ -73,10 +73,10 @@ const plantedForCollections: Planted = [
 
 /** Found by what every seed may draw, without the clients of collections. */
 const plantedForAll: Planted = [
-  ['tornTailTaken', [31], /[Dd]amaged|Cannot read/],
+  ['tornTailTaken', [126], /[Dd]amaged|Cannot read/],
   [
     'shorterAppendTruncates',
-    [28, 24],
+    [44],
     /which its leader n\d has|committed entry \d+: voters|acknowledged data was lost/,
   ],
   ['learnersCommit', [7, 14, 28], /committed entry \d+: voters/],
@@ -103,7 +103,7 @@ const BACKUPS: Partial<NodeSimParams> = {
 /** Mistakes of clients that wait, which lose jobs. */
 const plantedForWorkers: Planted = [
   ['waitersServedTwice', [9, 7, 12], /jobs were lost/],
-  ['popsGivenUp', [4, 9], /jobs were lost/],
+  ['popsGivenUp', [12], /jobs were lost/],
 ]
 const WORKERS: Partial<NodeSimParams> = {
   ...WITHOUT_WATCHERS,
@@ -124,7 +124,7 @@ function tryAll(mistakes: Planted, params: Partial<NodeSimParams>): void {
 /** Mistakes of live queries, which their copies find. */
 const plantedForLive: Planted = [
   ['memberTooLate', [2, 8, 14], /A copy from|Row \d+ was/],
-  ['changesToldAgain', [38], /is told behind/],
+  ['changesToldAgain', [75], /is told behind/],
   ['oldImageNotJudged', [1, 2, 3], /A copy from|Row \d+ was/],
   ['birthNotKept', [1, 2, 3], /A copy from/],
   ['floorNotAsked', [6], /A copy from/],
@@ -182,8 +182,9 @@ function tryOne(
   test(`the planted mistake ${mistake} is found`, () => {
     const undo = plantAny(mistake)
     try {
+      const options = { params: { ...params, migrators: 0, leaseHolders: 0 } }
       let found: string | null = null
-      for (const seed of [...seeds, ...ALL_SEEDS]) found ??= runNodeSeed(seed, { params }).violation
+      for (const seed of [...seeds, ...ALL_SEEDS]) found ??= runNodeSeed(seed, options).violation
       assert.match(found ?? 'no violation', finding)
     } finally {
       undo()

@@ -14,6 +14,7 @@ import { IdempotencyTable } from '../../engine/kv/idempotency.ts'
 import { ENGINE_LEVEL } from '../../engine/level.ts'
 import { NodeSession } from '../../engine/sessions/session.ts'
 import { Rows } from '../../engine/state/rows.ts'
+import { StoredRows } from '../../engine/state/stored-rows.ts'
 import { crc32 } from '../../lib/crc32.ts'
 import { errors } from '../../protocol/errors.ts'
 import { NULL_REPLY } from '../../protocol/reply.ts'
@@ -280,8 +281,18 @@ const MISTAKES = {
     }
   },
   /** R2: a script takes a record that is not in memory for one that is not there. */
-  scriptsIgnoreMisses: () =>
-    patch(
+  scriptsIgnoreMisses: () => {
+    let reads: StoredRows | null = null
+    const undoBegin = patch(
+      StoredRows.prototype,
+      'begin',
+      (begin) =>
+        function (this: StoredRows) {
+          reads = this
+          begin.call(this)
+        },
+    )
+    const undoRun = patch(
       CommandContext.prototype,
       'runInner',
       (runInner) =>
@@ -290,11 +301,17 @@ const MISTAKES = {
           try {
             return runInner.call(this, command)
           } catch (error) {
-            if (isScript) return NULL_REPLY
-            throw error
+            if (!isScript || reads === null) throw error
+            reads.miss = null
+            return NULL_REPLY
           }
         },
-    ),
+    )
+    return () => {
+      undoRun()
+      undoBegin()
+    }
+  },
   ...collectionMistakes,
   ...liveMistakes,
   ...peopleMistakes,
