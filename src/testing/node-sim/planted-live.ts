@@ -8,6 +8,7 @@ import { Rows } from '../../engine/state/rows.ts'
 import { readDeletion } from '../../sql/rows/changes.ts'
 import { kindAt, kinds } from '../../sql/rows/places.ts'
 import { writeU56 } from '../../sql/rows/row-codec.ts'
+import { Schema } from '../../sql/schema/catalogue.ts'
 import { patch } from '../patch.ts'
 
 /** Of the reply of internal|changedsince, behind its length and the last `_seq`. */
@@ -73,12 +74,26 @@ export const liveMistakes = {
         },
     ),
   /** Q14: whoever comes back is not asked whether what he missed is still known. */
-  floorNotAsked: () =>
-    patch(internalCommands.changedSince, 'execute', (execute) => (context, args) => {
+  floorNotAsked: () => {
+    const undoReply = patch(internalCommands.changedSince, 'execute', (execute) => (context, args) => {
       const reply = execute(context, args)
       const at = reply.indexOf(LINE_END) + 1 + FLOOR_AT
       return reply.length > at ? reply.fill(0, at, at + FLOOR_AT) : reply
-    }),
+    })
+    // A subscription that resumes also checks the floor in the table's definition.
+    const undoVersions = patch(
+      Schema.prototype,
+      'versionsOf',
+      (versionsOf) =>
+        function (this: Schema, id) {
+          return versionsOf.call(this, id).map((version) => ({ ...version, floorSeq: 0 }))
+        },
+    )
+    return () => {
+      undoVersions()
+      undoReply()
+    }
+  },
   /** A full queue loses its oldest change, and tells nobody. */
   oldestLost: () =>
     patch(
