@@ -1,6 +1,6 @@
 /** Slow reads on a simulated node: they leave the event loop to heartbeats, and keep their order. */
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
+import { type TestContext, test } from 'node:test'
 import { KvEngine } from '../engine/engine.ts'
 import { must } from '../lib/assert.ts'
 import { command } from '../testing/node-sim/commands.ts'
@@ -10,6 +10,24 @@ import { SimClock } from '../testing/sim/clock.ts'
 
 const READS = 5
 const READ_MS = 100
+
+/** Simulated code takes no time. The returned function moves the clocks as if it had blocked the event loop. */
+function blockableClocks(t: TestContext): (ms: number) => void {
+  let blockedMs = 0
+  t.after(
+    patch(
+      SimClock.prototype,
+      'monotonicMs',
+      (monotonicMs) =>
+        function (this: SimClock) {
+          return monotonicMs.call(this) + blockedMs
+        },
+    ),
+  )
+  return (ms) => {
+    blockedMs += ms
+  }
+}
 
 for (const consistency of ['linearizable', 'stale'] as const) {
   test(`R1: followers hear from the leader between the slow ${consistency} reads of one pipeline`, (t) => {
@@ -23,25 +41,14 @@ for (const consistency of ['linearizable', 'stale'] as const) {
       frames++
       step(message)
     }
-    // Simulated code takes no time, so each read moves the clocks.
-    let blockedMs = 0
-    t.after(
-      patch(
-        SimClock.prototype,
-        'monotonicMs',
-        (monotonicMs) =>
-          function (this: SimClock) {
-            return monotonicMs.call(this) + blockedMs
-          },
-      ),
-    )
+    const block = blockableClocks(t)
     t.after(
       patch(
         KvEngine.prototype,
         'executeRead',
         (executeRead) =>
           function (this: KvEngine, ...args) {
-            blockedMs += READ_MS
+            block(READ_MS)
             return executeRead.apply(this, args)
           },
       ),
@@ -65,23 +72,13 @@ for (const consistency of ['linearizable', 'stale'] as const) {
 test('R3: reads that wait for a time slice do not see a later write of their connection', (t) => {
   const cluster = new SmallCluster({ names: ['n1'] })
   const { leader } = cluster
-  let blockedMs = 0
-  t.after(
-    patch(
-      SimClock.prototype,
-      'monotonicMs',
-      (monotonicMs) =>
-        function (this: SimClock) {
-          return monotonicMs.call(this) + blockedMs
-        },
-    ),
-  )
+  const block = blockableClocks(t)
   const replies: string[] = []
   cluster.ask(leader, (node, answer) => {
     const options = { ...optionsOf(leader, node), consistency: 'stale' } as const
     for (const name of ['get', 'get', 'get', 'incr'])
       node.execute(command(name, 'n'), options, ({ reply }) => {
-        blockedMs += READ_MS
+        block(READ_MS)
         if (replies.push(`${reply}`.trim()) === 4) answer(true)
       })
   })
