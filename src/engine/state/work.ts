@@ -1,7 +1,7 @@
 /**
  * The prices of what Redis commands do, charged to the cost meter before the work (C13). Reading and writing stored
- * rows is charged by rows.ts. Prices are measured nanoseconds; `npm run bench:cost` compares them with CPU time. They
- * decide which commands are refused, so they change only with the cluster version.
+ * rows is charged by stored-rows.ts and rows.ts. Prices are approximate nanoseconds, which a test compares with CPU
+ * time (testing/cost). They decide which commands are refused, so they change only with the cluster version.
  */
 
 import { HASHED_LENGTH_MAX, mapKey } from '../../lib/map-key.ts'
