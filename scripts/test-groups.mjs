@@ -16,7 +16,11 @@ const LAYERS = [
   'engine',
   'storage',
   'transport',
-  'cluster',
+  'replica',
+  'services',
+  'backup',
+  'query',
+  'node',
   'frontends',
 ]
 /** Hooks outside a describe() would run for the tests of all files. */

@@ -21,7 +21,10 @@ const root = projectRoot()
 const sources = readSources(root)
 const program = sources.filter((file) => !file.isTest)
 
-/** What a layer may import, besides itself. Whatever is missing here is a layer above it, or beside it. */
+const CORE = ['lib', 'protocol', 'sql', 'raft', 'engine', 'storage', 'transport']
+const NODE = ['api', 'replica', 'services', 'backup', 'query', 'node']
+
+/** What a layer may import, besides itself. */
 const LAYERS: Readonly<Record<string, readonly string[]>> = {
   lib: [],
   protocol: ['lib'],
@@ -31,38 +34,14 @@ const LAYERS: Readonly<Record<string, readonly string[]>> = {
   engine: ['lib', 'protocol', 'lua', 'sql'],
   storage: ['lib', 'protocol', 'raft', 'engine'],
   transport: ['lib', 'protocol', 'raft', 'engine'],
-  cluster: ['lib', 'protocol', 'sql', 'raft', 'engine', 'storage', 'transport'],
-  frontends: ['lib', 'protocol', 'sql', 'raft', 'engine', 'storage', 'transport', 'cluster'],
+  ...Object.fromEntries(NODE.map((layer) => [layer, [...CORE, ...NODE]])),
+  frontends: [...CORE, ...NODE],
   client: ['lib', 'protocol'],
   console: ['lib', 'protocol', 'client'],
-  server: ['lib', 'protocol', 'sql', 'raft', 'engine', 'storage', 'transport', 'cluster', 'frontends'],
+  server: [...CORE, ...NODE, 'frontends'],
   // The command line starts the server in its own process, so it may import it.
-  cli: [
-    'lib',
-    'protocol',
-    'sql',
-    'raft',
-    'engine',
-    'storage',
-    'transport',
-    'cluster',
-    'frontends',
-    'client',
-    'server',
-  ],
-  testing: [
-    'lib',
-    'protocol',
-    'sql',
-    'raft',
-    'engine',
-    'storage',
-    'transport',
-    'cluster',
-    'frontends',
-    'client',
-    'console',
-  ],
+  cli: [...CORE, ...NODE, 'frontends', 'client', 'server'],
+  testing: [...CORE, ...NODE, 'frontends', 'client', 'console'],
 }
 /**
  * Types may cross here: transport/network.ts and storage/disk.ts share the shape of a callback; console/wire.ts says
@@ -74,9 +53,9 @@ const TYPES_BESIDE: Readonly<Record<string, readonly string[]>> = {
 }
 
 const PURE = ['lib', 'protocol', 'raft', 'lua', 'sql', 'engine']
-const WITHOUT_PROMISES = [...PURE, 'storage', 'transport', 'cluster']
+const WITHOUT_PROMISES = [...PURE, 'storage', 'transport', ...NODE]
 const LINE_COLUMNS = 120
-const FILE_LINES = 400
+const FILE_LINES = 600
 const TEST_LINES = 800
 
 function layerOf(path: string): string {

@@ -6,7 +6,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { type Reply, ReplyParser } from '../client/reply.ts'
 import { RespClient } from '../testing/clients/resp-client.ts'
-import { openFixture } from '../testing/doors/door-fixture.ts'
+import { openFixture } from '../testing/frontends/door-fixture.ts'
 import { findRedisServer, startRedisServer } from '../testing/redis-server.ts'
 
 /** Of the ten facts of a command: words for humans and clusters, and the subcommands, which are asked for by name. */

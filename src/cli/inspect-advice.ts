@@ -1,8 +1,9 @@
 /** What the findings of an inspection mean for the operator, and which command helps. */
-import { type LogPosition, positionText } from '../cluster/apply-trace.ts'
-import type { Finding } from '../cluster/inspect/findings.ts'
-import type { NodeFacts } from '../cluster/inspect/node-inspection.ts'
+
+import type { Finding } from '../node/inspect/findings.ts'
+import type { NodeFacts } from '../node/inspect/node-inspection.ts'
 import type { Member } from '../protocol/members.ts'
+import { type LogPosition, positionText } from '../replica/apply-trace.ts'
 import { shellWord } from './shell-word.ts'
 
 /** One clause, without a full stop. */

@@ -1,7 +1,7 @@
 /** Files as `kvorum inspect` reads them: only regular ones are opened, and nothing can be changed. */
 import { readdirSync, statSync } from 'node:fs'
-import type { InspectedDisk } from '../cluster/inspect/findings.ts'
 import { codedError } from '../lib/coded-error.ts'
+import type { InspectedDisk } from '../node/inspect/findings.ts'
 import { RealJobDisk } from '../server/seams/real-job-disk.ts'
 import type { JobFile } from '../storage/disk.ts'
 

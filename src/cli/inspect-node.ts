@@ -1,7 +1,7 @@
 /** Inspects the folder of one stopped node, in slices, with progress on a terminal. */
 import { readdirSync, statSync } from 'node:fs'
 import { join } from 'node:path'
-import { inspectNode, type NodeFacts } from '../cluster/inspect/node-inspection.ts'
+import { inspectNode, type NodeFacts } from '../node/inspect/node-inspection.ts'
 import { folderUser } from '../server/seams/folder-lock.ts'
 import { CliError, exitCodes } from './exit.ts'
 import { ReadOnlyDisk } from './inspect-disk.ts'

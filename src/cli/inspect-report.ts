@@ -1,6 +1,6 @@
 /** What `kvorum inspect` prints of a node's folder. Whatever comes from files stays text on a terminal. */
-import type { FolderPart } from '../cluster/inspect/findings.ts'
-import type { NodeFacts } from '../cluster/inspect/node-inspection.ts'
+import type { FolderPart } from '../node/inspect/findings.ts'
+import type { NodeFacts } from '../node/inspect/node-inspection.ts'
 import { adviceFor, meaningOf, membersOf } from './inspect-advice.ts'
 import { bytesText } from './progress.ts'
 import { visibleText } from './sql/text-width.ts'

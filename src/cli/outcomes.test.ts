@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { after, before, test } from 'node:test'
 import { connect } from '../client/client.ts'
 import { statementFailure } from '../frontends/http/sql/failures.ts'
-import { type DoorFixture, openFixture } from '../testing/doors/door-fixture.ts'
+import { type DoorFixture, openFixture } from '../testing/frontends/door-fixture.ts'
 import { exitCodes } from './exit.ts'
 import { exitStatusOf, outcomeOf } from './sql/answer.ts'
 

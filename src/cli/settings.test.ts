@@ -6,7 +6,7 @@ import { readSources } from '../testing/source-tree.ts'
 import { projectRoot } from './project-root.ts'
 
 /** Where doors and node name the settings that they take. */
-const USERS = ['src/frontends/settings/config.ts', 'src/cluster/node-options.ts']
+const USERS = ['src/frontends/settings/config.ts', 'src/node/node-options.ts']
 
 test('every setting reaches what it is a setting of', () => {
   const users = readSources(projectRoot()).filter(

@@ -72,7 +72,7 @@ export interface Figures {
   readonly clients: number
   /** Counts since its start, by the buckets of lib/histogram.ts. */
   readonly durations: Readonly<Record<Timed, readonly number[]>>
-  /** As cluster/backups/figures.ts has them. */
+  /** As api/backup-metrics.ts has them. */
   readonly backups: {
     readonly everyMs: number
     readonly isRunning: boolean

@@ -23,7 +23,6 @@ import { encodeRecord, type KeyHeader, KeyRecord, type RecordHeader, RecordType 
 import { WallTime } from './keyspace/wall-time.ts'
 import { IdempotencyTable } from './kv/idempotency.ts'
 import { COST_METER_LEVEL, FIRST_LEVEL } from './level.ts'
-import { ReturnedRows } from './programs/returned-rows.ts'
 import { ScriptWork } from './scripts/script-work.ts'
 import { Rows } from './state/rows.ts'
 import { KEY_OVERHEAD } from './state/stored-rows.ts'
@@ -31,6 +30,7 @@ import { Tally } from './state/tally.ts'
 import { Work } from './state/work.ts'
 import { Tables } from './tables/tables.ts'
 import type { DueKey, EngineStore } from './types.ts'
+import { ReturnedRows } from './write-plans/returned-rows.ts'
 
 /** The one moment of the keyspace that a command sees, and what it changes. */
 export class CommandContext {

@@ -28,7 +28,6 @@ import type { WallTime } from './keyspace/wall-time.ts'
 import { errorAtLevel } from './legacy-errors.ts'
 import { ACCOUNTS_LEVEL, COLLECTIONS_LEVEL, CREATIONS_LEVEL, ENGINE_LEVEL, SQL_LEVEL } from './level.ts'
 import { revisionAnew } from './new-beginning.ts'
-import type { ReturnedRows } from './programs/returned-rows.ts'
 import { checkRoomInEntry, execute, isExemptFromMeter, runInner } from './run-command.ts'
 import { loadState, saveState } from './saved-state.ts'
 import type { ScriptCallListener } from './scripts/script-work.ts'
@@ -41,6 +40,7 @@ import type { Tally } from './state/tally.ts'
 import type { Tables } from './tables/tables.ts'
 import { tooNew } from './too-new.ts'
 import type { DueKey, Engine, EngineStore, FetchPlan, ReadOutcome, RowRange } from './types.ts'
+import type { ReturnedRows } from './write-plans/returned-rows.ts'
 
 /** Of engines in tests, and of entries that raise the level no further than to one without collections. */
 const NO_SALT = Buffer.alloc(8)

@@ -1,4 +1,4 @@
-/** Where a cluster goes on that begins anew with the state of another (cluster/rebirth/). */
+/** Where a cluster goes on that begins anew with the state of another (node/restore/). */
 
 /** Its revision tells its time: so many a millisecond since 2024. */
 const REVISIONS_PER_MS = 100

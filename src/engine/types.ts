@@ -11,11 +11,11 @@ import type { Effects } from './effects/effects.ts'
 import type { LongOrderRead } from './keyspace/collections/long-order-read.ts'
 import type { LongRead } from './keyspace/collections/long-read.ts'
 import type { WallTime } from './keyspace/wall-time.ts'
-import type { ReturnedRows } from './programs/returned-rows.ts'
 import type { ScriptCallListener } from './scripts/script-work.ts'
 import type { Tally } from './state/tally.ts'
 import type { ValuePrefix } from './state/value-prefix.ts'
 import type { Tables } from './tables/tables.ts'
+import type { ReturnedRows } from './write-plans/returned-rows.ts'
 
 export interface Row {
   readonly key: ByteString

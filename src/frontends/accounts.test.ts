@@ -1,13 +1,18 @@
 /** Accounts at every door: what they may do there, and what becomes of it when they change. */
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
-import type { AccountDraft, EditAccount } from '../cluster/accounts/accounts.ts'
-import { ROOT } from '../cluster/execute.ts'
+import type { AccountDraft, EditAccount } from '../api/accounts.ts'
+import { ROOT } from '../api/execute.ts'
 import { type Account, newAccount } from '../engine/accounts/account.ts'
 import { FAILURES_MAX } from '../engine/accounts/commands.ts'
 import { commandTable } from '../engine/commands/command-table.ts'
 import { must } from '../lib/assert.ts'
-import { type DoorFixture, eventually, openFixture, type RawClient } from '../testing/doors/door-fixture.ts'
+import {
+  type DoorFixture,
+  eventually,
+  openFixture,
+  type RawClient,
+} from '../testing/frontends/door-fixture.ts'
 import type { ApiRoute } from './http/v1/api.ts'
 import { routes } from './http/v1/routes.ts'
 import { localCommands } from './registry/local-commands.ts'

@@ -1,7 +1,12 @@
 /** BLPOP and its like over connections: replies as those of Redis 7.4, who is served, who is gone. */
 import assert from 'node:assert/strict'
 import { after, before, beforeEach, describe, test } from 'node:test'
-import { type DoorFixture, eventually, openFixture, type RawClient } from '../testing/doors/door-fixture.ts'
+import {
+  type DoorFixture,
+  eventually,
+  openFixture,
+  type RawClient,
+} from '../testing/frontends/door-fixture.ts'
 
 let fixture: DoorFixture
 let client: RawClient

@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'
 import { after, before, describe, test } from 'node:test'
-import { type DoorFixture, openFixture } from '../testing/doors/door-fixture.ts'
+import { type DoorFixture, openFixture } from '../testing/frontends/door-fixture.ts'
 
 /** Theirs are 5 and 10 s, in which a busy machine may not come to look at the socket. */
 const connectTimeout = 120_000

@@ -3,7 +3,7 @@
  * per openDoors(); nothing here knows sockets.
  */
 import type { Socket } from 'node:net'
-import type { Executor, Session } from '../cluster/execute.ts'
+import type { Executor, Session } from '../api/execute.ts'
 import { must } from '../lib/assert.ts'
 import type { Clock, Timer } from '../lib/clock.ts'
 import { RefusalReporter } from '../transport/refusal-reporter.ts'

@@ -1,10 +1,10 @@
 /** KVORUM: what the words ask the executor for, and what comes back. */
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
-import type { AdminRequest } from '../cluster/execute.ts'
-import { learningText } from '../cluster/members/answers.ts'
-import { type DoorFixture, openFixture } from '../testing/doors/door-fixture.ts'
-import { FakeExecutor } from '../testing/doors/fake-executor.ts'
+import type { AdminRequest } from '../api/execute.ts'
+import { learningText } from '../replica/members/answers.ts'
+import { type DoorFixture, openFixture } from '../testing/frontends/door-fixture.ts'
+import { FakeExecutor } from '../testing/frontends/fake-executor.ts'
 
 const requests: AdminRequest[] = []
 const executor = new FakeExecutor()

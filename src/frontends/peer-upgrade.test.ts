@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict'
 import type { Socket } from 'node:net'
 import { describe, test } from 'node:test'
-import { type DoorFixture, eventually, openFixture, RawClient } from '../testing/doors/door-fixture.ts'
-import { HandClock } from '../testing/doors/hand-clock.ts'
+import { type DoorFixture, eventually, openFixture, RawClient } from '../testing/frontends/door-fixture.ts'
+import { HandClock } from '../testing/frontends/hand-clock.ts'
 import { UPGRADE_HEAD_MAX, UPGRADE_PATH, upgradeAgreed, upgradeRequest } from '../transport/upgrade.ts'
 
 async function withDoors(

@@ -2,7 +2,7 @@
  * The cluster in Redis' words: a leader is a master, everything else a slave. What INFO and ROLE say must be
  * true on every node, since proxies and Sentinel clients route by it.
  */
-import type { NodeStatus, PeerStatus } from '../cluster/execute.ts'
+import type { NodeStatus, PeerStatus } from '../api/execute.ts'
 import { connectableAddress, isWildcardHost, plainHost, splitHostPort } from '../lib/host-port.ts'
 import { atHost, isConnectable } from '../transport/address.ts'
 

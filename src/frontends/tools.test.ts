@@ -1,9 +1,14 @@
 /** What administrators and their tools use: CONFIG, CLIENT, SLOWLOG, LATENCY, MONITOR, MEMORY, and the odd ones. */
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
-import { type DoorFixture, eventually, openFixture, type RawClient } from '../testing/doors/door-fixture.ts'
-import { FakeExecutor } from '../testing/doors/fake-executor.ts'
-import { HandClock } from '../testing/doors/hand-clock.ts'
+import {
+  type DoorFixture,
+  eventually,
+  openFixture,
+  type RawClient,
+} from '../testing/frontends/door-fixture.ts'
+import { FakeExecutor } from '../testing/frontends/fake-executor.ts'
+import { HandClock } from '../testing/frontends/hand-clock.ts'
 
 let fixture: DoorFixture
 before(async () => {

@@ -1,7 +1,7 @@
 /** Deadlines that a standstill does not use up, by a clock in the test's hand. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { HandClock } from '../testing/doors/hand-clock.ts'
+import { HandClock } from '../testing/frontends/hand-clock.ts'
 import { PARTS, setPatientTimer } from './patient-timer.ts'
 
 const DELAY_MS = 4_000

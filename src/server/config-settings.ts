@@ -2,9 +2,10 @@
  * The one table of settings: what a node can be told. A row's flag gives its other names too: --redis-port is
  * KVORUM_REDIS_PORT and, in the file, redis_port. docs/reference/configuration.md is generated from here.
  */
-import { DEFAULT_TIMING } from '../cluster/timing.ts'
+
 import { OutputLimits } from '../frontends/connection/output-limits.ts'
 import { limits } from '../protocol/limits.ts'
+import { DEFAULT_TIMING } from '../replica/timing.ts'
 import type { ValueKind } from './config-values.ts'
 import * as values from './config-values.ts'
 

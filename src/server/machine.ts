@@ -1,6 +1,6 @@
 /** What this process can tell of its machine. */
 import { hostname } from 'node:os'
-import type { MachineFigures } from '../cluster/machine-figures.ts'
+import type { MachineFigures } from '../api/machine-metrics.ts'
 
 export function machineFigures(): MachineFigures {
   return {

@@ -1,5 +1,5 @@
 /** A cluster with users whose root needs no password: whoever reaches it may do everything. Said at each start. */
-import { type Executor, ROOT } from '../cluster/execute.ts'
+import { type Executor, ROOT } from '../api/execute.ts'
 import type { Clock } from '../lib/clock.ts'
 
 const LOOK_MS = 30_000

@@ -13,8 +13,8 @@ import {
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { bringInOrder } from '../cluster/storages/folder-order.ts'
-import { StorageRoot } from '../cluster/storages/storage-root.ts'
+import { bringInOrder } from '../query/parquet/folder-order.ts'
+import { StorageRoot } from '../query/parquet/storage-root.ts'
 import { RealDisk } from './seams/real-disk.ts'
 
 test('a link that leads out of a storage root is refused, and nothing is made behind it', async () => {

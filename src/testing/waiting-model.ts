@@ -3,10 +3,10 @@
  * and in order, commands that come into it late, twice or after a refusal, and rounds that confirm how far it was. Time
  * is virtual and all chance comes from a seed.
  */
-import type { Session } from '../cluster/execute.ts'
-import { ROOT } from '../cluster/execute.ts'
-import type { WaitRequest } from '../cluster/waiting/waiting.ts'
-import { WaitingRoom } from '../cluster/waiting/waiting-room.ts'
+
+import type { WaitRequest } from '../api/blocking.ts'
+import type { Session } from '../api/execute.ts'
+import { ROOT } from '../api/execute.ts'
 import type { Effects } from '../engine/effects/effects.ts'
 import { RecordPad } from '../engine/keyspace/record-pad.ts'
 import { encodeRecord, RecordType, writeU48 } from '../engine/keyspace/records.ts'
@@ -14,6 +14,7 @@ import type { Clock, Timer } from '../lib/clock.ts'
 import type { Random } from '../lib/random.ts'
 import type { CommandSpec } from '../protocol/commands.ts'
 import { arrayReply, errorCodeReply, NULL_ARRAY_REPLY, textReply } from '../protocol/reply.ts'
+import { WaitingRoom } from '../services/blocking/blocked-clients.ts'
 
 /** Any type that has members will do. */
 export const TYPE = RecordType.set

@@ -29,7 +29,7 @@ export const FrameType = {
   /** Snapshot transfer (cluster/). */
   snapshot: 48,
   snapshotReply: 49,
-  /** Files of tables (cluster/storages/). */
+  /** Files of tables (query/parquet/). */
   files: 50,
   /** Formation (R8) and administration (cluster/). */
   formation: 64,

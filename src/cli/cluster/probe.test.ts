@@ -1,9 +1,9 @@
 /** What the command line learns of the nodes of a local cluster, with a password and without knowing it. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { openFixture } from '../../testing/doors/door-fixture.ts'
-import { FakeExecutor } from '../../testing/doors/fake-executor.ts'
 import { freePorts } from '../../testing/free-ports.ts'
+import { openFixture } from '../../testing/frontends/door-fixture.ts'
+import { FakeExecutor } from '../../testing/frontends/fake-executor.ts'
 import type { LocalNode } from './layout.ts'
 import { viewCluster } from './probe.ts'
 

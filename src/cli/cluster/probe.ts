@@ -10,7 +10,7 @@ import { HOST, type LocalNode } from './layout.ts'
 /** A busy node must not be taken for one that is down; one that is down refuses at once. */
 const ASK_LIMIT_MS = 3_000
 
-/** The parts of a node's status (cluster/execute.ts, NodeStatus) that the command line uses. */
+/** The parts of a node's status (api/execute.ts, NodeStatus) that the command line uses. */
 export interface StatusReport {
   readonly name: string
   readonly role: string

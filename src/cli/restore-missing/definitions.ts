@@ -1,5 +1,5 @@
 /** Namespaces, storages and tables as the SQL that makes them again: sent twice, it makes them once. */
-import type { StorageDefinition } from '../../engine/tables/cold/definitions.ts'
+import type { StorageDefinition } from '../../engine/tables/parquet/definitions.ts'
 import { printExpression, printName, printText } from '../../sql/expression/print.ts'
 import {
   type ColumnDefinition,

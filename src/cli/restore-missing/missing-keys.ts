@@ -1,7 +1,8 @@
 /** Brings keys of one database back that are absent in the running cluster. What exists there stays as it is. */
+
+import type { ListingPage, PinnedSnapshot } from '../../api/listing.ts'
 import type { Argument } from '../../client/connection.ts'
 import type { Reply } from '../../client/reply.ts'
-import type { ListingPage, PinnedSnapshot } from '../../cluster/clients/listing.ts'
 import { globMatches } from '../../engine/commands/glob.ts'
 import type { KvItem } from '../../protocol/kv-reply.ts'
 import { quote } from '../format-reply.ts'

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { httpRequest } from '../../testing/clients/http-client.ts'
-import { eventually, openFixture } from '../../testing/doors/door-fixture.ts'
+import { eventually, openFixture } from '../../testing/frontends/door-fixture.ts'
 import { Follower, showJson, showRows } from './follow.ts'
 import { SqlSession } from './session.ts'
 

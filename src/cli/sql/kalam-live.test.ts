@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import { httpRequest } from '../../testing/clients/http-client.ts'
-import { type DoorFixture, eventually, openFixture } from '../../testing/doors/door-fixture.ts'
+import { type DoorFixture, eventually, openFixture } from '../../testing/frontends/door-fixture.ts'
 import { type CliResult, runCli, startCli } from '../testing/run-cli.ts'
 
 describe('kalam-cli and live queries', () => {

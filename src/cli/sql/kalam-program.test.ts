@@ -5,10 +5,10 @@ import { type AddressInfo, createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, afterEach, before, describe, test } from 'node:test'
-import { type DoorFixture, openFixture } from '../../testing/doors/door-fixture.ts'
-import { FakeExecutor } from '../../testing/doors/fake-executor.ts'
-import { column, FakeSql, found } from '../../testing/doors/fake-sql.ts'
 import { freePorts } from '../../testing/free-ports.ts'
+import { type DoorFixture, openFixture } from '../../testing/frontends/door-fixture.ts'
+import { FakeExecutor } from '../../testing/frontends/fake-executor.ts'
+import { column, FakeSql, found } from '../../testing/frontends/fake-sql.ts'
 import { type CliResult, runCli } from '../testing/run-cli.ts'
 
 describe('kalam-cli', () => {

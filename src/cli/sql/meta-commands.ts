@@ -3,7 +3,7 @@
  * are a statement in short. What a user names in them is a name, whatever else it could be read as.
  */
 import { SqlFailure } from '../../sql/errors/failure.ts'
-import { QUOTED_NAME, Tokens, WORD } from '../../sql/text/tokens.ts'
+import { QUOTED_NAME, Tokens, WORD } from '../../sql/parser/tokens.ts'
 import { CliError, exitCodes, print } from '../exit.ts'
 import { Follower, followedBy, showJson, showRows } from './follow.ts'
 import { FORMATS } from './formats.ts'

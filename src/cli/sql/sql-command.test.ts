@@ -5,10 +5,10 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, beforeEach, describe, test } from 'node:test'
 import { SqlFailure } from '../../sql/errors/failure.ts'
-import { type DoorFixture, eventually, openFixture } from '../../testing/doors/door-fixture.ts'
-import { FakeExecutor } from '../../testing/doors/fake-executor.ts'
-import { column, FakeSql, found } from '../../testing/doors/fake-sql.ts'
 import { freePorts } from '../../testing/free-ports.ts'
+import { type DoorFixture, eventually, openFixture } from '../../testing/frontends/door-fixture.ts'
+import { FakeExecutor } from '../../testing/frontends/fake-executor.ts'
+import { column, FakeSql, found } from '../../testing/frontends/fake-sql.ts'
 import { type CliOptions, type CliResult, runCli, startCli } from '../testing/run-cli.ts'
 
 const ID = column('id', { kind: 'bigint' })

@@ -3,7 +3,7 @@
  * which only one request can hold.
  */
 import { SqlFailure } from '../../sql/errors/failure.ts'
-import { SIGN, Tokens, WORD } from '../../sql/text/tokens.ts'
+import { SIGN, Tokens, WORD } from '../../sql/parser/tokens.ts'
 
 const BEGINS = new Set(['begin', 'start'])
 const ENDS = new Set(['commit', 'rollback', 'end', 'abort'])

@@ -25,8 +25,8 @@ import type { KeyRange } from '../keyspace/keys.ts'
 import { ACCOUNTS_LEVEL } from '../level.ts'
 import { forgetDue } from '../owners/due.ts'
 import type { Rows } from '../state/rows.ts'
-import { isUnfinished } from '../tables/cold/definitions.ts'
-import { forgetOwner } from '../tables/cold/owner-records.ts'
+import { isUnfinished } from '../tables/parquet/definitions.ts'
+import { forgetOwner } from '../tables/parquet/owner-records.ts'
 import { type Account, accountKey, accountOf, decodeAccount, encodeAccount, ownerOf } from './account.ts'
 
 /** So long a dropped user can be restored. */

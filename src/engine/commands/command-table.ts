@@ -28,13 +28,13 @@
  */
 import { assert } from '../../lib/assert.ts'
 import { accountCommands } from '../accounts/commands.ts'
+import { waitingCommands } from '../blocking/commands.ts'
 import { clusterCommands } from '../cluster/commands.ts'
 import { effectCommands } from '../effects/commands.ts'
 import { killLive } from '../effects/kill-live.ts'
 import { kvCommands } from '../kv/commands.ts'
 import { leaseCommands } from '../leases/commands.ts'
 import { sweep } from '../owners/sweep.ts'
-import { programCommands } from '../programs/commands.ts'
 import { scriptCommands } from '../scripts/commands.ts'
 import { schemaCommands } from '../tables/commands.ts'
 import { tooNew } from '../too-new.ts'
@@ -49,7 +49,7 @@ import { sortCommands } from '../values/sort/sort.ts'
 import { streamCommands } from '../values/stream/commands.ts'
 import { stringCommands } from '../values/string/commands.ts'
 import { sortedSetCommands } from '../values/zset/commands.ts'
-import { waitingCommands } from '../waiting/commands.ts'
+import { programCommands } from '../write-plans/commands.ts'
 import type { CommandRow } from './command.ts'
 
 /** Codes up to this are internal: no client's words lead to them. */

@@ -12,10 +12,10 @@ import {
   parseSyntax,
 } from '../../protocol/command-syntax.ts'
 import type { CommandSpec } from '../../protocol/commands.ts'
+import type { WishOf } from '../blocking/wish.ts'
 import type { CommandContext } from '../context.ts'
 import type { Execute } from '../execution.ts'
 import { FIRST_LEVEL } from '../level.ts'
-import type { WishOf } from '../waiting/wish.ts'
 import { nameWords } from './check-command.ts'
 
 /** A specification and what executes it; local commands are none of these. */

@@ -11,9 +11,9 @@ import { type ByteString, readU32, writeU32, writeU64 } from '../../lib/bytes.ts
 import { ownerAt, TablePlaces } from '../../sql/rows/places.ts'
 import type { TableDefinition } from '../../sql/schema/definition.ts'
 import type { CommandContext } from '../context.ts'
-import { floorOf } from '../programs/forget.ts'
 import type { Rows } from '../state/rows.ts'
 import type { RowRange } from '../types.ts'
+import { floorOf } from '../write-plans/forget.ts'
 
 const MINUTE_MS = 60_000
 const HOUR_MS = 60 * MINUTE_MS

@@ -9,9 +9,9 @@ import { readChange } from '../../sql/rows/changes.ts'
 import { seqOfChange, type TablePlaces } from '../../sql/rows/places.ts'
 import type { TableDefinition } from '../../sql/schema/definition.ts'
 import type { CommandContext } from '../context.ts'
-import { removeExpired } from '../programs/expired.ts'
-import { FIRST_ROWS } from '../programs/sample.ts'
-import { shapeOf } from '../programs/table-shape.ts'
+import { removeExpired } from '../write-plans/expired.ts'
+import { FIRST_ROWS } from '../write-plans/sample.ts'
+import { shapeOf } from '../write-plans/table-shape.ts'
 import { CHANGES_MAX, isBatchFull, removalMs, writeFacts } from './due.ts'
 
 /** Rows are read where indexes lead to them: beyond so many bytes the others wait for the next command. */

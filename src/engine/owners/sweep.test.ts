@@ -10,7 +10,7 @@ import { encodeSchemaChange } from '../../sql/schema/schema-change.ts'
 import { SqlEngine } from '../../testing/engine/sql-engine.ts'
 import { MapStore } from '../../testing/storage/map-store.ts'
 import { internalCommands } from '../commands/command-table.ts'
-import { floorOf } from '../programs/forget.ts'
+import { floorOf } from '../write-plans/forget.ts'
 import { dueRange } from './due.ts'
 import { sweep } from './sweep.ts'
 

@@ -9,8 +9,8 @@ import { committed, rolledBack } from '../../sql/schema/pending-change.ts'
 import type { Refusal, SchemaChange, TableReplacement } from '../../sql/schema/schema-change.ts'
 import type { CommandContext } from '../context.ts'
 import { ALTER_SEQ_LEVEL, ATOMIC_SCHEMA_LEVEL } from '../level.ts'
-import type { Job } from './cold/definitions.ts'
-import type { EndState } from './cold/job-steps.ts'
+import type { Job } from './parquet/definitions.ts'
+import type { EndState } from './parquet/job-steps.ts'
 
 /** Meter charges. They let one command drop all tables that a cluster can have. */
 const REPLACED_TABLE_COST = 100_000

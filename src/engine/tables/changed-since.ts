@@ -19,8 +19,8 @@ import { internalCommand } from '../commands/command.ts'
 import type { CommandContext } from '../context.ts'
 import { ACCOUNTS_LEVEL } from '../level.ts'
 import { hiddenSeq } from '../owners/hidden.ts'
-import { floorOf } from '../programs/forget.ts'
 import type { Row } from '../types.ts'
+import { floorOf } from '../write-plans/forget.ts'
 
 /** The newest version of a row, by its place; of a deleted one what is remembered of it (rows/changes.ts). */
 export interface ChangedRow {

@@ -8,8 +8,8 @@ import { replyToRepeat } from '../kv/once.ts'
 import { SQL_LEVEL } from '../level.ts'
 import { changeSchema as applyChange } from './change-schema.ts'
 import { changedSince } from './changed-since.ts'
-import { coldCommands } from './cold/commands.ts'
-import { jobId } from './cold/definitions.ts'
+import { coldCommands } from './parquet/commands.ts'
+import { jobId } from './parquet/definitions.ts'
 import { readRows } from './read-rows.ts'
 
 /** Meter charge for decoding a definition and encoding it again. */

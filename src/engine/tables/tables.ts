@@ -15,7 +15,7 @@ import {
   encodeTable,
 } from '../../sql/schema/definition-codec.ts'
 import type { Refusal, SchemaChange } from '../../sql/schema/schema-change.ts'
-import { ColdFiles } from './cold/cold-files.ts'
+import { ColdFiles } from './parquet/cold-files.ts'
 
 /** The year 2024: numbers made of times stay below 2^53 until 2093. */
 const EPOCH_MS = 1_704_067_200_000

@@ -3,7 +3,7 @@
  * constant time and never logged.
  */
 
-import type { NodeStatus } from '../../cluster/execute.ts'
+import type { NodeStatus } from '../../api/execute.ts'
 import { SYNTAX_ERROR } from '../../engine/commands/arguments.ts'
 import { parseInteger } from '../../engine/commands/integers.ts'
 import {

@@ -1,13 +1,14 @@
 /**
- * BLPOP and its like: clients of RESP connections wait for what there is not yet (cluster/waiting/), and are gone when
- * they have ended their half (C16). Other doors, MULTI and scripts run the same commands as any other: they answer at
- * once.
+ * BLPOP and its like: clients of RESP connections wait for what there is not yet (services/blocking/), and are gone
+ * when they have ended their half (C16). Other doors, MULTI and scripts run the same commands as any other: they answer
+ * at once.
  */
+
+import { isOpen } from '../../engine/blocking/stream-starts.ts'
+import type { Wish, WishOf } from '../../engine/blocking/wish.ts'
 import { checkCommand } from '../../engine/commands/check-command.ts'
 import type { CommandRow } from '../../engine/commands/command.ts'
 import { commandTable, internalCommands } from '../../engine/commands/command-table.ts'
-import { isOpen } from '../../engine/waiting/stream-starts.ts'
-import type { Wish, WishOf } from '../../engine/waiting/wish.ts'
 import type { Command } from '../../protocol/commands.ts'
 import { limits } from '../../protocol/limits.ts'
 import { errorCodeReply, isErrorReply } from '../../protocol/reply.ts'

@@ -1,5 +1,5 @@
 /** CLIENT: the connection's own name, library and modes, and who else is connected. */
-import type { Consistency } from '../../cluster/execute.ts'
+import type { Consistency } from '../../api/execute.ts'
 import { NOT_AN_INTEGER, SYNTAX_ERROR } from '../../engine/commands/arguments.ts'
 import { parseInteger } from '../../engine/commands/integers.ts'
 import {

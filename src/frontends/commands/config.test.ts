@@ -1,8 +1,8 @@
 /** CONFIG SET of what is so already, parameters given at the start, and CONFIG REWRITE. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { openFixture, type RawClient } from '../../testing/doors/door-fixture.ts'
-import { FakeExecutor } from '../../testing/doors/fake-executor.ts'
+import { openFixture, type RawClient } from '../../testing/frontends/door-fixture.ts'
+import { FakeExecutor } from '../../testing/frontends/fake-executor.ts'
 
 async function ask(client: RawClient, ...words: string[]): Promise<string> {
   client.command(...words)

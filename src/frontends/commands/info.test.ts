@@ -1,8 +1,8 @@
 /** INFO memory: each part is what is counted where it is kept, and together they are what the process takes. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { openFixture, type RawClient } from '../../testing/doors/door-fixture.ts'
-import { FakeExecutor } from '../../testing/doors/fake-executor.ts'
+import { openFixture, type RawClient } from '../../testing/frontends/door-fixture.ts'
+import { FakeExecutor } from '../../testing/frontends/fake-executor.ts'
 
 const COUNTERS = {
   memtable_bytes: 5_000,

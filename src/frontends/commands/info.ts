@@ -4,7 +4,7 @@
  */
 import { createHash } from 'node:crypto'
 import { availableParallelism, freemem, platform, release, totalmem } from 'node:os'
-import type { NodeStatus } from '../../cluster/execute.ts'
+import type { NodeStatus } from '../../api/execute.ts'
 import { keptScripts } from '../../engine/scripts/compiled.ts'
 import { verbatimReply } from '../../protocol/reply.ts'
 import { hostOf } from '../../transport/address.ts'

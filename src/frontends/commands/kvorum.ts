@@ -3,8 +3,7 @@
  * `kvorum node`, `kvorum leader`). Any node takes them; a change is done by the leader, and answered when it
  * is done.
  */
-import { type AdminRequest, isJoin, type JoinRequest, type NodeStatus } from '../../cluster/execute.ts'
-import { type Learning, learningIn } from '../../cluster/members/answers.ts'
+import { type AdminRequest, isJoin, type JoinRequest, type NodeStatus } from '../../api/execute.ts'
 import { parseInteger } from '../../engine/commands/integers.ts'
 import {
   arrayReply,
@@ -16,6 +15,7 @@ import {
   simpleReply,
   textReply,
 } from '../../protocol/reply.ts'
+import { type Learning, learningIn } from '../../replica/members/answers.ts'
 import { hostOf } from '../../transport/address.ts'
 import { type Client, localCommand } from '../client.ts'
 import type { Door } from '../door.ts'

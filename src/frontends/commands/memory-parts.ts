@@ -1,5 +1,5 @@
 /** What the memory of this process is used for, in parts that add up to it: for INFO and for metrics. */
-import type { Measurements, NodeStatus } from '../../cluster/execute.ts'
+import type { Measurements, NodeStatus } from '../../api/execute.ts'
 import type { Door } from '../door.ts'
 
 /** docs/sizing.md explains them by these names. */

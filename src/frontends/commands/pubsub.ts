@@ -29,7 +29,7 @@ const EVERYTHING = Buffer.from('*')
 
 /**
  * The executor's reply is the same on every node; the client is told how many subscribers of this node got the message.
- * The answer comes right behind the delivery (cluster/applier.ts), so the number is that of this message.
+ * The answer comes right behind the delivery (replica/applier.ts), so the number is that of this message.
  */
 const finish: RemotePart['finish'] = (reply, door) =>
   isErrorReply(reply) ? reply : integerReply(door.live.pubsub.takeReceivers())

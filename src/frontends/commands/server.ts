@@ -1,5 +1,5 @@
 /** ROLE, STATUS, SHUTDOWN, LASTSAVE and MODULE: what the node says of itself, truthfully. */
-import type { NodeStatus } from '../../cluster/execute.ts'
+import type { NodeStatus } from '../../api/execute.ts'
 import { SYNTAX_ERROR } from '../../engine/commands/arguments.ts'
 import {
   arrayReply,

@@ -1,5 +1,5 @@
 /** SLOWLOG: the commands of this node whose execution took long. */
-import type { Principal } from '../../cluster/execute.ts'
+import type { Principal } from '../../api/execute.ts'
 import { nameWords } from '../../engine/commands/check-command.ts'
 import { parseInteger } from '../../engine/commands/integers.ts'
 import { arrayReply, bulkReply, errorReply, integerReply, OK_REPLY, textReply } from '../../protocol/reply.ts'

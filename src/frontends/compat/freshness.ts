@@ -2,7 +2,7 @@
  * Reads of doors that would rather answer with what this node has than refuse: linearizable while a majority can
  * confirm them, else stale. Such a door says which it was, or its protocol has no room for it.
  */
-import type { Consistency, Executor } from '../../cluster/execute.ts'
+import type { Consistency, Executor } from '../../api/execute.ts'
 import type { ErrorCode } from '../../protocol/errors.ts'
 import type { Call, Reading } from '../http/call.ts'
 

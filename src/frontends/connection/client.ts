@@ -2,7 +2,7 @@
  * Who is connected to this node, as the others see it: any client, and one of a RESP connection, which commands change.
  * What pub/sub, tracking and MULTI know of a client they keep themselves (live/, resp/multi.ts).
  */
-import type { Consistency, Principal, Session } from '../../cluster/execute.ts'
+import type { Consistency, Principal, Session } from '../../api/execute.ts'
 import type { Command } from '../../protocol/commands.ts'
 import type { Identity } from '../security/identity.ts'
 

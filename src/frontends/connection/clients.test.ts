@@ -6,7 +6,7 @@ import {
   eventually,
   openFixture,
   type RawClient,
-} from '../../testing/doors/door-fixture.ts'
+} from '../../testing/frontends/door-fixture.ts'
 
 let fixture: DoorFixture
 let admin: RawClient

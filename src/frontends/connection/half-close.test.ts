@@ -1,7 +1,7 @@
 /** R15: a client that ends its sending side gets all its answers, whatever it speaks and however long they take. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { openFixture } from '../../testing/doors/door-fixture.ts'
+import { openFixture } from '../../testing/frontends/door-fixture.ts'
 import type { DoorsConfig } from '../settings/config.ts'
 
 const PONG = '{"status": "OK", "message": "PONG"}\n'

@@ -1,7 +1,7 @@
 /** HTTP among commands: what is taken for it, and that no door executes anything from there on. */
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { encodeWords, openFixture } from '../../testing/doors/door-fixture.ts'
+import { encodeWords, openFixture } from '../../testing/frontends/door-fixture.ts'
 import { isHttpLine, isRequestLine } from './http-line.ts'
 
 describe('isHttpLine()', () => {

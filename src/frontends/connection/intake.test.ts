@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { limits } from '../../protocol/limits.ts'
-import { encodeWords, eventually, openFixture } from '../../testing/doors/door-fixture.ts'
-import { FakeExecutor } from '../../testing/doors/fake-executor.ts'
+import { encodeWords, eventually, openFixture } from '../../testing/frontends/door-fixture.ts'
+import { FakeExecutor } from '../../testing/frontends/fake-executor.ts'
 
 const MiB = 1024 * 1024
 /** So many that the first read alone has more than may be in execution. */

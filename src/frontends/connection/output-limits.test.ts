@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { Clock } from '../../lib/clock.ts'
 import { limits } from '../../protocol/limits.ts'
-import { eventually, openFixture } from '../../testing/doors/door-fixture.ts'
+import { eventually, openFixture } from '../../testing/frontends/door-fixture.ts'
 import { OutputLimits, OutputWatch, parseOutputLimits } from './output-limits.ts'
 
 const MiB = 2 ** 20

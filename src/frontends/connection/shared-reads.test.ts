@@ -1,8 +1,8 @@
 /** Reads into one buffer: this Node.js has it, and what connections keep is theirs. */
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
-import { type DoorFixture, encodeWords, openFixture } from '../../testing/doors/door-fixture.ts'
-import { spoiledReads } from '../../testing/doors/spoiled-reads.ts'
+import { type DoorFixture, encodeWords, openFixture } from '../../testing/frontends/door-fixture.ts'
+import { spoiledReads } from '../../testing/frontends/spoiled-reads.ts'
 
 describe('connections that read into one buffer', () => {
   let fixture: DoorFixture

@@ -1,5 +1,5 @@
 /** What the console shows of one node: a part of what /metrics and INFO tell, small enough to be asked each second. */
-import type { NodeStatus } from '../../cluster/execute.ts'
+import type { NodeStatus } from '../../api/execute.ts'
 import type { Figures, PeerFigures } from '../../console/wire.ts'
 import { Histogram } from '../../lib/histogram.ts'
 import type { Door } from '../door.ts'

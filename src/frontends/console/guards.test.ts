@@ -6,8 +6,14 @@ import type { Look } from '../../console/wire.ts'
 import { FAILURES_MAX } from '../../engine/accounts/commands.ts'
 import { httpRequest } from '../../testing/clients/http-client.ts'
 import { LiveSocket } from '../../testing/clients/live-socket.ts'
-import { bootOf, ConsoleFixture, MINUTE_MS, PASSWORD, SCRIPT } from '../../testing/doors/console-fixture.ts'
-import { eventually, type RawClient } from '../../testing/doors/door-fixture.ts'
+import {
+  bootOf,
+  ConsoleFixture,
+  MINUTE_MS,
+  PASSWORD,
+  SCRIPT,
+} from '../../testing/frontends/console-fixture.ts'
+import { eventually, type RawClient } from '../../testing/frontends/door-fixture.ts'
 
 const POSTED = ['', '/login', '/session', '/logout', '/look', '/leave'].map((end) => `/console${end}`)
 const ALL = ['cookie', 'look', 'handover']

@@ -5,9 +5,9 @@ import { must } from '../../lib/assert.ts'
 import { limits } from '../../protocol/limits.ts'
 import { errorCodeReply, integerReply } from '../../protocol/reply.ts'
 import { encodeRequest } from '../../testing/clients/resp-client.ts'
-import { openFixture } from '../../testing/doors/door-fixture.ts'
-import { FakeExecutor } from '../../testing/doors/fake-executor.ts'
 import { EngineClient } from '../../testing/engine/engine-client.ts'
+import { openFixture } from '../../testing/frontends/door-fixture.ts'
+import { FakeExecutor } from '../../testing/frontends/fake-executor.ts'
 import { deleteInBatches } from './delete-batches.ts'
 
 const KEYS = Array.from({ length: limits.atomicDeleteKeys + 1 }, (_, i) => `k${i}`)

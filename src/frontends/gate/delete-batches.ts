@@ -2,7 +2,7 @@
  * C13: DEL is never refused, and one command cannot delete a million keys within the cost limit. A DEL of more keys
  * than `limits.atomicDeleteKeys` is therefore sent as several commands, which keep their place in the session's order.
  */
-import type { ExecuteDone, Result } from '../../cluster/execute.ts'
+import type { ExecuteDone, Result } from '../../api/execute.ts'
 import { delCommands } from '../../engine/values/any/keys.ts'
 import type { Command } from '../../protocol/commands.ts'
 import { limits } from '../../protocol/limits.ts'

@@ -4,7 +4,8 @@
  * they may, it waits while CLIENT PAUSE says so, and is counted, so that clients are paused before the cluster has to
  * refuse them (R20).
  */
-import type { PinnedSnapshot, SnapshotDone, SnapshotOptions } from '../../cluster/clients/listing.ts'
+
+import type { WaitDone, WaitRequest } from '../../api/blocking.ts'
 import type {
   Consistency,
   ExecuteDone,
@@ -12,11 +13,11 @@ import type {
   Executor,
   Principal,
   Session,
-} from '../../cluster/execute.ts'
-import type { LiveRequest, LiveSink, LiveSubscription } from '../../cluster/live/live.ts'
-import type { SqlAnswer, SqlRequest } from '../../cluster/queries/request.ts'
-import type { WaitDone, WaitRequest } from '../../cluster/waiting/waiting.ts'
-import type { Watch, WatchOptions } from '../../cluster/watches/watch.ts'
+} from '../../api/execute.ts'
+import type { PinnedSnapshot, SnapshotDone, SnapshotOptions } from '../../api/listing.ts'
+import type { LiveRequest, LiveSink, LiveSubscription } from '../../api/live.ts'
+import type { SqlAnswer, SqlRequest } from '../../api/sql.ts'
+import type { Watch, WatchOptions } from '../../api/watch.ts'
 import type { Denial } from '../../engine/accounts/acl/denial.ts'
 import { commandRow, internalCommands } from '../../engine/commands/command-table.ts'
 import type { Clock } from '../../lib/clock.ts'

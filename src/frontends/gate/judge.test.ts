@@ -1,7 +1,7 @@
 /** What commands of other doors count as for access rules, and which part of the keys a range lies in. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { Principal } from '../../cluster/execute.ts'
+import type { Principal } from '../../api/execute.ts'
 import { type Account, decodeAccount, encodeAccount, newAccount } from '../../engine/accounts/account.ts'
 import { commandTable } from '../../engine/commands/command-table.ts'
 import { kvCommand } from '../../engine/kv/kv-command.ts'

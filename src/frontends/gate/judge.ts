@@ -2,8 +2,8 @@
  * What accounts may ask of the cluster, by their access rules; root is asked for nothing. Doors that speak other
  * languages than Redis give commands of their own: each counts as the commands of Redis that say the same.
  */
-import { rulesOf } from '../../cluster/accounts/warrants.ts'
-import type { ExecuteDone, ExecuteOptions, Principal } from '../../cluster/execute.ts'
+
+import type { ExecuteDone, ExecuteOptions, Principal } from '../../api/execute.ts'
 import { type Denial, denialText } from '../../engine/accounts/acl/denial.ts'
 import { commandRow, commandTable, internalCommands } from '../../engine/commands/command-table.ts'
 import { must } from '../../lib/assert.ts'
@@ -12,6 +12,7 @@ import { decodeKv, type KvOperation } from '../../protocol/kv.ts'
 import { decodeOnce } from '../../protocol/once.ts'
 import { errorCodeReply, errorReply } from '../../protocol/reply.ts'
 import { decodeInner, decodeWatched } from '../../protocol/transaction.ts'
+import { rulesOf } from '../../replica/authorization-stamps.ts'
 
 /** A command and its arguments, as clients of Redis give it. */
 interface Given {

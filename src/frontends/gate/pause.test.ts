@@ -7,9 +7,9 @@ import {
   eventually,
   openFixture,
   type RawClient,
-} from '../../testing/doors/door-fixture.ts'
-import { FakeExecutor } from '../../testing/doors/fake-executor.ts'
-import { HandClock } from '../../testing/doors/hand-clock.ts'
+} from '../../testing/frontends/door-fixture.ts'
+import { FakeExecutor } from '../../testing/frontends/fake-executor.ts'
+import { HandClock } from '../../testing/frontends/hand-clock.ts'
 
 let clock: HandClock
 let executor: FakeExecutor

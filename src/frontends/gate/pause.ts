@@ -3,7 +3,7 @@
  * at nothing behind it; of other doors, what a session gives behind a waiting command waits with it. So order is kept,
  * and memory is bounded by what was read already.
  */
-import type { Session } from '../../cluster/execute.ts'
+import type { Session } from '../../api/execute.ts'
 import type { Clock, Timer } from '../../lib/clock.ts'
 import type { CommandSpec } from '../../protocol/commands.ts'
 

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { limits } from '../../protocol/limits.ts'
-import { eventually, openFixture, type RawClient } from '../../testing/doors/door-fixture.ts'
-import { HandClock } from '../../testing/doors/hand-clock.ts'
+import { eventually, openFixture, type RawClient } from '../../testing/frontends/door-fixture.ts'
+import { HandClock } from '../../testing/frontends/hand-clock.ts'
 import { ByteBudget } from './byte-budget.ts'
 import { ReplyBudget, type Unsent } from './reply-budget.ts'
 

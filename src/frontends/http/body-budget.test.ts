@@ -4,7 +4,7 @@ import { IncomingMessage, ServerResponse } from 'node:http'
 import { Socket } from 'node:net'
 import { beforeEach, test } from 'node:test'
 import { limits } from '../../protocol/limits.ts'
-import { HandClock } from '../../testing/doors/hand-clock.ts'
+import { HandClock } from '../../testing/frontends/hand-clock.ts'
 import { ByteBudget } from '../gate/byte-budget.ts'
 import { BodyBudget } from './body-budget.ts'
 

@@ -5,9 +5,9 @@ import { Socket } from 'node:net'
 import { after, before, describe, test } from 'node:test'
 import { limits } from '../../protocol/limits.ts'
 import { httpRequest } from '../../testing/clients/http-client.ts'
-import { type DoorFixture, eventually, openFixture } from '../../testing/doors/door-fixture.ts'
-import { FakeExecutor } from '../../testing/doors/fake-executor.ts'
-import { HandClock } from '../../testing/doors/hand-clock.ts'
+import { type DoorFixture, eventually, openFixture } from '../../testing/frontends/door-fixture.ts'
+import { FakeExecutor } from '../../testing/frontends/fake-executor.ts'
+import { HandClock } from '../../testing/frontends/hand-clock.ts'
 
 const LISTINGS = ['/v1/kv', '/kv/range?start=a', '/kv-store/v1/kv/?start=a&end=z']
 

@@ -3,9 +3,9 @@
  * What this node has no room for is thrown as a ProblemError; what the cluster refuses is in the result.
  */
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
-import type { ListingPage, PageOptions, PinnedSnapshot } from '../../cluster/clients/listing.ts'
-import type { ExecuteDone, ExecuteOptions, Principal, Result } from '../../cluster/execute.ts'
-import type { SqlAnswer, SqlRequest } from '../../cluster/queries/request.ts'
+import type { ExecuteDone, ExecuteOptions, Principal, Result } from '../../api/execute.ts'
+import type { ListingPage, PageOptions, PinnedSnapshot } from '../../api/listing.ts'
+import type { SqlAnswer, SqlRequest } from '../../api/sql.ts'
 import type { Command } from '../../protocol/commands.ts'
 import type { ErrorCode } from '../../protocol/errors.ts'
 import { limits } from '../../protocol/limits.ts'

@@ -3,7 +3,7 @@
  * little is let in at once that a slow disk is done with it long before a command's time is over.
  */
 import type { Socket } from 'node:net'
-import type { ExecuteDone, ExecuteOptions } from '../../cluster/execute.ts'
+import type { ExecuteDone, ExecuteOptions } from '../../api/execute.ts'
 import { argumentBytes, type Command } from '../../protocol/commands.ts'
 import type { Flushable } from '../connection/flush-list.ts'
 import type { Door } from '../door.ts'

@@ -1,6 +1,6 @@
 /** One HTTP connection among the clients of the node. */
 import type { Socket } from 'node:net'
-import type { Principal } from '../../cluster/execute.ts'
+import type { Principal } from '../../api/execute.ts'
 import type { ConnectedClient } from '../connection/client.ts'
 import { localOf, peerOf } from '../connection/ends.ts'
 import type { Door } from '../door.ts'

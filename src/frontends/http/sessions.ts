@@ -3,7 +3,7 @@
  * held for a client that is gone is dropped (R15).
  */
 import type { Socket } from 'node:net'
-import type { Executor, Session } from '../../cluster/execute.ts'
+import type { Executor, Session } from '../../api/execute.ts'
 
 export class ConnectionSessions {
   readonly #executor: Executor

@@ -2,7 +2,7 @@
  * What brings clients of this node more than replies, because it listens to what is applied: pub/sub, CLIENT TRACKING
  * and MONITOR. Each keeps its own state of a client.
  */
-import type { Executor } from '../../cluster/execute.ts'
+import type { Executor } from '../../api/execute.ts'
 import type { Clock } from '../../lib/clock.ts'
 import type { Client } from '../connection/client.ts'
 import type { DoorsConfig, Log } from '../settings/config.ts'

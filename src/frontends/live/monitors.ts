@@ -3,7 +3,7 @@
  * its scripts called, once they took effect. Without one, a command costs a look at `size`. A monitor that does not
  * read is closed by its own connection (output-limits.ts).
  */
-import type { Executor } from '../../cluster/execute.ts'
+import type { Executor } from '../../api/execute.ts'
 import { commandTable } from '../../engine/commands/command-table.ts'
 import type { Clock } from '../../lib/clock.ts'
 import type { CommandSpec } from '../../protocol/commands.ts'

@@ -1,7 +1,7 @@
 /** The local commands: transactions, SCAN, INFO, COMMAND, CONFIG, WAIT, what is refused. */
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
-import type { NodeStatus, PeerStatus } from '../../cluster/execute.ts'
+import type { NodeStatus, PeerStatus } from '../../api/execute.ts'
 import { commandTable } from '../../engine/commands/command-table.ts'
 import { limits } from '../../protocol/limits.ts'
 import {
@@ -9,8 +9,8 @@ import {
   eventually,
   openFixture,
   type RawClient,
-} from '../../testing/doors/door-fixture.ts'
-import { FakeExecutor } from '../../testing/doors/fake-executor.ts'
+} from '../../testing/frontends/door-fixture.ts'
+import { FakeExecutor } from '../../testing/frontends/fake-executor.ts'
 import { ScanCursors } from '../scan-cursors.ts'
 import { localCommands } from './local-commands.ts'
 

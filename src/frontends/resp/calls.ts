@@ -2,7 +2,7 @@
  * The commands of one RESP connection on their way to the executor, and their replies on the way to the queue: each
  * takes its place in the order, is counted with its command's figures, and is looked at by CLIENT TRACKING.
  */
-import type { ExecuteDone, ExecuteOptions, Executor } from '../../cluster/execute.ts'
+import type { ExecuteDone, ExecuteOptions, Executor } from '../../api/execute.ts'
 import type { Command } from '../../protocol/commands.ts'
 import type { Answer, Client, ReplyMode } from '../connection/client.ts'
 import type { Door } from '../door.ts'

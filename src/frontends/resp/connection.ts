@@ -4,7 +4,7 @@
  * (R20).
  */
 import type { Socket } from 'node:net'
-import type { Consistency, Principal, Session } from '../../cluster/execute.ts'
+import type { Consistency, Principal, Session } from '../../api/execute.ts'
 import { wrongArity } from '../../engine/commands/arguments.ts'
 import { checkCommand, nameWords } from '../../engine/commands/check-command.ts'
 import type { Command } from '../../protocol/commands.ts'

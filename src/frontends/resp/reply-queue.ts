@@ -4,7 +4,7 @@
  * before it costs no queue entry.
  */
 import type { Socket } from 'node:net'
-import type { ExecuteDone, Result } from '../../cluster/execute.ts'
+import type { ExecuteDone, Result } from '../../api/execute.ts'
 import { assert } from '../../lib/assert.ts'
 import { copyInto } from '../../lib/bytes.ts'
 import { limits } from '../../protocol/limits.ts'

@@ -2,8 +2,8 @@
  * Who asks: the one place where the credentials of an HTTP request or an upgrade are judged (R19), whatever API it
  * speaks. Root is known at once; accounts and the keys of their tokens may have to be asked of the cluster.
  */
-import { type LiveAccount, throughVerifier } from '../../cluster/accounts/accounts.ts'
-import type { Consistency } from '../../cluster/execute.ts'
+import { type LiveAccount, throughVerifier } from '../../api/accounts.ts'
+import type { Consistency } from '../../api/execute.ts'
 import type { Account } from '../../engine/accounts/account.ts'
 import type { TokenKey } from '../../engine/accounts/token-keys.ts'
 import { hostOf } from '../../transport/address.ts'

@@ -5,7 +5,7 @@
  */
 import { randomBytes } from 'node:crypto'
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http'
-import { ROOT } from '../../cluster/execute.ts'
+import { ROOT } from '../../api/execute.ts'
 import { internalCommands } from '../../engine/commands/command-table.ts'
 import { peerOf } from '../connection/ends.ts'
 import type { Door } from '../door.ts'

@@ -1,5 +1,5 @@
 /** Who somebody is, and by which password he came: what he holds open ends with that one. */
-import { type Principal, ROOT } from '../../cluster/execute.ts'
+import { type Principal, ROOT } from '../../api/execute.ts'
 import { STRANGER } from './stranger.ts'
 
 export interface Identity {

@@ -1,5 +1,5 @@
 /** What is written down when somebody logs in over HTTP for longer than a request. */
-import type { LiveAccount } from '../../cluster/accounts/accounts.ts'
+import type { LiveAccount } from '../../api/accounts.ts'
 import { isAtLeast } from '../../engine/accounts/account.ts'
 import type { Call } from '../http/call.ts'
 import type { Identity } from './identity.ts'

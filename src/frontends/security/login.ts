@@ -2,7 +2,7 @@
  * A name and a password (R19): whatever the protocol, they are judged, limited and logged in one way. Root's are known
  * to the node; accounts are asked of the cluster, which may take a while.
  */
-import type { Consistency } from '../../cluster/execute.ts'
+import type { Consistency } from '../../api/execute.ts'
 import type { ErrorCode } from '../../protocol/errors.ts'
 import { hostOf } from '../../transport/address.ts'
 import type { Door } from '../door.ts'

@@ -2,7 +2,7 @@
  * A command in words that may be shown to others (MONITOR, SLOWLOG): passwords are left out, as Redis does (R19).
  */
 import { SqlFailure } from '../../sql/errors/failure.ts'
-import { INTEGER, Tokens } from '../../sql/text/tokens.ts'
+import { INTEGER, Tokens } from '../../sql/parser/tokens.ts'
 
 const REDACTED = Buffer.from('(redacted)')
 const SECRET_SETTINGS = new Set([

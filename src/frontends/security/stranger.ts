@@ -1,5 +1,5 @@
 /** Who has shown no credentials yet, where they are asked for. */
-import type { Principal } from '../../cluster/execute.ts'
+import type { Principal } from '../../api/execute.ts'
 
 /** An account that does not exist, so that it may do nothing wherever somebody forgets to ask. */
 export const STRANGER: Principal = {

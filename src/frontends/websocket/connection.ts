@@ -4,7 +4,7 @@
  */
 import type { Socket } from 'node:net'
 import type { WebSocket } from 'ws'
-import type { ExecuteOptions, Session } from '../../cluster/execute.ts'
+import type { ExecuteOptions, Session } from '../../api/execute.ts'
 import type { Timer } from '../../lib/clock.ts'
 import { setPatientTimer } from '../../lib/patient-timer.ts'
 import { errorMeaning } from '../../protocol/errors.ts'

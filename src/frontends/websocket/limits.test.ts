@@ -5,7 +5,7 @@ import { WebSocket } from 'ws'
 import { SeededRandom } from '../../lib/random.ts'
 import { httpRequest } from '../../testing/clients/http-client.ts'
 import { LiveSocket } from '../../testing/clients/live-socket.ts'
-import { type DoorFixture, eventually, openFixture } from '../../testing/doors/door-fixture.ts'
+import { type DoorFixture, eventually, openFixture } from '../../testing/frontends/door-fixture.ts'
 import { chunks, mutate } from '../../testing/fuzz/mutate.ts'
 
 const CASES = 150

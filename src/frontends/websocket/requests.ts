@@ -1,6 +1,6 @@
 /** What clients of /v1/ws may say, in KalamDB's words but for watches. Members that nobody knows are ignored. */
 import type { IncomingHttpHeaders } from 'node:http'
-import type { LiveRequest } from '../../cluster/live/live.ts'
+import type { LiveRequest } from '../../api/live.ts'
 import { type Json, readJson } from '../../lib/exact-json.ts'
 import { liveParameters } from '../http/live/parameters.ts'
 

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { httpRequest } from '../../testing/clients/http-client.ts'
 import { KalamSdk } from '../../testing/clients/kalam-sdk.ts'
-import { openFixture } from '../../testing/doors/door-fixture.ts'
+import { openFixture } from '../../testing/frontends/door-fixture.ts'
 
 const SQL = "SELECT id, name, n FROM app.t WHERE name <> 'hidden'"
 

@@ -5,7 +5,7 @@ import { after, before, describe, test } from 'node:test'
 import { promisify } from 'node:util'
 import { httpRequest } from '../../testing/clients/http-client.ts'
 import { LiveSocket } from '../../testing/clients/live-socket.ts'
-import { type DoorFixture, eventually, openFixture } from '../../testing/doors/door-fixture.ts'
+import { type DoorFixture, eventually, openFixture } from '../../testing/frontends/door-fixture.ts'
 
 async function sql(fixture: DoorFixture, text: string): Promise<void> {
   const { httpPort } = fixture.doors

@@ -1,6 +1,6 @@
 /** One subscription of a WebSocket. */
-import type { ExecuteOptions } from '../../cluster/execute.ts'
-import type { LiveError, LiveRequest, LiveSubscription } from '../../cluster/live/live.ts'
+import type { ExecuteOptions } from '../../api/execute.ts'
+import type { LiveError, LiveRequest, LiveSubscription } from '../../api/live.ts'
 import type { Door } from '../door.ts'
 import { LiveFeed, type LiveOutput } from '../http/live/feed.ts'
 import type { SocketConnection } from './connection.ts'

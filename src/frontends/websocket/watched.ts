@@ -2,8 +2,8 @@
  * One watch of a WebSocket: the events of GET /v1/watch, many in a message. Nothing is queued for it: while its socket
  * is full nothing is taken from the node's history.
  */
-import type { ExecuteOptions } from '../../cluster/execute.ts'
-import type { Watch } from '../../cluster/watches/watch.ts'
+import type { ExecuteOptions } from '../../api/execute.ts'
+import type { Watch } from '../../api/watch.ts'
 import type { Timer } from '../../lib/clock.ts'
 import { errorMeaning } from '../../protocol/errors.ts'
 import type { Door } from '../door.ts'

@@ -3,8 +3,8 @@
  * neither the loop nor the disk.
  */
 import { pbkdf2 } from 'node:crypto'
-import type { PasswordWork } from '../../cluster/accounts/passwords.ts'
 import { limits } from '../../protocol/limits.ts'
+import type { PasswordWork } from '../../services/accounts/passwords.ts'
 
 const AT_ONCE = 2
 const KEY_SIZE = 32

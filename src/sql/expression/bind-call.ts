@@ -7,7 +7,7 @@ import type { Aggregate, AggregateFunction, AggregateOrder } from '../functions/
 import { FUNCTION } from '../functions/numbers.ts'
 import { resolve } from '../functions/resolve.ts'
 import { aggregatesNamed, callableNames, functionsNamed } from '../functions/table.ts'
-import type { ExpressionSyntax, OrderSyntax } from '../text/query-syntax.ts'
+import type { ExpressionSyntax, OrderSyntax } from '../parser/query-syntax.ts'
 import { typeText } from '../types/print.ts'
 import type { Binder } from './bind.ts'
 import { callOf, castArguments, isGiven, resultOf } from './call.ts'

@@ -2,6 +2,7 @@
 
 import { must } from '../../lib/assert.ts'
 import { SqlFailure } from '../errors/failure.ts'
+import { kept } from '../executor/kept-values.ts'
 import { checkLength, detachedText } from '../functions/characters.ts'
 import {
   callSteps,
@@ -13,7 +14,6 @@ import {
 } from '../functions/costs.ts'
 import { FUNCTION } from '../functions/numbers.ts'
 import { functionOf } from '../functions/table.ts'
-import { kept } from '../run/kept-values.ts'
 import { sizeOfValue } from '../types/codec.ts'
 import { LONG_KINDS } from '../types/sql-type.ts'
 import type { Tuple, Value } from '../types/value.ts'

@@ -1,7 +1,7 @@
 /** Expressions that can be read and not executed, by their names. */
 
 import { SqlFailure } from '../errors/failure.ts'
-import type { ExpressionSyntax } from '../text/query-syntax.ts'
+import type { ExpressionSyntax } from '../parser/query-syntax.ts'
 
 const names: Readonly<Partial<Record<ExpressionSyntax['kind'], readonly [what: string, hint: string]>>> = {
   row: ['a row as a value', 'rows can be compared: (a, b) = (1, 2)'],

@@ -1,6 +1,6 @@
 /** Counts, sums, means and extremes as they grow. */
 
-import { kept } from '../run/kept-values.ts'
+import { kept } from '../executor/kept-values.ts'
 import { sizeOfValue } from '../types/codec.ts'
 import { compareValues } from '../types/compare.ts'
 import { checkPrecision, divideRounded, MAX_PRECISION, powerOfTen } from '../types/decimal.ts'

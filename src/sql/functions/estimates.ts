@@ -1,7 +1,7 @@
 /** Aggregates that take little memory, however many values come, and are nearly right. */
 
 import { HalfSipHash } from '../../lib/half-sip-hash.ts'
-import { identityOf } from '../run/identity.ts'
+import { identityOf } from '../executor/identity.ts'
 import { compareValues } from '../types/compare.ts'
 import type { Value } from '../types/value.ts'
 import type { Collector } from './aggregate.ts'

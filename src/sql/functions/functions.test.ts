@@ -4,7 +4,7 @@ import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
 import { test } from 'node:test'
 import { checkExpressions, shown } from '../../testing/sql/expressions.ts'
-import { keywords } from '../text/words.ts'
+import { keywords } from '../parser/words.ts'
 
 /** What the runtime's own search takes many seconds for. */
 const LONG_TEXT = "REPEAT('a', 200000)"

@@ -1,7 +1,7 @@
 /** Aggregates that pick values by their places: the first one, the one in the middle, the one that comes most often. */
 
 import { SqlFailure } from '../errors/failure.ts'
-import { kept } from '../run/kept-values.ts'
+import { kept } from '../executor/kept-values.ts'
 import { sizeOfValue } from '../types/codec.ts'
 import type { SqlType } from '../types/sql-type.ts'
 import type { Integer, Interval, Value } from '../types/value.ts'

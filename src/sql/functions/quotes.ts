@@ -1,6 +1,6 @@
 /** Texts as they stand in SQL: QUOTE_LITERAL and its like. */
 
-import { keywords } from '../text/words.ts'
+import { keywords } from '../parser/words.ts'
 import { define, general, type SqlFunction, strict } from './function.ts'
 
 /** Not replaceAll(), whose result takes 64 bytes for each match until it is read. */

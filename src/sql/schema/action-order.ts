@@ -3,7 +3,7 @@
  * drops, then type changes, then new columns, then the rest.
  */
 
-import type { TableChange } from '../text/syntax.ts'
+import type { TableChange } from '../parser/syntax.ts'
 import { findColumn } from './columns.ts'
 import type { TableDefinition } from './definition.ts'
 

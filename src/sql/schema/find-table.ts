@@ -3,7 +3,7 @@
 import { nearestWord } from '../../lib/suggest.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { printName } from '../expression/print.ts'
-import type { Name, QualifiedName } from '../text/query-syntax.ts'
+import type { Name, QualifiedName } from '../parser/query-syntax.ts'
 import type { Catalogue, TableDefinition } from './definition.ts'
 
 /** Names that an unknown one is compared with: each takes some microseconds. */

@@ -2,7 +2,7 @@
 
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../errors/failure.ts'
-import type { Name } from '../text/query-syntax.ts'
+import type { Name } from '../parser/query-syntax.ts'
 
 /** What would be read as something else where a name stands. */
 const KEYWORDS = new Set(

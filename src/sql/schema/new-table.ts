@@ -1,8 +1,8 @@
 /** The definition that a CREATE TABLE makes. */
 
 import { SqlFailure } from '../errors/failure.ts'
-import type { Name } from '../text/query-syntax.ts'
-import type { CreateTableSyntax } from '../text/syntax.ts'
+import type { Name } from '../parser/query-syntax.ts'
+import type { CreateTableSyntax } from '../parser/syntax.ts'
 import { keyColumn, newColumn } from './columns.ts'
 import { type Making, withConstraint } from './constraints.ts'
 import {

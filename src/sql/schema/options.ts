@@ -3,7 +3,7 @@
 import { nearestWord } from '../../lib/suggest.ts'
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../errors/failure.ts'
-import type { CreateTableSyntax, OptionSyntax } from '../text/syntax.ts'
+import type { CreateTableSyntax, OptionSyntax } from '../parser/syntax.ts'
 import type {
   AccessLevel,
   Compression,

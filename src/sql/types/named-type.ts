@@ -3,7 +3,7 @@
  */
 
 import { SqlFailure } from '../errors/failure.ts'
-import type { TypeSyntax } from '../text/query-syntax.ts'
+import type { TypeSyntax } from '../parser/query-syntax.ts'
 import { MAX_PRECISION } from './decimal.ts'
 import type { PlainKind, SqlType } from './sql-type.ts'
 

@@ -2,7 +2,7 @@
 
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../errors/failure.ts'
-import type { TypeSyntax } from '../text/query-syntax.ts'
+import type { TypeSyntax } from '../parser/query-syntax.ts'
 import { namedType } from './named-type.ts'
 
 /** In characters; 0: any. CHAR alone is TEXT, not one character. Throws SqlFailure. */

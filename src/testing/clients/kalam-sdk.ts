@@ -3,7 +3,7 @@
  * it drops, and how it keeps its rows. It works against KalamDB's own server; here it must not notice a difference.
  */
 import assert from 'node:assert/strict'
-import { eventually } from '../doors/door-fixture.ts'
+import { eventually } from '../frontends/door-fixture.ts'
 import { LiveSocket, type Told } from './live-socket.ts'
 
 type Row = Readonly<Record<string, unknown>>

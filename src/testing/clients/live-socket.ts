@@ -1,6 +1,6 @@
 /** A client of /v1/ws: undici's WebSocket, and all that it was told. */
 import { type CloseEvent, type MessageEvent, WebSocket } from 'undici'
-import { eventually } from '../doors/door-fixture.ts'
+import { eventually } from '../frontends/door-fixture.ts'
 
 export interface Told {
   readonly type: string

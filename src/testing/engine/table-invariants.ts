@@ -1,7 +1,7 @@
 /** What must hold of the rows of a table between any two commands. */
 
 import assert from 'node:assert/strict'
-import { shapeOf } from '../../engine/programs/table-shape.ts'
+import { shapeOf } from '../../engine/write-plans/table-shape.ts'
 import { type ByteString, toByteString } from '../../lib/bytes.ts'
 import { readChange, readDeletion } from '../../sql/rows/changes.ts'
 import { encodeIndexColumns } from '../../sql/rows/keys.ts'

@@ -4,9 +4,9 @@
  * gives as it goes stand there by the order in which a user was told them, and how long it took is left out.
  */
 
-import { ROOT } from '../../cluster/execute.ts'
-import type { LiveSubscription } from '../../cluster/live/live.ts'
-import type { ParameterValue, ResultColumn, RowSink, SqlAnswer } from '../../cluster/queries/request.ts'
+import { ROOT } from '../../api/execute.ts'
+import type { LiveSubscription } from '../../api/live.ts'
+import type { ParameterValue, ResultColumn, RowSink, SqlAnswer } from '../../api/sql.ts'
 import { LiveFeed } from '../../frontends/http/live/feed.ts'
 import { errorEnvelope, successPieces } from '../../frontends/http/sql/envelope.ts'
 import { JsonRows } from '../../frontends/http/sql/json-rows.ts'

@@ -1,9 +1,9 @@
 /** Live queries on one node, without a cluster. */
 
 import assert from 'node:assert/strict'
-import { ROOT } from '../../cluster/execute.ts'
-import type { LiveRequest, LiveSubscription } from '../../cluster/live/live.ts'
-import type { FakeExecutor } from '../doors/fake-executor.ts'
+import { ROOT } from '../../api/execute.ts'
+import type { LiveRequest, LiveSubscription } from '../../api/live.ts'
+import type { FakeExecutor } from '../frontends/fake-executor.ts'
 import { SqlNode } from '../queries/sql-node.ts'
 import { Mirror } from './mirror.ts'
 

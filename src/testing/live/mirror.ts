@@ -3,14 +3,7 @@
  * is there, changes replace by key. It goes on from the highest `_seq` that it was told to remember.
  */
 
-import type {
-  LiveBatch,
-  LiveChange,
-  LiveError,
-  LiveRow,
-  LiveShape,
-  LiveSink,
-} from '../../cluster/live/live.ts'
+import type { LiveBatch, LiveChange, LiveError, LiveRow, LiveShape, LiveSink } from '../../api/live.ts'
 import { check } from '../node-sim/violation.ts'
 
 export class Mirror implements LiveSink {

@@ -1,8 +1,8 @@
 /** Accounts over whole simulated nodes: what one makes, changes or drops counts at all of them at once. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { Login } from '../../cluster/accounts/accounts.ts'
-import type { Principal, Result } from '../../cluster/execute.ts'
+import type { Login } from '../../api/accounts.ts'
+import type { Principal, Result } from '../../api/execute.ts'
 import { FAILURES_MAX } from '../../engine/accounts/commands.ts'
 import { ACCOUNTS_LEVEL, ENGINE_LEVEL } from '../../engine/level.ts'
 import { command } from './commands.ts'

@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import type { Result } from '../../cluster/execute.ts'
+import type { Result } from '../../api/execute.ts'
 import { commandTable } from '../../engine/commands/command-table.ts'
 import { encodePlace } from '../../engine/values/any/scan.ts'
 import { must } from '../../lib/assert.ts'

@@ -3,9 +3,9 @@
  * door would, records what is asked and told, and knows when it is broken: what was asked then has an unknown outcome.
  */
 
-import { type Consistency, type Result, ROOT, type Session } from '../../cluster/execute.ts'
-import type { Node } from '../../cluster/node.ts'
+import { type Consistency, type Result, ROOT, type Session } from '../../api/execute.ts'
 import { crc32 } from '../../lib/crc32.ts'
+import type { Node } from '../../node/node.ts'
 import type { Command } from '../../protocol/commands.ts'
 import type { SimProcess } from '../sim/process.ts'
 import { type Outcome, outcomeOf, type Parsed, parseReply } from './commands.ts'

@@ -1,6 +1,7 @@
 /** A backup of a simulated node's state that lies in memory, so that a test can damage it. */
-import { saveAppliedState } from '../../cluster/applied-state.ts'
+
 import { must } from '../../lib/assert.ts'
+import { saveAppliedState } from '../../replica/applied-state.ts'
 import type { BackupHead, BackupSource } from '../../storage/backup/types.ts'
 import type { SimProcess } from '../sim/process.ts'
 import { DATA_FOLDER, type Machine } from './machine.ts'

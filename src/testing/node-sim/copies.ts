@@ -3,10 +3,11 @@
  * commits is on the disks of a majority of the voters, in both halves of a joint configuration; no follower drops an
  * entry that its leader has; nothing is decided while every node is cut off from a majority.
  */
-import type { Replica } from '../../cluster/replica.ts'
-import type { LogTime } from '../../cluster/time/log-time.ts'
+
 import type { RaftCore } from '../../raft/core.ts'
 import type { ConfState, Index, Term } from '../../raft/types.ts'
+import type { Replica } from '../../replica/replica.ts'
+import type { LogTime } from '../../replica/time/log-time.ts'
 import type { LogGroup } from '../../storage/log/types.ts'
 import type { SimNetwork } from '../sim/network.ts'
 import type { SimProcess } from '../sim/process.ts'

@@ -3,7 +3,7 @@
  * idempotency key, and repeats it at any node until it is answered. It alone writes the key, so every write must
  * succeed, exactly once, whatever became of its earlier copies.
  */
-import { ROOT } from '../../cluster/execute.ts'
+import { ROOT } from '../../api/execute.ts'
 import { kvCommand } from '../../engine/kv/kv-command.ts'
 import type { Random } from '../../lib/random.ts'
 import type { Command } from '../../protocol/commands.ts'

@@ -3,8 +3,9 @@
  * entries equal everywhere and for ever, a new leader has them all, indexes never go back and nothing is applied that
  * is not durable here, queues are bounded.
  */
-import type { Node } from '../../cluster/node.ts'
+
 import { crc32 } from '../../lib/crc32.ts'
+import type { Node } from '../../node/node.ts'
 import { limits } from '../../protocol/limits.ts'
 import type { Copies } from './copies.ts'
 import type { Machine } from './machine.ts'

@@ -3,14 +3,14 @@
  * abandons it. The checks: its keys are deleted in one command and never early, a key that was overwritten outlives it,
  * and in the end nothing is left of any lease.
  */
-import { type Result, ROOT } from '../../cluster/execute.ts'
-import type { Node } from '../../cluster/node.ts'
+import { type Result, ROOT } from '../../api/execute.ts'
 import { RECORD_PREFIX_SIZE } from '../../engine/keyspace/keys.ts'
 import { kvCommand } from '../../engine/kv/kv-command.ts'
 import { leaseCommands } from '../../engine/leases/commands.ts'
 import { LEASES_LEVEL } from '../../engine/level.ts'
 import type { Row } from '../../engine/types.ts'
 import type { Random } from '../../lib/random.ts'
+import type { Node } from '../../node/node.ts'
 import type { Command, CommandSpec } from '../../protocol/commands.ts'
 import type { KvOperation } from '../../protocol/kv.ts'
 import { decodeKvReply, isKvFailure } from '../../protocol/kv-reply.ts'

@@ -1,7 +1,7 @@
 /** R7 over whole simulated nodes: programs of different engine levels in one cluster, and what older ones are told. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { Result } from '../../cluster/execute.ts'
+import type { Result } from '../../api/execute.ts'
 import { ENGINE_LEVEL, FIRST_LEVEL } from '../../engine/level.ts'
 import { must } from '../../lib/assert.ts'
 import { command } from './commands.ts'

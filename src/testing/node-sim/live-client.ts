@@ -4,11 +4,11 @@
  * (Q13), but for what has expired, of which nobody tells it (Q15).
  */
 
-import { ROOT } from '../../cluster/execute.ts'
-import type { LiveChange, LiveError, LiveRequest, LiveSubscription } from '../../cluster/live/live.ts'
-import type { Node } from '../../cluster/node.ts'
+import { ROOT } from '../../api/execute.ts'
+import type { LiveChange, LiveError, LiveRequest, LiveSubscription } from '../../api/live.ts'
 import { SQL_LEVEL } from '../../engine/level.ts'
 import type { Random } from '../../lib/random.ts'
+import type { Node } from '../../node/node.ts'
 import type { Value } from '../../sql/types/value.ts'
 import { Mirror, textOf } from '../live/mirror.ts'
 import type { ClientWorld } from './client.ts'

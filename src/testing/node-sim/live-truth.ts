@@ -3,9 +3,9 @@
  * (written-rows.ts). Between two changes of one entry nobody knows, for a row may have changed twice.
  */
 
-import type { Node } from '../../cluster/node.ts'
 import { readBigEndian32 } from '../../lib/big-endian.ts'
 import type { ByteString } from '../../lib/bytes.ts'
+import type { Node } from '../../node/node.ts'
 import { readDeletion } from '../../sql/rows/changes.ts'
 import { kindAt, kinds, ownPart } from '../../sql/rows/places.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'

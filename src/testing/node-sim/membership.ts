@@ -2,7 +2,7 @@
  * Membership changes of a simulated cluster, one at a time, as an operator makes them: asks any node, and asks again
  * until the configuration says that it is done.
  */
-import type { AdminRequest } from '../../cluster/execute.ts'
+import type { AdminRequest } from '../../api/execute.ts'
 import type { Random } from '../../lib/random.ts'
 import type { SimWorld } from '../sim/world.ts'
 import { addressOf, type Machine } from './machine.ts'

@@ -1,7 +1,7 @@
 /** Pub/sub in the simulation of whole nodes: some seeds are clean, and a lost or repeated message is found. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { EffectsHub } from '../../cluster/effects-hub.ts'
+import type { EffectsHub } from '../../replica/effects-hub.ts'
 import { MessageOrder } from './messenger.ts'
 import { runNodeSeed } from './simulation.ts'
 

@@ -3,9 +3,9 @@
  * without a gap, from the start of its process or from a snapshot on; one that was acknowledged was delivered, and none
  * twice.
  */
-import { ROOT } from '../../cluster/execute.ts'
-import type { Node } from '../../cluster/node.ts'
+import { ROOT } from '../../api/execute.ts'
 import type { Random } from '../../lib/random.ts'
+import type { Node } from '../../node/node.ts'
 import type { SimWorld } from '../sim/world.ts'
 import { command, outcomeOf } from './commands.ts'
 import type { Machine } from './machine.ts'

@@ -1,7 +1,7 @@
 /** Schema changes with many actions in the simulation of whole nodes. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { TableRows } from '../../engine/programs/table-rows.ts'
+import { TableRows } from '../../engine/write-plans/table-rows.ts'
 import type { NodeSimParams } from './params.ts'
 import { runNodeSeed } from './simulation.ts'
 

@@ -2,11 +2,12 @@
  * A cluster that began with the state of another one: it has exactly that, record by record, its revisions go on above
  * all that the old one gave, and it takes reads and writes at every node.
  */
-import type { Node } from '../../cluster/node.ts'
+
 import { RECORD_PREFIX_SIZE, recordPrefix } from '../../engine/keyspace/keys.ts'
 import { KeyRecord, RecordType } from '../../engine/keyspace/records.ts'
 import { beginningRow } from '../../engine/tables/changed-since.ts'
 import { must } from '../../lib/assert.ts'
+import type { Node } from '../../node/node.ts'
 import { judgeCollections } from '../engine/stored-collections.ts'
 import type { SimNetwork } from '../sim/network.ts'
 import { command, type Parsed } from './commands.ts'

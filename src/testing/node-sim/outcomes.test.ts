@@ -1,7 +1,7 @@
 /** Outcomes and repeats of SQL requests across simulated nodes, also while the cluster is upgraded. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { SqlAnswer } from '../../cluster/queries/request.ts'
+import type { SqlAnswer } from '../../api/sql.ts'
 import { ENGINE_LEVEL, RESULTS_LEVEL } from '../../engine/level.ts'
 import { must } from '../../lib/assert.ts'
 import { RowList } from '../queries/sql-node.ts'

@@ -4,10 +4,10 @@
  * can be held against the account as it was where the write took effect.
  */
 
-import type { Node } from '../../cluster/node.ts'
 import { ACCOUNTS, type Account, decodeAccount, nameAt, ownerOf } from '../../engine/accounts/account.ts'
 import { readBigEndian32 } from '../../lib/big-endian.ts'
 import type { ByteString } from '../../lib/bytes.ts'
+import type { Node } from '../../node/node.ts'
 import { kindAt, kinds, ownerAt, ownPart } from '../../sql/rows/places.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
 import { check } from './violation.ts'

@@ -4,15 +4,15 @@
  * nothing at all once an answer comes behind the loss of his right to it (Q12).
  */
 
-import type { LiveAccount } from '../../cluster/accounts/accounts.ts'
-import { type ExecuteOptions, type Principal, ROOT } from '../../cluster/execute.ts'
-import type { LiveRow, LiveSubscription } from '../../cluster/live/live.ts'
-import type { Node } from '../../cluster/node.ts'
-import type { SqlAnswer } from '../../cluster/queries/request.ts'
+import type { LiveAccount } from '../../api/accounts.ts'
+import { type ExecuteOptions, type Principal, ROOT } from '../../api/execute.ts'
+import type { LiveRow, LiveSubscription } from '../../api/live.ts'
+import type { SqlAnswer } from '../../api/sql.ts'
 import { ownerOf } from '../../engine/accounts/account.ts'
 import { ACCOUNTS_LEVEL } from '../../engine/level.ts'
 import { denialOf } from '../../frontends/gate/judge.ts'
 import type { Random } from '../../lib/random.ts'
+import type { Node } from '../../node/node.ts'
 import type { Value } from '../../sql/types/value.ts'
 import type { ClientWorld } from './client.ts'
 import { command } from './commands.ts'

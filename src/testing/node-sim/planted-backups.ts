@@ -1,8 +1,8 @@
 /** Known mistakes of backups and restores, planted as those of planted.ts are. */
 
-import { EntryReplay } from '../../cluster/rebirth/replay.ts'
-import { ReplicaHost } from '../../cluster/replica-host.ts'
 import { KvEngine } from '../../engine/engine.ts'
+import { EntryReplay } from '../../node/restore/replay.ts'
+import { ReplicaHost } from '../../replica/replica-host.ts'
 import { idOfBackup } from '../../storage/backup/names.ts'
 import type { BackupTarget } from '../../storage/backup/types.ts'
 import { decodeIdentity, encodeIdentity, finished } from '../../storage/data-folder.ts'

@@ -1,10 +1,11 @@
 /** Known mistakes of live queries, planted as those of planted.ts are. */
-import { LiveHub } from '../../cluster/live/live-hub.ts'
-import { LiveQuery } from '../../cluster/live/live-query.ts'
-import { Subscription } from '../../cluster/live/subscription.ts'
+
 import { internalCommands } from '../../engine/commands/command-table.ts'
 import { EffectsStage } from '../../engine/effects/effects.ts'
 import { Rows } from '../../engine/state/rows.ts'
+import { LiveHub } from '../../query/live/live-hub.ts'
+import { LiveQuery } from '../../query/live/live-query.ts'
+import { Subscription } from '../../query/live/subscription.ts'
 import { readDeletion } from '../../sql/rows/changes.ts'
 import { kindAt, kinds } from '../../sql/rows/places.ts'
 import { writeU56 } from '../../sql/rows/row-codec.ts'

@@ -1,11 +1,12 @@
 /** Known mistakes of accounts and of rows that have owners, planted as those of planted.ts are. */
-import { KnownAccounts } from '../../cluster/accounts/known-accounts.ts'
-import { LiveHub } from '../../cluster/live/live-hub.ts'
+
 import { internalCommands } from '../../engine/commands/command-table.ts'
 import { KvEngine } from '../../engine/engine.ts'
 import type { ByteString } from '../../lib/bytes.ts'
 import { writeU32 } from '../../lib/bytes.ts'
 import { decodeWarrant, encodeWarrant } from '../../protocol/warrant.ts'
+import { LiveHub } from '../../query/live/live-hub.ts'
+import { KnownAccounts } from '../../services/accounts/account-cache.ts'
 import { TablePlaces } from '../../sql/rows/places.ts'
 import { isOwned } from '../../sql/schema/definition.ts'
 import { patch } from '../patch.ts'

@@ -2,12 +2,7 @@
  * Known mistakes of whole nodes, planted to prove that the simulation would find them. They patch prototypes from
  * outside; the product has no switch for any of them. The core's own are in core-sim/planted.ts.
  */
-import { Origin } from '../../cluster/clients/origin.ts'
-import { Reign } from '../../cluster/leader/reign.ts'
-import { ReplicaHost } from '../../cluster/replica-host.ts'
-import { CarriedTime } from '../../cluster/time/carried-time.ts'
-import { LogTime } from '../../cluster/time/log-time.ts'
-import { WatchHistory } from '../../cluster/watches/watch-history.ts'
+
 import { CommandContext } from '../../engine/context.ts'
 import { KvEngine } from '../../engine/engine.ts'
 import { IdempotencyTable } from '../../engine/kv/idempotency.ts'
@@ -18,6 +13,12 @@ import { StoredRows } from '../../engine/state/stored-rows.ts'
 import { crc32 } from '../../lib/crc32.ts'
 import { errors } from '../../protocol/errors.ts'
 import { NULL_REPLY } from '../../protocol/reply.ts'
+import { Origin } from '../../replica/clients/write-forwarder.ts'
+import { Reign } from '../../replica/leader/leader-state.ts'
+import { ReplicaHost } from '../../replica/replica-host.ts'
+import { CarriedTime } from '../../replica/time/carried-time.ts'
+import { LogTime } from '../../replica/time/log-time.ts'
+import { WatchHistory } from '../../services/watches/watch-history.ts'
 import {
   COMMIT_MARK,
   COMMIT_SIZE,

@@ -1,8 +1,8 @@
 /** Restores on a simulated machine, to the end or to a moment in between. */
 
-import { type Recovered, recoverFolder } from '../../cluster/rebirth/recover.ts'
-import { type Restored, type RestoreOptions, restoreInto } from '../../cluster/rebirth/restore.ts'
-import type { Survey } from '../../cluster/rebirth/survey.ts'
+import { type Restored, type RestoreOptions, restoreInto } from '../../node/restore/restore.ts'
+import type { Survey } from '../../node/restore/survey.ts'
+import { type Recovered, recoverFolder } from '../../node/restore/unsafe-recovery.ts'
 import type { Callback } from '../../storage/disk.ts'
 import type { SimSeams } from '../sim/node.ts'
 import type { CopiedBackup } from './copied-backup.ts'

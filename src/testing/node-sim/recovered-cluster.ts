@@ -2,9 +2,10 @@
  * A cluster of its own of one member, as it was when all others were lost at some moment of a run: a copy of its
  * folder, in a world that only it is in. Everything that was durable there is in the new cluster.
  */
-import { recoverFolder } from '../../cluster/rebirth/recover.ts'
-import type { Survey } from '../../cluster/rebirth/survey.ts'
+
 import { must } from '../../lib/assert.ts'
+import type { Survey } from '../../node/restore/survey.ts'
+import { recoverFolder } from '../../node/restore/unsafe-recovery.ts'
 import type { Callback } from '../../storage/disk.ts'
 import type { SimDisk } from '../sim/disk.ts'
 import type { SimSeams } from '../sim/node.ts'

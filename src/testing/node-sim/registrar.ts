@@ -1,7 +1,7 @@
 /** Makes, changes and drops accounts at any node, whatever became of the statement before. */
 
-import type { EditAccount } from '../../cluster/accounts/accounts.ts'
-import { ROOT } from '../../cluster/execute.ts'
+import type { EditAccount } from '../../api/accounts.ts'
+import { ROOT } from '../../api/execute.ts'
 import { ownerOf } from '../../engine/accounts/account.ts'
 import { ACCOUNTS_LEVEL } from '../../engine/level.ts'
 import type { Random } from '../../lib/random.ts'

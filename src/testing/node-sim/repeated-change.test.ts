@@ -1,7 +1,7 @@
 /** Membership changes whose answer is lost, over whole simulated nodes: asked for again, they are found done. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { AdminRequest } from '../../cluster/execute.ts'
+import type { AdminRequest } from '../../api/execute.ts'
 import { must } from '../../lib/assert.ts'
 import { addressOf, type Machine } from './machine.ts'
 import { SmallCluster } from './small-cluster.ts'

@@ -2,7 +2,7 @@
  * A new cluster of a backup, and of archived log behind it: made on machines of its own by a program that is ended now
  * and then.
  */
-import { restoreInto } from '../../cluster/rebirth/restore.ts'
+import { restoreInto } from '../../node/restore/restore.ts'
 import { entriesOf } from '../../storage/backup/log-reader.ts'
 import { readBackup } from '../../storage/backup/read-backup.ts'
 import type { Callback } from '../../storage/disk.ts'

@@ -1,9 +1,9 @@
 /** Q18: a schema statement takes effect whole or not at all, and reports its own outcome. */
 import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'
-import { TableFiller } from '../../cluster/leader/table-filler.ts'
 import { ATOMIC_SCHEMA_LEVEL, ENGINE_LEVEL } from '../../engine/level.ts'
 import { must } from '../../lib/assert.ts'
+import { TableFiller } from '../../services/jobs/index-backfill.ts'
 import { isBeingChanged } from '../../sql/schema/pending-change.ts'
 import type { Machine } from './machine.ts'
 import { SmallCluster, type SmallClusterOptions } from './small-cluster.ts'

@@ -1,8 +1,8 @@
 /** A few simulated nodes without faults of their own, and how a test talks to them. */
-import { type ExecuteOptions, type Result, ROOT } from '../../cluster/execute.ts'
-import type { Node } from '../../cluster/node.ts'
-import { DEFAULT_TIMING, type Timing } from '../../cluster/timing.ts'
+import { type ExecuteOptions, type Result, ROOT } from '../../api/execute.ts'
 import { must } from '../../lib/assert.ts'
+import type { Node } from '../../node/node.ts'
+import { DEFAULT_TIMING, type Timing } from '../../replica/timing.ts'
 import type { LinkOptions } from '../sim/link.ts'
 import { SimNetwork } from '../sim/network.ts'
 import { SimWorld } from '../sim/world.ts'

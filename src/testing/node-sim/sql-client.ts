@@ -1,5 +1,5 @@
 /** Statements of SQL on simulated nodes, and their answers in a form that tests compare. */
-import type { SqlAnswer, StatementResult } from '../../cluster/queries/request.ts'
+import type { SqlAnswer, StatementResult } from '../../api/sql.ts'
 import { must } from '../../lib/assert.ts'
 import type { Value } from '../../sql/types/value.ts'
 import type { Machine } from './machine.ts'

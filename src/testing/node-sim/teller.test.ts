@@ -1,8 +1,8 @@
 /** SQL in the simulation of whole nodes: money is moved by every class of writes, and its sum stays. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { ProgramTables } from '../../engine/programs/targets.ts'
-import type { Found } from '../../sql/program/program.ts'
+import { ProgramTables } from '../../engine/write-plans/targets.ts'
+import type { Found } from '../../sql/write-plan/program.ts'
 import { patch } from '../patch.ts'
 import type { NodeSimParams } from './params.ts'
 import { runNodeSeed } from './simulation.ts'

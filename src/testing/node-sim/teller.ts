@@ -2,8 +2,8 @@
  * A client of SQL that moves money between accounts, by every class of writes: whatever becomes of a statement, the sum
  * of all accounts stays, at every node and every moment.
  */
-import { ROOT } from '../../cluster/execute.ts'
-import type { SqlAnswer } from '../../cluster/queries/request.ts'
+import { ROOT } from '../../api/execute.ts'
+import type { SqlAnswer } from '../../api/sql.ts'
 import { SQL_LEVEL } from '../../engine/level.ts'
 import type { Random } from '../../lib/random.ts'
 import type { Value } from '../../sql/types/value.ts'

@@ -1,7 +1,7 @@
 /** The settings of a node's patience, over whole simulated nodes: each does what it says, beside one that has less. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { DEFAULT_TIMING, type Timing } from '../../cluster/timing.ts'
+import { DEFAULT_TIMING, type Timing } from '../../replica/timing.ts'
 import { SmallCluster } from './small-cluster.ts'
 
 const PATIENT: Timing = { electionMs: 5_000, heartbeatMs: 100, silenceMs: 10_000, holdMs: 12_000 }

@@ -4,12 +4,12 @@
  * the same history.
  */
 
-import type { PinnedSnapshot } from '../../cluster/clients/listing.ts'
-import { ROOT } from '../../cluster/execute.ts'
-import type { Node } from '../../cluster/node.ts'
-import type { Watch, WatchEvent } from '../../cluster/watches/watch.ts'
+import { ROOT } from '../../api/execute.ts'
+import type { PinnedSnapshot } from '../../api/listing.ts'
+import type { Watch, WatchEvent } from '../../api/watch.ts'
 import { crc32 } from '../../lib/crc32.ts'
 import type { Random } from '../../lib/random.ts'
+import type { Node } from '../../node/node.ts'
 import type { SimWorld } from '../sim/world.ts'
 import type { Machine } from './machine.ts'
 import { check } from './violation.ts'

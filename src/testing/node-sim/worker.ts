@@ -3,12 +3,12 @@
  * unblocked or gone in the middle of it. Each job goes to one worker or stays (C14, C16). One may be lost with the
  * process that has taken it for somebody, as with Redis; but none that is moved from list to list.
  */
-import { ROOT, type Session } from '../../cluster/execute.ts'
-import type { Node } from '../../cluster/node.ts'
+import { ROOT, type Session } from '../../api/execute.ts'
 import { findCommandRow } from '../../engine/commands/command-table.ts'
 import { ORDERS_LEVEL } from '../../engine/level.ts'
 import { must } from '../../lib/assert.ts'
 import type { Random } from '../../lib/random.ts'
+import type { Node } from '../../node/node.ts'
 import { isErrorReply } from '../../protocol/reply.ts'
 import type { SimWorld } from '../sim/world.ts'
 import type { ClientWorld } from './client.ts'

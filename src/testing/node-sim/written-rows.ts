@@ -2,9 +2,10 @@
  * C3: whatever an entry does, every node writes the same rows for it, byte for byte, also when it is applied again. So
  * what a cluster had at any entry is known, too: all that was written up to there.
  */
-import type { Node } from '../../cluster/node.ts'
+
 import { fromByteString } from '../../lib/bytes.ts'
 import { crc32 } from '../../lib/crc32.ts'
+import type { Node } from '../../node/node.ts'
 import type { Store } from '../../storage/store/types.ts'
 import { type Change, KnownState } from './known-state.ts'
 import { check } from './violation.ts'

@@ -6,10 +6,10 @@ import { type ChildProcess, spawn } from 'node:child_process'
 import { get } from 'node:http'
 import { get as getSecure } from 'node:https'
 import { fileURLToPath } from 'node:url'
+import type { NodeStatus } from '../../api/execute.ts'
 import { type Argument, Connection } from '../../client/connection.ts'
 import { type Reply, replyText } from '../../client/reply.ts'
 import type { TlsOptions } from '../../client/socket.ts'
-import type { NodeStatus } from '../../cluster/execute.ts'
 import { until } from './wait.ts'
 
 /** The program of this build. */

@@ -1,6 +1,6 @@
 /** Accounts as doors hand them to queries, made without a log: they are in the store of each node that is asked. */
 
-import type { Principal } from '../../cluster/execute.ts'
+import type { Principal } from '../../api/execute.ts'
 import {
   type Account,
   accountKey,

@@ -1,17 +1,11 @@
 /** SQL on a node without a cluster, for tests of queries: answers as plain rows. */
 
-import { type ExecuteOptions, type Principal, ROOT } from '../../cluster/execute.ts'
-import type {
-  ParameterValue,
-  ResultColumn,
-  SqlAnswer,
-  SqlRequest,
-  StatementError,
-} from '../../cluster/queries/request.ts'
+import { type ExecuteOptions, type Principal, ROOT } from '../../api/execute.ts'
+import type { ParameterValue, ResultColumn, SqlAnswer, SqlRequest, StatementError } from '../../api/sql.ts'
 import { must } from '../../lib/assert.ts'
 import type { TableDefinition } from '../../sql/schema/definition.ts'
 import type { Value } from '../../sql/types/value.ts'
-import { FakeExecutor, type FakeExecutorOptions } from '../doors/fake-executor.ts'
+import { FakeExecutor, type FakeExecutorOptions } from '../frontends/fake-executor.ts'
 import { TestAccount } from './accounts.ts'
 
 export class RowList {

@@ -6,7 +6,7 @@ import assert from 'node:assert/strict'
 import { connect, type Socket } from 'node:net'
 import { limits } from '../../protocol/limits.ts'
 import { RespClient } from '../clients/resp-client.ts'
-import { encodeWords } from '../doors/door-fixture.ts'
+import { encodeWords } from '../frontends/door-fixture.ts'
 import { withCluster } from '../processes/cluster.ts'
 import { pause, until } from '../processes/wait.ts'
 

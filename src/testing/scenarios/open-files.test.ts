@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { RespClient } from '../clients/resp-client.ts'
-import { RawClient } from '../doors/door-fixture.ts'
+import { RawClient } from '../frontends/door-fixture.ts'
 import { withCluster } from '../processes/cluster.ts'
 
 /** More than the modules of the program, which are all open for a moment. */

@@ -2,10 +2,11 @@
  * A machine of the simulated world: its disk, its clock and its place in the network outlive the processes it
  * runs. start() gives the seams of a new process; every end a process can have is a method.
  */
-import type { PasswordWork } from '../../cluster/accounts/passwords.ts'
+
 import { assert, must } from '../../lib/assert.ts'
 import type { Clock } from '../../lib/clock.ts'
 import type { Random } from '../../lib/random.ts'
+import type { PasswordWork } from '../../services/accounts/passwords.ts'
 import type { Disk } from '../../storage/disk.ts'
 import type { JobCatalog, Jobs } from '../../storage/jobs.ts'
 import type { Network } from '../../transport/network.ts'

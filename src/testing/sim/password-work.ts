@@ -1,7 +1,7 @@
 /** The seam of passwords without the work: one iteration, told in a later turn as threads do. */
 import { pbkdf2Sync } from 'node:crypto'
-import type { PasswordWork } from '../../cluster/accounts/passwords.ts'
 import type { Clock } from '../../lib/clock.ts'
+import type { PasswordWork } from '../../services/accounts/passwords.ts'
 
 export function quickPasswords(clock: Pick<Clock, 'defer'>): PasswordWork {
   return (password, salt, _iterations, done) =>

@@ -1,7 +1,7 @@
 /** What a statement needs beyond one table, as the parser sees it. */
 
 import { SqlFailure } from '../../sql/errors/failure.ts'
-import { parse } from '../../sql/text/parse.ts'
+import { parse } from '../../sql/parser/parse.ts'
 
 /** plain: one table at most. */
 export type Subject = 'plain' | 'join' | 'subquery' | 'set operation' | 'view' | 'WITH' | 'window'

@@ -2,10 +2,11 @@
  * What is in a backup, for tests: its tables and its manifest become a store on a simulated disk, and the engine over
  * it answers reads.
  */
-import { decodeMeta } from '../../cluster/durable/meta.ts'
+
 import { commandTable } from '../../engine/commands/command-table.ts'
 import { KvEngine } from '../../engine/engine.ts'
 import { must } from '../../lib/assert.ts'
+import { decodeMeta } from '../../replica/durable/meta.ts'
 import { MISS } from '../../storage/store/types.ts'
 import { StoreFixture } from './store-fixture.ts'
 

@@ -1,7 +1,7 @@
 /** Rows as a Parquet file, a group for each page, with the types that the files of FLUSH TABLE have. */
 import type { DecodedArray } from 'hyparquet'
 import { ByteWriter, ParquetWriter } from 'hyparquet-writer'
-import { columnsOf, type FileColumn, schemaOf } from '../../../cluster/storages/parquet/columns.ts'
+import { columnsOf, type FileColumn, schemaOf } from '../../../query/parquet/writer/columns.ts'
 import type { TableDefinition } from '../../../sql/schema/definition.ts'
 import { castValue } from '../../../sql/types/cast.ts'
 import type { SqlType } from '../../../sql/types/sql-type.ts'

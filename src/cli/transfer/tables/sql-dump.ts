@@ -1,7 +1,7 @@
 /** Tables as the SQL that makes them again: namespaces, definitions, indexes, and INSERTs that one request takes. */
 import { printName, printText } from '../../../sql/expression/print.ts'
+import { SIGN, Tokens } from '../../../sql/parser/tokens.ts'
 import { columnTypeText } from '../../../sql/schema/describe.ts'
-import { SIGN, Tokens } from '../../../sql/text/tokens.ts'
 import { usageError } from '../../exit.ts'
 import type { ClusterLink } from '../cluster-link.ts'
 import type { Content } from '../files/output.ts'

@@ -3,9 +3,9 @@
  * would have changed what they meet. Values for tables that the file itself makes are checked here.
  */
 import { SqlFailure } from '../../../sql/errors/failure.ts'
-import { placeOf } from '../../../sql/text/place.ts'
-import type { ExpressionSyntax, QualifiedName } from '../../../sql/text/query-syntax.ts'
-import type { CreateTableSyntax, InsertSyntax, ParsedStatement } from '../../../sql/text/syntax.ts'
+import { placeOf } from '../../../sql/parser/place.ts'
+import type { ExpressionSyntax, QualifiedName } from '../../../sql/parser/query-syntax.ts'
+import type { CreateTableSyntax, InsertSyntax, ParsedStatement } from '../../../sql/parser/syntax.ts'
 import { namedType } from '../../../sql/types/named-type.ts'
 import { BadInput } from '../bad-input.ts'
 import type { ClusterLink } from '../cluster-link.ts'

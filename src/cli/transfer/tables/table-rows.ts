@@ -1,7 +1,7 @@
 /** Rows on their way out, as text that SQL reads again: those of a table page by page, those of a query at once. */
 import { type Json, JsonNumber, writeJson } from '../../../lib/exact-json.ts'
 import { printName } from '../../../sql/expression/print.ts'
-import { parse } from '../../../sql/text/parse.ts'
+import { parse } from '../../../sql/parser/parse.ts'
 import { integerOf } from '../../../sql/types/integer.ts'
 import { printValue } from '../../../sql/types/print.ts'
 import type { SqlType } from '../../../sql/types/sql-type.ts'

@@ -3,6 +3,7 @@
  * MULTI and scripts; for clients their node waits (C14).
  */
 import { arrayReply, bulkReply, NULL_ARRAY_REPLY, NULL_REPLY } from '../../../protocol/reply.ts'
+import type { TakenFrom, Wish, WishOf } from '../../blocking/wish.ts'
 import { REPLY_TOO_LARGE, SYNTAX_ERROR } from '../../commands/arguments.ts'
 import { command } from '../../commands/command.ts'
 import { parseEnd, parseMultiplePop } from '../../commands/multiple-pop.ts'
@@ -10,7 +11,6 @@ import { parseTimeout } from '../../commands/timeouts.ts'
 import type { CommandContext } from '../../context.ts'
 import { RecordType } from '../../keyspace/records.ts'
 import { ORDERS_LEVEL } from '../../level.ts'
-import type { TakenFrom, Wish, WishOf } from '../../waiting/wish.ts'
 import { ENDS, type End, openList } from './elements.ts'
 import { moveElement } from './move.ts'
 import { popElements, popFirst } from './pop.ts'

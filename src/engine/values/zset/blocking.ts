@@ -3,6 +3,7 @@
  * scripts; for clients their node waits (C14).
  */
 import { arrayReply, bulkReply, NULL_ARRAY_REPLY } from '../../../protocol/reply.ts'
+import type { Wish, WishOf } from '../../blocking/wish.ts'
 import { command } from '../../commands/command.ts'
 import { doubleReply } from '../../commands/doubles.ts'
 import { parseTimeout } from '../../commands/timeouts.ts'
@@ -10,7 +11,6 @@ import type { CommandContext } from '../../context.ts'
 import { openSortedSet } from '../../keyspace/collections/sorted-set.ts'
 import { RecordType } from '../../keyspace/records.ts'
 import { ORDERS_LEVEL } from '../../level.ts'
-import type { Wish, WishOf } from '../../waiting/wish.ts'
 import type { Scored } from './members.ts'
 import { type End, keyedReply, parseMultiplePop, popMembers } from './pop.ts'
 

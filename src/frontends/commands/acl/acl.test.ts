@@ -3,12 +3,12 @@
  */
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
-import type { EditAccount } from '../../../cluster/accounts/accounts.ts'
-import { ROOT } from '../../../cluster/execute.ts'
+import type { EditAccount } from '../../../api/accounts.ts'
+import { ROOT } from '../../../api/execute.ts'
 import { newAccount } from '../../../engine/accounts/account.ts'
 import { SeededRandom } from '../../../lib/random.ts'
 import { RespClient } from '../../../testing/clients/resp-client.ts'
-import { type DoorFixture, openFixture } from '../../../testing/doors/door-fixture.ts'
+import { type DoorFixture, openFixture } from '../../../testing/frontends/door-fixture.ts'
 import { findRedisServer, skipWithout, startRedisServer } from '../../../testing/redis-server.ts'
 
 const path = findRedisServer('7.4')

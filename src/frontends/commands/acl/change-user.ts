@@ -2,7 +2,7 @@
  * What ACL SETUSER makes of an account: its words in their order, as Redis takes them. Rules of commands, keys and
  * channels are those of AclRules; the others are about the account itself and its passwords.
  */
-import type { AccountDraft } from '../../../cluster/accounts/accounts.ts'
+import type { AccountDraft } from '../../../api/accounts.ts'
 import type { Account } from '../../../engine/accounts/account.ts'
 import type { FindKind } from '../../../engine/accounts/acl/command-rules.ts'
 import { AclRules } from '../../../engine/accounts/acl/rules.ts'

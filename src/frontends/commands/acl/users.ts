@@ -1,8 +1,8 @@
 /**
  * ACL SETUSER, DELUSER, GETUSER, LIST, USERS and DRYRUN: accounts of the cluster, and root, whom Redis calls default.
  */
-import { type ChangeDone, type EditAccount, nameProblem } from '../../../cluster/accounts/accounts.ts'
-import { type ExecuteOptions, ROOT } from '../../../cluster/execute.ts'
+import { type ChangeDone, type EditAccount, nameProblem } from '../../../api/accounts.ts'
+import { type ExecuteOptions, ROOT } from '../../../api/execute.ts'
 import { type Account, isAtLeast, newAccount } from '../../../engine/accounts/account.ts'
 import { dryRunText } from '../../../engine/accounts/acl/denial.ts'
 import { AclRules, ALL_RIGHTS } from '../../../engine/accounts/acl/rules.ts'

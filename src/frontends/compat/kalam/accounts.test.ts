@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict'
 import { createHmac } from 'node:crypto'
 import { after, afterEach, before, beforeEach, describe, test } from 'node:test'
-import { type DoorFixture, openFixture } from '../../../testing/doors/door-fixture.ts'
-import { FakeExecutor } from '../../../testing/doors/fake-executor.ts'
-import { column, FakeSql, found } from '../../../testing/doors/fake-sql.ts'
+import { type DoorFixture, openFixture } from '../../../testing/frontends/door-fixture.ts'
+import { FakeExecutor } from '../../../testing/frontends/fake-executor.ts'
+import { column, FakeSql, found } from '../../../testing/frontends/fake-sql.ts'
 
 const JSON_TYPE = { 'content-type': 'application/json' }
 const BUILT = '2026-12-23T21:46:51.000Z'

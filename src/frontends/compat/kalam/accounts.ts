@@ -3,7 +3,7 @@
  * logged in: tokens hold until they expire, or the password that they stand for ends.
  */
 import type { FastifyInstance, FastifyReply } from 'fastify'
-import type { RowSink } from '../../../cluster/queries/request.ts'
+import type { RowSink } from '../../../api/sql.ts'
 import type { Account } from '../../../engine/accounts/account.ts'
 import { errorMeaning, errors } from '../../../protocol/errors.ts'
 import { peerOf } from '../../connection/ends.ts'

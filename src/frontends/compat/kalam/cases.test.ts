@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
 import { type Json, JsonNumber, writeJson } from '../../../lib/exact-json.ts'
-import { type DoorFixture, openFixture } from '../../../testing/doors/door-fixture.ts'
+import { type DoorFixture, openFixture } from '../../../testing/frontends/door-fixture.ts'
 
 type Step = readonly [sql: string, wanted: RegExp, params?: readonly unknown[]]
 

@@ -1,8 +1,8 @@
 /** GET /v1/api/cluster/health in KalamDB's form. There is one Raft group; of other machines no figures are known. */
 import type { FastifyInstance } from 'fastify'
-import type { NodeStatus, PeerStatus } from '../../../cluster/execute.ts'
-import { machineFields } from '../../../cluster/machine-figures.ts'
-import { peerFacts } from '../../../cluster/peer-facts.ts'
+import type { NodeStatus, PeerStatus } from '../../../api/execute.ts'
+import { machineFields } from '../../../api/machine-metrics.ts'
+import { peerFacts } from '../../../api/peer-status.ts'
 import type { Door } from '../../door.ts'
 import { httpAddressOf, sendJson } from '../http.ts'
 

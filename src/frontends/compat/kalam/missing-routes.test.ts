@@ -1,7 +1,7 @@
 /** What clients are told who ask for files, exports or topics of KalamDB. */
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
-import { type DoorFixture, openFixture } from '../../../testing/doors/door-fixture.ts'
+import { type DoorFixture, openFixture } from '../../../testing/frontends/door-fixture.ts'
 
 describe('routes of KalamDB that nothing serves', () => {
   let fixture: DoorFixture

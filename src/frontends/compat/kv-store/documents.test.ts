@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
 import { Validator } from '@seriousme/openapi-schema-validator'
 import { httpRequest } from '../../../testing/clients/http-client.ts'
-import { type DoorFixture, openFixture } from '../../../testing/doors/door-fixture.ts'
+import { type DoorFixture, openFixture } from '../../../testing/frontends/door-fixture.ts'
 import { operations } from './description.ts'
 
 const SCHEMA = '/kv-store/schema/'

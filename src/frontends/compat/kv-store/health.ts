@@ -1,5 +1,5 @@
 /** GET /kv-store/v1/health/: always 200; what matters is in `cluster`. */
-import type { NodeStatus, PeerStatus } from '../../../cluster/execute.ts'
+import type { NodeStatus, PeerStatus } from '../../../api/execute.ts'
 import { httpAddressOf } from '../http.ts'
 
 /** Load balancers read these two; the cluster does both by itself. */

@@ -3,7 +3,7 @@
  * no row between two pages is lost, whatever is written meanwhile.
  */
 import { isUtf8 } from 'node:buffer'
-import type { ListingEntry, ListingPage, PinnedSnapshot } from '../../../cluster/clients/listing.ts'
+import type { ListingEntry, ListingPage, PinnedSnapshot } from '../../../api/listing.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { JsonList } from '../../http/answers/json-pieces.ts'
 import { type PageSize, sizeOf } from '../../http/answers/page-room.ts'

@@ -1,7 +1,7 @@
 /** The forms of the Django store's answers: compact JSON, errors as Django REST Framework words them. */
 import { isUtf8 } from 'node:buffer'
 import type { FastifyReply } from 'fastify'
-import type { ListingEntry } from '../../../cluster/clients/listing.ts'
+import type { ListingEntry } from '../../../api/listing.ts'
 import type { KvItem } from '../../../protocol/kv-reply.ts'
 import { jsonText, type LongText } from '../../http/answers/json-pieces.ts'
 import { sendJson } from '../http.ts'

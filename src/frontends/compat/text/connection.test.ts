@@ -1,12 +1,12 @@
 /** Connections of the text protocols over a fake executor: framing, passwords, limits, order, the node's end. */
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import type { PeerStatus } from '../../../cluster/execute.ts'
+import type { PeerStatus } from '../../../api/execute.ts'
 import type { Clock } from '../../../lib/clock.ts'
 import { limits } from '../../../protocol/limits.ts'
-import { eventually, openFixture, type RawClient } from '../../../testing/doors/door-fixture.ts'
-import { FakeExecutor } from '../../../testing/doors/fake-executor.ts'
-import { HandClock } from '../../../testing/doors/hand-clock.ts'
+import { eventually, openFixture, type RawClient } from '../../../testing/frontends/door-fixture.ts'
+import { FakeExecutor } from '../../../testing/frontends/fake-executor.ts'
+import { HandClock } from '../../../testing/frontends/hand-clock.ts'
 import type { DoorsConfig } from '../../settings/config.ts'
 
 const MiB = 1024 * 1024

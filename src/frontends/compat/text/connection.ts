@@ -3,7 +3,7 @@
  * stops reading while too much is in execution or too many replies wait for the client (R20); idle it may stay forever.
  */
 import type { Socket } from 'node:net'
-import type { NodeStatus, Principal, Session } from '../../../cluster/execute.ts'
+import type { NodeStatus, Principal, Session } from '../../../api/execute.ts'
 import { checkCommand } from '../../../engine/commands/check-command.ts'
 import type { ErrorCode } from '../../../protocol/errors.ts'
 import { limits } from '../../../protocol/limits.ts'

@@ -2,7 +2,7 @@
  * The line protocol of KV-Store (docs/migrate/primary-secondary.md): SET, GET, DELETE answered in JSON, by the primary
  * alone, which is the leader while it has a majority. Values are stored as the bytes sent; replies show them as JSON.
  */
-import type { NodeStatus, Result } from '../../../cluster/execute.ts'
+import type { NodeStatus, Result } from '../../../api/execute.ts'
 import { parseJsonObject } from '../../../lib/json.ts'
 import { type ErrorCode, errorMeaning } from '../../../protocol/errors.ts'
 import { isErrorReply } from '../../../protocol/reply.ts'

@@ -2,7 +2,7 @@
  * What a text protocol is to the connection that serves it, and the connection to the protocol. A language answers
  * lines; it knows no socket, and has no rule of its own: values are judged by the commands they become.
  */
-import type { Consistency, NodeStatus, Principal, Result } from '../../../cluster/execute.ts'
+import type { Consistency, NodeStatus, Principal, Result } from '../../../api/execute.ts'
 import type { Command } from '../../../protocol/commands.ts'
 import type { ErrorCode } from '../../../protocol/errors.ts'
 import type { Door } from '../../door.ts'

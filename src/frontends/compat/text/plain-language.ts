@@ -2,7 +2,7 @@
  * The line protocol of simple-kv (docs/migrate/simple-kv.md): OK, the value, DELETED, 'Key not found'. Every node takes
  * every line; reads are linearizable while a majority is reachable, else answered at once from this node's own state.
  */
-import type { Consistency, Result } from '../../../cluster/execute.ts'
+import type { Consistency, Result } from '../../../api/execute.ts'
 import type { Command } from '../../../protocol/commands.ts'
 import { type ErrorCode, errorMeaning } from '../../../protocol/errors.ts'
 import { isErrorReply } from '../../../protocol/reply.ts'

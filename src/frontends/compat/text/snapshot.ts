@@ -3,8 +3,8 @@
  * read in pages while the client takes what came before: never more than a page is in memory.
  */
 
-import type { ListingEntry, ListingPage, PinnedSnapshot } from '../../../cluster/clients/listing.ts'
-import type { Consistency } from '../../../cluster/execute.ts'
+import type { Consistency } from '../../../api/execute.ts'
+import type { ListingEntry, ListingPage, PinnedSnapshot } from '../../../api/listing.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { bestConsistency, isUnconfirmed } from '../freshness.ts'
 import type { TextStream } from './language.ts'

@@ -3,7 +3,7 @@
  * node that led a moment ago executes through the cluster instead of sending the client on, so that no change of
  * leader makes a client run in circles.
  */
-import type { NodeStatus } from '../../../cluster/execute.ts'
+import type { NodeStatus } from '../../../api/execute.ts'
 import type { Door } from '../../door.ts'
 import { httpAddressOf } from '../http.ts'
 

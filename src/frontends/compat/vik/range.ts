@@ -3,7 +3,7 @@
  * the client takes it, so that no range is too large for memory.
  */
 import { Readable } from 'node:stream'
-import type { ListingEntry, PinnedSnapshot } from '../../../cluster/clients/listing.ts'
+import type { ListingEntry, PinnedSnapshot } from '../../../api/listing.ts'
 import type { Timer } from '../../../lib/clock.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { elementPieces, jsonText } from '../../http/answers/json-pieces.ts'

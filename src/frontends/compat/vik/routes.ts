@@ -4,7 +4,7 @@
  */
 import type { Readable } from 'node:stream'
 import type { FastifyInstance, FastifyReply } from 'fastify'
-import type { Result } from '../../../cluster/execute.ts'
+import type { Result } from '../../../api/execute.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { errorCodeOf } from '../../../protocol/kv-reply.ts'
 import { limits } from '../../../protocol/limits.ts'

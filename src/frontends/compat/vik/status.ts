@@ -1,6 +1,6 @@
 /** GET /cluster/status in VikDB's form, and the words that it and /health use for roles. */
 import type { FastifyInstance } from 'fastify'
-import type { NodeStatus } from '../../../cluster/execute.ts'
+import type { NodeStatus } from '../../../api/execute.ts'
 import type { Door } from '../../door.ts'
 import { sendJson } from '../http.ts'
 

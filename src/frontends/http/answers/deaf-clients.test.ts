@@ -13,7 +13,7 @@ import {
   eventually,
   openFixture,
   type RawClient,
-} from '../../../testing/doors/door-fixture.ts'
+} from '../../../testing/frontends/door-fixture.ts'
 
 const KiB = 1024
 const BYTES_MAX = 16 * 1024 * KiB

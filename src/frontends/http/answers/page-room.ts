@@ -2,7 +2,7 @@
  * How much memory a page of a listing takes before it is read (R20): its bounds, and the short one that it becomes
  * while clients leave much of their answers lying.
  */
-import type { ListingEntry, PageOptions } from '../../../cluster/clients/listing.ts'
+import type { ListingEntry, PageOptions } from '../../../api/listing.ts'
 import type { PageRoom } from './answers.ts'
 
 /** What an entry takes besides its key and value. */

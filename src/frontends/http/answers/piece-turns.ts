@@ -2,7 +2,7 @@
  * Reads pages and makes pieces of large answers, one in a turn of the event loop, in the order in which they were asked
  * for: however many large answers there are, a small request waits for one piece of them at most in every turn.
  */
-import type { PinnedSnapshot } from '../../../cluster/clients/listing.ts'
+import type { PinnedSnapshot } from '../../../api/listing.ts'
 import type { Clock } from '../../../lib/clock.ts'
 
 export class PieceTurns {

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { createServer, get } from 'node:http'
 import { type AddressInfo, connect } from 'node:net'
 import { test } from 'node:test'
-import { eventually } from '../../../testing/doors/door-fixture.ts'
+import { eventually } from '../../../testing/frontends/door-fixture.ts'
 import { whenOver } from './when-over.ts'
 
 test('answers that are sent, and those that wait for a connection that dies, come to their end once', async () => {

@@ -1,9 +1,9 @@
 /** Probes as orchestrators and balancers send them: statuses, lines, and what a caller may leave out. */
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
-import type { HealthCheck } from '../../../cluster/execute.ts'
-import { type DoorFixture, openFixture } from '../../../testing/doors/door-fixture.ts'
-import { FakeExecutor } from '../../../testing/doors/fake-executor.ts'
+import type { HealthCheck } from '../../../api/execute.ts'
+import { type DoorFixture, openFixture } from '../../../testing/frontends/door-fixture.ts'
+import { FakeExecutor } from '../../../testing/frontends/fake-executor.ts'
 
 const OK: readonly HealthCheck[] = [
   { name: 'node', failure: null },

@@ -3,7 +3,7 @@
  * password; tells no keys and no values.
  */
 import type { FastifyInstance, FastifyReply } from 'fastify'
-import type { NodeStatus } from '../../../cluster/execute.ts'
+import type { NodeStatus } from '../../../api/execute.ts'
 import { sendJson } from '../../compat/http.ts'
 import { storeHealth } from '../../compat/kv-store/health.ts'
 import { roleOf } from '../../compat/vik/status.ts'

@@ -2,7 +2,7 @@
  * The checks behind /readyz and /livez and their report, in the form of Kubernetes and etcd: one line per check,
  * '[+]name ok' or '[-]name failed: why', and a last line for the whole. What only limits writes is a warning, '[!]'.
  */
-import type { HealthCheck } from '../../../cluster/execute.ts'
+import type { HealthCheck } from '../../../api/execute.ts'
 import type { Door } from '../../door.ts'
 
 const NODE = 'node'

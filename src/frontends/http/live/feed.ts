@@ -1,12 +1,5 @@
 /** One subscription's way to its client: what the live query tells becomes messages, whatever carries them. */
-import type {
-  LiveBatch,
-  LiveChange,
-  LiveError,
-  LiveRow,
-  LiveShape,
-  LiveSink,
-} from '../../../cluster/live/live.ts'
+import type { LiveBatch, LiveChange, LiveError, LiveRow, LiveShape, LiveSink } from '../../../api/live.ts'
 import type { LiveStats } from '../../stats/live-stats.ts'
 import { ackMessage, batchMessage, changeBody, changeHead, errorMessage, nameOf } from './messages.ts'
 

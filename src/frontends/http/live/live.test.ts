@@ -1,7 +1,7 @@
 /** Live queries as server-sent events and as lines of JSON. */
 import assert from 'node:assert/strict'
 import { after, before, test } from 'node:test'
-import type { ExecuteDone, ExecuteOptions } from '../../../cluster/execute.ts'
+import type { ExecuteDone, ExecuteOptions } from '../../../api/execute.ts'
 import type { Command } from '../../../protocol/commands.ts'
 import { httpRequest } from '../../../testing/clients/http-client.ts'
 import {
@@ -9,7 +9,7 @@ import {
   eventually,
   openFixture,
   type RawClient,
-} from '../../../testing/doors/door-fixture.ts'
+} from '../../../testing/frontends/door-fixture.ts'
 
 let fixture: DoorFixture
 before(async () => {

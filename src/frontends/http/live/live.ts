@@ -2,7 +2,7 @@
  * GET /v1/live: a live query as server-sent events or as lines of JSON, in the same messages as over a WebSocket. The
  * id of an event is where to go on behind it, which browsers do by themselves.
  */
-import type { LiveError, LiveRequest, LiveSubscription } from '../../../cluster/live/live.ts'
+import type { LiveError, LiveRequest, LiveSubscription } from '../../../api/live.ts'
 import { readJson } from '../../../lib/exact-json.ts'
 import type { ErrorCode } from '../../../protocol/errors.ts'
 import { peerOf } from '../../connection/ends.ts'

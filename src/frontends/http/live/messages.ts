@@ -2,7 +2,7 @@
  * What subscribers of live queries are told, as KalamDB's clients read it: compact JSON, rows as objects. The body of a
  * change is made once, however many get it; only what names the subscription stands before it.
  */
-import type { LiveBatch, LiveChange, LiveRow, LiveShape } from '../../../cluster/live/live.ts'
+import type { LiveBatch, LiveChange, LiveRow, LiveShape } from '../../../api/live.ts'
 import { jsonCell } from '../../../sql/types/kalam-json.ts'
 import type { Value } from '../../../sql/types/value.ts'
 import { schemaJson } from '../sql/json-rows.ts'

@@ -1,5 +1,5 @@
 /** The parameters of a live query, whichever way it was asked for. */
-import type { LiveRequest } from '../../../cluster/live/live.ts'
+import type { LiveRequest } from '../../../api/live.ts'
 import { type Json, writeJson } from '../../../lib/exact-json.ts'
 import { parameterOf } from '../sql/request-body.ts'
 

@@ -2,7 +2,7 @@
  * What a family of series is: one row of the table of metrics, with the function that reads its values when somebody
  * scrapes. Nothing is kept here; every value lives where it is counted.
  */
-import type { Measurements, NodeStatus } from '../../../cluster/execute.ts'
+import type { Measurements, NodeStatus } from '../../../api/execute.ts'
 import type { Histogram } from '../../../lib/histogram.ts'
 import type { Door } from '../../door.ts'
 

@@ -1,10 +1,10 @@
 /** /metrics over real sockets: the form of the text, what it says, and who may read it. */
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import type { NodeStatus, PeerStatus } from '../../../cluster/execute.ts'
+import type { NodeStatus, PeerStatus } from '../../../api/execute.ts'
 import { parseMetrics } from '../../../testing/clients/metrics-text.ts'
-import { type DoorFixture, openFixture } from '../../../testing/doors/door-fixture.ts'
-import { FakeExecutor } from '../../../testing/doors/fake-executor.ts'
+import { type DoorFixture, openFixture } from '../../../testing/frontends/door-fixture.ts'
+import { FakeExecutor } from '../../../testing/frontends/fake-executor.ts'
 import { lacksPrograms, runWithInput } from '../../../testing/processes/programs.ts'
 import { families } from './families.ts'
 

@@ -1,5 +1,5 @@
 /** Metrics of the replicated part: Raft, its entries from stage to stage, its peers, reads, snapshots, clocks. */
-import type { PeerStatus } from '../../../cluster/execute.ts'
+import type { PeerStatus } from '../../../api/execute.ts'
 import {
   counted,
   counter,

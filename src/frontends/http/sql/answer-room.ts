@@ -1,6 +1,6 @@
 /** Room for the rows of one request's answer, claimed while they come (R20). */
 import type { ServerResponse } from 'node:http'
-import type { SqlAnswer } from '../../../cluster/queries/request.ts'
+import type { SqlAnswer } from '../../../api/sql.ts'
 import { limits } from '../../../protocol/limits.ts'
 import type { Answers } from '../answers/answers.ts'
 import { NO_ROOM } from '../call.ts'

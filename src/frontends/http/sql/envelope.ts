@@ -2,7 +2,7 @@
  * The envelope that KalamDB answers SQL in (POST /v1/api/sql), to the field, as compact JSON: scripts look for
  * '"status":"success"'. Rows were encoded as they came; the text around them is made here.
  */
-import type { Effect, SqlAnswer, StatementResult } from '../../../cluster/queries/request.ts'
+import type { Effect, SqlAnswer, StatementResult } from '../../../api/sql.ts'
 import type { JsonRows } from './json-rows.ts'
 
 type Verb = Extract<StatementResult, { kind: 'changed' }>['verb']

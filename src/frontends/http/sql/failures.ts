@@ -2,10 +2,10 @@
  * The codes and statuses that KalamDB's clients know for what can go wrong with a request. What has no code there keeps
  * ours; an unknown outcome never looks like a refusal that invites another try (R16).
  */
-import type { Effect, StatementError } from '../../../cluster/queries/request.ts'
+import type { Effect, StatementError } from '../../../api/sql.ts'
 import { type ErrorCode, errorMeaning, errors } from '../../../protocol/errors.ts'
 import type { SqlErrorName, SqlFailure } from '../../../sql/errors/failure.ts'
-import { placeOf } from '../../../sql/text/place.ts'
+import { placeOf } from '../../../sql/parser/place.ts'
 import type { Refusal } from '../safety.ts'
 import type { EnvelopeError } from './envelope.ts'
 

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict'
 import type { ServerResponse } from 'node:http'
 import { test } from 'node:test'
-import type { SqlAnswer } from '../../../cluster/queries/request.ts'
+import type { SqlAnswer } from '../../../api/sql.ts'
 import { limits } from '../../../protocol/limits.ts'
 import type { Answers } from '../answers/answers.ts'
 import { AnswerRoom } from './answer-room.ts'

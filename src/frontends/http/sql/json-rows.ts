@@ -2,7 +2,7 @@
  * The rows of one result as JSON, encoded as they are found: nothing else is kept of them. What they take is counted
  * while they come (R20).
  */
-import type { ResultColumn, RowSink } from '../../../cluster/queries/request.ts'
+import type { ResultColumn, RowSink } from '../../../api/sql.ts'
 import { jsonCell, kalamType } from '../../../sql/types/kalam-json.ts'
 import type { Value } from '../../../sql/types/value.ts'
 

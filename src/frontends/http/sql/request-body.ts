@@ -1,6 +1,6 @@
 /** What a request to /v1/api/sql asks for: its JSON body, read strictly. */
 
-import type { ParameterValue } from '../../../cluster/queries/request.ts'
+import type { ParameterValue } from '../../../api/sql.ts'
 import { type Json, JsonNumber, writeJson } from '../../../lib/exact-json.ts'
 import type { Call } from '../call.ts'
 import { ProblemError } from '../problem.ts'

@@ -3,9 +3,9 @@ import assert from 'node:assert/strict'
 import { after, before, beforeEach, describe, test } from 'node:test'
 import { JsonNumber } from '../../../lib/exact-json.ts'
 import { SqlFailure } from '../../../sql/errors/failure.ts'
-import { type DoorFixture, eventually, openFixture } from '../../../testing/doors/door-fixture.ts'
-import { FakeExecutor } from '../../../testing/doors/fake-executor.ts'
-import { column, FakeSql, found, type Respond } from '../../../testing/doors/fake-sql.ts'
+import { type DoorFixture, eventually, openFixture } from '../../../testing/frontends/door-fixture.ts'
+import { FakeExecutor } from '../../../testing/frontends/fake-executor.ts'
+import { column, FakeSql, found, type Respond } from '../../../testing/frontends/fake-sql.ts'
 
 const ID = column('id', { kind: 'bigint' }, { isKey: true, isRequired: true })
 const NAME = column('name', { kind: 'text' })

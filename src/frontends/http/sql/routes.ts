@@ -1,6 +1,6 @@
 /** POST /v1/api/sql, the one route that carries all of SQL, as KalamDB's clients speak it. */
 import type { FastifyInstance, FastifyReply } from 'fastify'
-import type { ResultColumn, SqlAnswer } from '../../../cluster/queries/request.ts'
+import type { ResultColumn, SqlAnswer } from '../../../api/sql.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { peerOf } from '../../connection/ends.ts'
 import type { Door } from '../../door.ts'

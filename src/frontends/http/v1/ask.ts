@@ -1,6 +1,6 @@
 /** What a request of the native API asks of the cluster, by its query and headers; and the KV command for it. */
 import { createHash } from 'node:crypto'
-import type { Consistency, Principal } from '../../../cluster/execute.ts'
+import type { Consistency, Principal } from '../../../api/execute.ts'
 import { ownerOf } from '../../../engine/accounts/account.ts'
 import { kvCommand } from '../../../engine/kv/kv-command.ts'
 import {

@@ -1,5 +1,5 @@
 /** /v1/cluster: who is in the cluster, and changes to it. Any node takes them; the leader makes them. */
-import type { AdminRequest, NodeStatus, PeerStatus } from '../../../cluster/execute.ts'
+import type { AdminRequest, NodeStatus, PeerStatus } from '../../../api/execute.ts'
 import { asSeenFrom } from '../../replication.ts'
 import type { Call } from '../call.ts'
 import { ProblemError } from '../problem.ts'

@@ -2,7 +2,7 @@
  * The client that a single command of POST /v1/command sees: no connection, no state that outlives the command. Its
  * replies go to one place.
  */
-import type { Consistency, ExecuteOptions, Principal, Session } from '../../../cluster/execute.ts'
+import type { Consistency, ExecuteOptions, Principal, Session } from '../../../api/execute.ts'
 import type { Command } from '../../../protocol/commands.ts'
 import type { Answer, Client } from '../../connection/client.ts'
 import type { Door } from '../../door.ts'

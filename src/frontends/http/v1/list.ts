@@ -2,7 +2,7 @@
  * GET /v1/kv: keys by prefix or range, in pages of one moment. The first page pins a snapshot of this node; the
  * cursor of the next one stands for it.
  */
-import type { ListingEntry, PageOptions } from '../../../cluster/clients/listing.ts'
+import type { ListingEntry, PageOptions } from '../../../api/listing.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { mayReadRange } from '../../gate/judge.ts'
 import { JsonList } from '../answers/json-pieces.ts'

@@ -1,6 +1,6 @@
 /** Where a watch begins, and why it cannot: the same for a request and for a WebSocket. */
-import type { ExecuteOptions, Result } from '../../../cluster/execute.ts'
-import type { Watch, WatchOptions } from '../../../cluster/watches/watch.ts'
+import type { ExecuteOptions, Result } from '../../../api/execute.ts'
+import type { Watch, WatchOptions } from '../../../api/watch.ts'
 import { kvCommand } from '../../../engine/kv/kv-command.ts'
 import type { Command } from '../../../protocol/commands.ts'
 import { decodeKvReply, isKvFailure } from '../../../protocol/kv-reply.ts'

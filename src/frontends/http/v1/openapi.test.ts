@@ -2,11 +2,11 @@
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
 import { Validator } from '@seriousme/openapi-schema-validator'
-import type { ExecuteDone } from '../../../cluster/execute.ts'
+import type { ExecuteDone } from '../../../api/execute.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { errorCodeReply } from '../../../protocol/reply.ts'
 import { httpRequest } from '../../../testing/clients/http-client.ts'
-import { type DoorFixture, openFixture } from '../../../testing/doors/door-fixture.ts'
+import { type DoorFixture, openFixture } from '../../../testing/frontends/door-fixture.ts'
 import { routes } from './routes.ts'
 
 type Document = {

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import fc from 'fast-check'
-import { ROOT } from '../../../cluster/execute.ts'
+import { ROOT } from '../../../api/execute.ts'
 import { type Json, readJson, writeJson } from '../../../lib/exact-json.ts'
 import { ProblemError } from '../problem.ts'
 import { conditionsOf, isMatch, isNoneMatchHit } from './conditions.ts'

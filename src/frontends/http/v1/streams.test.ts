@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { EventSource, type MessageEvent } from 'undici'
-import type { ExecuteDone, ExecuteOptions } from '../../../cluster/execute.ts'
+import type { ExecuteDone, ExecuteOptions } from '../../../api/execute.ts'
 import { must } from '../../../lib/assert.ts'
 import type { Command } from '../../../protocol/commands.ts'
 import { errorCodeReply } from '../../../protocol/reply.ts'
@@ -12,8 +12,8 @@ import {
   eventually,
   openFixture,
   type RawClient,
-} from '../../../testing/doors/door-fixture.ts'
-import { FakeExecutor } from '../../../testing/doors/fake-executor.ts'
+} from '../../../testing/frontends/door-fixture.ts'
+import { FakeExecutor } from '../../../testing/frontends/fake-executor.ts'
 
 interface Page {
   readonly items: { key: string; value?: string }[]

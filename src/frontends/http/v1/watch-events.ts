@@ -1,5 +1,5 @@
 /** What a watch tells, as JSON, whatever carries it. */
-import type { Watch, WatchEvent } from '../../../cluster/watches/watch.ts'
+import type { Watch, WatchEvent } from '../../../api/watch.ts'
 import type { Door } from '../../door.ts'
 import { bytesJson, detailsJson } from './values.ts'
 

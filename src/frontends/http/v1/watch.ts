@@ -2,7 +2,7 @@
  * GET /v1/watch: committed changes as server-sent events or as lines of JSON. Nothing is queued for a client: while
  * its socket is full nothing is taken from the node's history, and one that falls behind it is told `compacted`.
  */
-import type { Watch } from '../../../cluster/watches/watch.ts'
+import type { Watch } from '../../../api/watch.ts'
 import { type KeyRange, mayReadRange } from '../../gate/judge.ts'
 import { watchStanding } from '../../security/identity.ts'
 import { whenOver } from '../answers/when-over.ts'

@@ -11,8 +11,8 @@ import {
   eventually,
   openFixture,
   type RawClient,
-} from '../../../testing/doors/door-fixture.ts'
-import { FakeExecutor } from '../../../testing/doors/fake-executor.ts'
+} from '../../../testing/frontends/door-fixture.ts'
+import { FakeExecutor } from '../../../testing/frontends/fake-executor.ts'
 
 let fixture: DoorFixture = await openFixture()
 after(() => fixture.close())

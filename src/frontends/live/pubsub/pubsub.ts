@@ -4,7 +4,7 @@
  * while there are subscribers. When a snapshot replaces the state, messages were passed over: subscribers are cut off,
  * so that they know.
  */
-import type { EffectsListener, Executor, Session } from '../../../cluster/execute.ts'
+import type { EffectsListener, Executor, Session } from '../../../api/execute.ts'
 import type { Effects, Message, Notice } from '../../../engine/effects/effects.ts'
 import { noticeClasses, parseNoticeClasses } from '../../../engine/effects/notice-classes.ts'
 import { toByteString } from '../../../lib/bytes.ts'

@@ -7,7 +7,7 @@ import {
   eventually,
   openFixture,
   type RawClient,
-} from '../../../testing/doors/door-fixture.ts'
+} from '../../../testing/frontends/door-fixture.ts'
 import { TrackingTable } from './table.ts'
 
 let fixture: DoorFixture = await openFixture()

@@ -3,7 +3,7 @@
  * remembered in the moment it was executed here, before anything else can be applied, so no change falls between the
  * two. What a change outdates is told behind the replies that came before it (resp/reply-queue.ts).
  */
-import type { EffectsListener, ExecuteDone, Executor, Session } from '../../../cluster/execute.ts'
+import type { EffectsListener, ExecuteDone, Executor, Session } from '../../../api/execute.ts'
 import type { Effects, RecordChange } from '../../../engine/effects/effects.ts'
 import { type ByteString, fromByteString, toByteString } from '../../../lib/bytes.ts'
 import { lowerBound } from '../../../lib/lower-bound.ts'

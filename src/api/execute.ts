@@ -1,0 +1,273 @@
+/**
+ * The internal call that every door ends in, and what doors may ask about the node. Frozen: a door knows nothing else
+ * of the cluster.
+ */
+
+import type { Backups } from '../backup/source.ts'
+import type { SettingName } from '../engine/cluster/settings.ts'
+import type { Effects } from '../engine/effects/effects.ts'
+import type { Histogram } from '../lib/histogram.ts'
+import type { Command, CommandSpec } from '../protocol/commands.ts'
+import type { ErrorCode } from '../protocol/errors.ts'
+import type { Member, PeerId } from '../protocol/members.ts'
+import type { ConfState, Role } from '../raft/types.ts'
+import type { RandomPlace } from '../replica/clients/random-key.ts'
+import type { Accounts, LiveAccount } from './accounts.ts'
+import type { BackupFigures } from './backup-metrics.ts'
+import type { Waiting } from './blocking.ts'
+import type { SnapshotDone, SnapshotOptions } from './listing.ts'
+import type { LiveQueries } from './live.ts'
+import type { MachineFigures } from './machine-metrics.ts'
+import type { SqlExecutor } from './sql.ts'
+import type { Watch, WatchOptions } from './watch.ts'
+
+/**
+ * linearizable: as if there were one copy. leader: the leader's state, unconfirmed. stale: this node's applied state.
+ */
+export type Consistency = 'linearizable' | 'leader' | 'stale'
+
+/** Who asks. */
+export interface Principal {
+  /** As Redis has it: root is 'default'. */
+  readonly name: string
+  /** Null: root. It is never left out: nobody is root by omission. */
+  readonly account: LiveAccount | null
+}
+
+export const ROOT: Principal = { name: 'default', account: null }
+
+/**
+ * One client connection (or one HTTP request) as the cluster sees it: commands of one session take effect in the
+ * order of their execute() calls, pipelined or not.
+ */
+export interface Session {
+  readonly id: number
+  /** Set by the door when the client is gone: held commands that were not forwarded are dropped (R15). */
+  closed: boolean
+  /** Owned by the cluster: log index of this session's newest applied write, 0 when none (for WAIT). */
+  lastWrite: number
+}
+
+export interface ExecuteOptions {
+  readonly session: Session
+  readonly consistency: Consistency
+  /** Monotonic time at which the caller gives up; the hold limit (R15) applies as well. */
+  readonly deadlineMs: number
+  readonly principal: Principal
+  /** Stale reads wait, until the deadline, for a state of at least this revision; else BEHIND. */
+  readonly minRevision?: number
+  /** A record for the audit log (engine/accounts/audit.ts), written when the command has changed something. */
+  readonly note?: Buffer
+  /** Once the write has left this node its outcome is awaited, however long that takes, whoever is gone. */
+  readonly awaitsOutcome?: boolean
+}
+
+export interface Result {
+  /** RESP3 bytes in the form of protocol/reply.ts; an error reply when `error` is set or the command itself failed. */
+  readonly reply: Buffer
+  /** Set when the cluster, not the command, refused or lost it. */
+  readonly error: ErrorCode | null
+}
+
+/** Called exactly once, in a later turn or within execute() when the answer is at hand. */
+export type ExecuteDone = (result: Result) => void
+
+export interface PeerStatus {
+  readonly member: Member
+  readonly voter: boolean
+  readonly learner: boolean
+  /** It is connected, and a frame came from it within the last second. */
+  readonly reachable: boolean
+  /** Highest index known to be on its disk; known on the leader only, else 0. */
+  readonly matchIndex: number
+  /** Milliseconds since its last frame; Infinity when never. */
+  readonly lastHeardMs: number
+  /** Where clients can connect to it, 'host:port', or '' when not known. */
+  readonly redisAddress: string
+  readonly httpAddress: string
+}
+
+export interface NodeStatus {
+  readonly name: string
+  readonly peerId: number
+  readonly clusterId: string
+  readonly bootId: string
+  readonly version: string
+  /** Looks at the machine when it is called; null: not told, as in simulations. */
+  readonly machine: (() => MachineFigures) | null
+  readonly role: Role | 'learner' | 'forming'
+  readonly term: number
+  /** Name of the leader, or '' while none is known. */
+  readonly leader: string
+  readonly leaderRedisAddress: string
+  readonly leaderHttpAddress: string
+  readonly redisAddress: string
+  readonly httpAddress: string
+  readonly commitIndex: number
+  readonly appliedIndex: number
+  readonly lastIndex: number
+  readonly firstIndex: number
+  readonly revision: number
+  /** R7: at which the cluster executes, as far as this node has applied; 0 while it is not formed. */
+  readonly engineLevel: number
+  readonly confState: ConfState
+  /** This node first. */
+  readonly peers: readonly PeerStatus[]
+  /** A majority of voters (this node included) was reachable within the last second. */
+  readonly quorum: boolean
+  /** Nor is one awaited, as after a start: what needs a majority is refused at once. */
+  readonly quorumLost: boolean
+  readonly keyspace: readonly { database: number; keys: number; expires: number }[]
+  /** 'ok', or why writes that grow data are refused. */
+  readonly space: 'ok' | 'low' | 'full'
+  /** Ready to serve its default consistency; else why not, for /readyz and logs. */
+  readonly ready: boolean
+  readonly reasons: readonly string[]
+  /** What readiness is made of; `reasons` are the failures among them, warnings too. */
+  readonly checks: readonly HealthCheck[]
+  readonly counters: Readonly<Record<string, number>>
+}
+
+/** Where this node stands, at the cost of nothing: for headers of replies. */
+export interface Position {
+  /** Of the applied state. */
+  readonly revision: number
+  readonly engineLevel: number
+  readonly appliedIndex: number
+  readonly term: number
+  /** How long ago this node led, in milliseconds: 0 while it leads, Infinity when it never did. */
+  readonly sinceLedMs: number
+  /** Name of this node, and of the leader ('' while none is known). */
+  readonly node: string
+  readonly leader: string
+}
+
+/** One condition of readiness. */
+export interface HealthCheck {
+  /** One word, part of the HTTP interface. */
+  readonly name: string
+  /** Why it does not hold, or null. */
+  readonly failure: string | null
+  /** Told and not counted: clients are better off with this node than without it. */
+  readonly isWarning?: boolean
+}
+
+/** What metrics show beside the status. Histograms are live: read them, and keep none. */
+export interface Measurements {
+  /** Of entries, in seconds by stage (docs/metrics.md): queued, synced, committed, applied, replied. */
+  readonly stages: Readonly<Record<string, Histogram>>
+  /** Seconds per write and sync of the log. */
+  readonly logSync: Histogram
+  readonly peers: readonly PeerMeasurement[]
+  /** This node's wall clock minus what the cluster's show, in ms (R12); 0 while that is not known. */
+  readonly clockSkewMs: number
+  /** The length of a recent outage that was too long to count towards TTLs (R12); else 0. */
+  readonly uncountedOutageMs: number
+  readonly watches: WatchMeasurement
+  /** Those that the node makes by itself. */
+  readonly backups: BackupFigures
+}
+
+/** The watches of this node, and the ring of recent changes that they read. */
+export interface WatchMeasurement {
+  readonly open: number
+  readonly historyBytes: number
+  /** The revision from which on changes are kept. */
+  readonly oldestRevision: number
+}
+
+/** Traffic with one other member since this process started; by its name. */
+export interface PeerMeasurement {
+  readonly name: string
+  /** Smoothed round trip; NaN before the first. */
+  readonly rttMs: number
+  readonly connections: number
+  readonly framesDropped: number
+  readonly bytesIn: number
+  readonly bytesOut: number
+}
+
+/**
+ * Administration, proxied to the leader by the node that got it. `done` gets null, or why it failed. Who wants a node
+ * to join may want to hear how far it is after `waitMs`; the leader answers again when asked again.
+ */
+export type AdminRequest =
+  | {
+      readonly kind: 'addNode'
+      readonly name: string
+      readonly peerAddress: string
+      readonly waitMs?: number
+    }
+  | { readonly kind: 'removeNode'; readonly name: string }
+  /** The wiped or new node `name` takes over from the member of that name (another incarnation) or from `old`. */
+  | {
+      readonly kind: 'replaceNode'
+      readonly old: string
+      readonly name: string
+      readonly peerAddress: string
+      readonly waitMs?: number
+    }
+  | { readonly kind: 'transferLeader'; readonly to: string | null }
+  /** Of a node, not of a person: it reached the member at this address and not at the one that the cluster knows. */
+  | {
+      readonly kind: 'moveNode'
+      readonly name: string
+      readonly peerId: PeerId
+      readonly peerAddress: string
+    }
+
+/** A node is to join. */
+export type JoinRequest = Extract<AdminRequest, { kind: 'addNode' | 'replaceNode' }>
+
+export function isJoin(request: AdminRequest): request is JoinRequest {
+  return request.kind === 'addNode' || request.kind === 'replaceNode'
+}
+
+/** Called while entries are applied: it only takes note, never throws, and copies what it keeps. */
+export interface EffectsListener {
+  /** A command was applied here and did something; `author` is the session of this node that gave it, else null. */
+  effects(effects: Effects, author: Session | null): void
+  /** The whole state was replaced: effects between the old and the new one were never told. */
+  reset(): void
+  /** MONITOR: a script that a client of this node ran has called a command. Kept only for those who have it. */
+  scriptCalled?(database: number, words: readonly Buffer[]): void
+}
+
+export interface Executor {
+  /** Reads and writes; local commands never get here. */
+  execute(command: Command, options: ExecuteOptions, done: ExecuteDone): void
+  /** SQL. */
+  readonly sql: SqlExecutor
+  readonly accounts: Accounts
+  readonly live: LiveQueries
+  openSession(): Session
+  closeSession(session: Session): void
+  /** Every replica's effects of every command, in log order; the returned function ends it. */
+  listen(listener: EffectsListener): () => void
+  /** The classes of notices (engine/effects/notice-classes.ts) that effects shall hold here; none at first. */
+  wantNotices(classes: number): void
+  /** The value that clients gave a replicated setting, as applied here; null when they never did. */
+  setting(name: SettingName): string | null
+  status(): NodeStatus
+  position(): Position
+  /** Pins the state that a read of these options would see. */
+  openSnapshot(options: SnapshotOptions, done: SnapshotDone): void
+  readonly backups: Backups
+  readonly waiting: Waiting
+  /** Where RANDOMKEY looks (engine/values/any/scan.ts); `fraction`, in [0, 1), chooses. */
+  randomPlace(database: number, fraction: number): RandomPlace
+  /** Null: limits.watchers are open already. `onReady` runs in a later turn, until the watch is closed. */
+  watch(options: WatchOptions, onReady: () => void): Watch | null
+  /** The lowest `after` that a watch at this node can serve. */
+  readonly oldestWatchRevision: number
+  measurements(): Measurements
+  /** Every read and write command this node can execute, by lower-case name. */
+  readonly commands: ReadonlyMap<string, CommandSpec>
+  admin(request: AdminRequest, done: (error: string | null) => void): void
+  /** Milliseconds that the engine worked on the command whose `done` runs; once, then 0. */
+  takeExecutedMs(): number
+  /** WAIT: how many other members hold everything this session wrote (every acknowledged write is on a majority). */
+  replicasHolding(session: Session): number
+  /** SHUTDOWN and SIGTERM: R17. `now` skips the transfer of leadership. */
+  shutdown(now: boolean): void
+}

@@ -1,0 +1,107 @@
+/** The place as the leader uses it: one call at a time, and nothing written that is not wanted. */
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { errorCode } from '../lib/coded-error.ts'
+import { backupName, cleaningName } from '../storage/backup/names.ts'
+import type { ObjectWriter } from '../storage/backup/types.ts'
+import type { Callback } from '../storage/disk.ts'
+import { MemoryTarget } from '../testing/storage/memory-target.ts'
+import { LeaderPlace, NOT_WANTED } from './leader-destination.ts'
+
+const BACKUP = backupName('20260101T000000Z-7-c0ffee00-00000000')
+const MARK = cleaningName('0123456789abcdef')
+
+function fixture() {
+  const calls: (() => void)[] = []
+  const target = new MemoryTarget((fn) => calls.push(fn))
+  const state = { leads: true, nowMs: 0, room: null as Error | null, refusal: null as Error | null }
+  const place = new LeaderPlace({
+    target,
+    clock: { monotonicMs: () => state.nowMs },
+    leads: () => state.leads,
+    mayFinish: (done) => done(state.refusal),
+    hasRoom: (done) => done(state.room),
+  })
+  /** Lets the place answer everything. */
+  const settle = (): void => {
+    for (let call = calls.shift(); call !== undefined; call = calls.shift()) call()
+  }
+  const answer = <T>(run: (done: Callback<T>) => void): T => {
+    const found: { error: Error | null; value: T }[] = []
+    run((error, value) => found.push({ error, value }))
+    settle()
+    const [{ error, value }] = found as [{ error: Error | null; value: T }]
+    if (error !== null) throw error
+    return value
+  }
+  return { target, state, place, calls, settle, answer }
+}
+
+test('asks nothing while a call is under way, and says for how long', () => {
+  const { place, calls, state, settle } = fixture()
+  const order: string[] = []
+  place.list('', () => order.push('first'))
+  place.list('log/', () => order.push('second'))
+  place.remove('x', () => order.push('third'))
+  state.nowMs = 70
+  assert.deepEqual([calls.length, place.silentMs(100), order.length], [1, 100, 0])
+  calls.shift()?.()
+  assert.deepEqual([calls.length, place.silentMs(100)], [1, 30])
+  settle()
+  assert.deepEqual([place.silentMs(100), order], [0, ['first', 'second', 'third']])
+})
+
+test('a table that waited for long to be removed stays: somebody may count on it by now', () => {
+  const { place, state, target, settle } = fixture()
+  const [late, soon] = ['tables/a-00000000.tbl', 'tables/b-00000000.tbl']
+  for (const name of [late, soon]) target.objects.set(name, Buffer.from('x'))
+  const errors: string[] = []
+  place.list('', () => {})
+  place.remove(late, (error) => errors.push(errorCode(error)))
+  state.nowMs = 6_000
+  place.remove(soon, (error) => errors.push(errorCode(error)))
+  settle()
+  assert.deepEqual([errors, [...target.objects.keys()]], [['BUSY', ''], [late]])
+})
+
+test('writes for a leader only, at every step; what was begun leaves nothing', () => {
+  const { place, state, target, answer } = fixture()
+  const writer = answer<ObjectWriter>((done) => place.write('tables/a', done))
+  answer<void>((done) => writer.append(Buffer.from('x'), done))
+  state.leads = false
+  for (const step of [
+    (done: Callback) => writer.append(Buffer.from('x'), done),
+    (done: Callback) => writer.commit(done),
+    (done: Callback) => place.write('tables/b', (error) => done(error)),
+  ]) {
+    assert.throws(
+      () => answer<void>(step),
+      (error) => errorCode(error) === NOT_WANTED,
+    )
+  }
+  assert.equal(target.objects.size, 0)
+  answer<void>((done) => place.remove('tables/a', done))
+})
+
+test('asks before a backup is complete whether it is wanted, and before all else whether there is room', () => {
+  const { place, state, target, answer } = fixture()
+  const write = (name: string): void => {
+    const writer = answer<ObjectWriter>((done) => place.write(name, done))
+    answer<void>((done) => writer.commit(done))
+  }
+  state.refusal = new Error('another was made')
+  write('tables/a')
+  assert.throws(() => write(BACKUP), /another was made/)
+  state.refusal = null
+  write(BACKUP)
+  state.room = new Error('no room')
+  assert.throws(() => write('tables/c'), /no room/)
+  write(MARK)
+  assert.deepEqual([...target.objects.keys()], ['tables/a', BACKUP, MARK])
+  state.room = null
+  const writer = answer<ObjectWriter>((done) => place.write('tables/d', done))
+  state.room = new Error('no room')
+  const half = Buffer.alloc(9 * 1024 * 1024)
+  answer<void>((done) => writer.append(half, done))
+  assert.throws(() => answer<void>((done) => writer.append(half, done)), /no room/)
+})

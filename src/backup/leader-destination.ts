@@ -1,0 +1,139 @@
+/**
+ * The place for backups as the leader uses it: nothing is written there by a node that does not lead (except for the
+ * log at its shutdown), nor when the node needs the room itself.
+ * One call at a time: a place that hangs holds one thread of this process, and no more.
+ */
+import type { Clock } from '../lib/clock.ts'
+import { codedError } from '../lib/coded-error.ts'
+import { idOfBackup, isCleaningMark, isTableObject } from '../storage/backup/names.ts'
+import type { BackupTarget, ObjectWriter, StoredObject } from '../storage/backup/types.ts'
+import type { Callback } from '../storage/disk.ts'
+
+/** So much is written between two looks at the room. */
+const LOOK_BYTES = 16 * 1024 * 1024
+
+/** Who removes tables may do that for a bounded time (remove-old.ts), which must not pass while others write. */
+const REMOVAL_WAIT_MS = 5_000
+
+/** The code of what fails because this node's part in it is over: no failure of the place. */
+export const NOT_WANTED = 'NOT_WANTED'
+
+export interface LeaderPlaceOptions {
+  readonly target: BackupTarget
+  readonly clock: Pick<Clock, 'monotonicMs'>
+  readonly leads: () => boolean
+  /** Fails when a backup, all of which is there but its last object, is not wanted any more. */
+  readonly mayFinish: (done: Callback) => void
+  /** Fails when this node needs the room itself. */
+  readonly hasRoom: (done: Callback) => void
+}
+
+export class LeaderPlace implements BackupTarget {
+  readonly place: string
+  readonly #options: LeaderPlaceOptions
+  readonly #waiting: (() => void)[] = []
+  /** When the call under way began; null: there is none. */
+  #calledMs: number | null = null
+
+  constructor(options: LeaderPlaceOptions) {
+    this.place = options.target.place
+    this.#options = options
+  }
+
+  /** A call is under way. */
+  get isAsked(): boolean {
+    return this.#calledMs !== null
+  }
+
+  /** For how long the place has not answered. */
+  silentMs(nowMs: number): number {
+    return this.#calledMs === null ? 0 : nowMs - this.#calledMs
+  }
+
+  list(prefix: string, done: Callback<readonly StoredObject[]>): void {
+    this.#call((next) => this.#options.target.list(prefix, next), done)
+  }
+
+  read(name: string, offset: number, length: number, done: Callback<Buffer>): void {
+    this.#call((next) => this.#options.target.read(name, offset, length, next), done)
+  }
+
+  remove(name: string, done: Callback): void {
+    const { target, clock } = this.#options
+    const untilMs = isTableObject(name) ? clock.monotonicMs() + REMOVAL_WAIT_MS : Number.POSITIVE_INFINITY
+    this.#call((next) => {
+      if (clock.monotonicMs() <= untilMs) target.remove(name, next)
+      else next(codedError('BUSY', 'the place was busy for too long: the next backup removes what is left'))
+    }, done)
+  }
+
+  removeUnfinished(beforeMs: number, done: Callback): void {
+    this.#call((next) => this.#options.target.removeUnfinished(beforeMs, next), done)
+  }
+
+  write(name: string, done: Callback<ObjectWriter>): void {
+    const begin = (refusal: Error | null): void => {
+      if (refusal !== null) return done(refusal, undefined as never)
+      this.#change<ObjectWriter>(
+        (next) => this.#options.target.write(name, next),
+        (error, writer) => done(error, error === null ? this.#guarded(writer) : writer),
+      )
+    }
+    // Removing what is old makes room.
+    if (isCleaningMark(name)) return begin(null)
+    this.#look((error) => {
+      if (error !== null || idOfBackup(name) === null) begin(error)
+      else this.#options.mayFinish(begin)
+    })
+  }
+
+  #guarded(writer: ObjectWriter): ObjectWriter {
+    let left = LOOK_BYTES
+    return {
+      append: (bytes, done) => {
+        const append = (error: Error | null): void => {
+          if (error === null) this.#change((next) => writer.append(bytes, next), done)
+          else done(error)
+        }
+        left -= bytes.length
+        if (left > 0) return append(null)
+        left = LOOK_BYTES
+        this.#look(append)
+      },
+      commit: (done) =>
+        this.#call((next) => {
+          if (this.#options.leads()) writer.commit(next)
+          else writer.abort(() => next(notLeading()))
+        }, done),
+      abort: (done) => this.#call<void>((next) => writer.abort(() => next(null)), done),
+    }
+  }
+
+  #look(done: Callback): void {
+    this.#call(this.#options.hasRoom, done)
+  }
+
+  #change<T>(call: (next: Callback<T>) => void, done: Callback<T>): void {
+    this.#call((next) => {
+      if (this.#options.leads()) call(next)
+      else next(notLeading(), undefined as never)
+    }, done)
+  }
+
+  #call<T>(call: (next: Callback<T>) => void, done: Callback<T>): void {
+    const begin = (): void => {
+      this.#calledMs = this.#options.clock.monotonicMs()
+      call((error, value) => {
+        this.#calledMs = null
+        this.#waiting.shift()?.()
+        done(error, value)
+      })
+    }
+    if (this.#calledMs === null) begin()
+    else this.#waiting.push(begin)
+  }
+}
+
+export function notLeading(): Error {
+  return codedError(NOT_WANTED, 'this node does not lead any more')
+}

@@ -1,0 +1,182 @@
+/**
+ * The backups that a node makes by itself: looks a few times a second whether it leads and what its plan is now, and
+ * keeps the figures over changes of the plan.
+ */
+
+import { type BackupFigures, NO_BACKUPS } from '../api/backup-metrics.ts'
+import { type ExecuteOptions, type Executor, ROOT } from '../api/execute.ts'
+import { stateCommand } from '../engine/kv/kv-command.ts'
+import type { Engine } from '../engine/types.ts'
+import type { Clock, Timer } from '../lib/clock.ts'
+import { codedError } from '../lib/coded-error.ts'
+import type { Logger } from '../lib/logger.ts'
+import type { Random } from '../lib/random.ts'
+import { errorMeaning } from '../protocol/errors.ts'
+import type { ReplicaHost } from '../replica/replica-host.ts'
+import type { Callback, Disk } from '../storage/disk.ts'
+import type { Log } from '../storage/log/types.ts'
+import type { BackupPlan } from './plan.ts'
+import { PlannedBackups } from './planned-backups.ts'
+
+const LOOK_MS = 250
+/** While there is no plan. */
+const IDLE_MS = 2_000
+const READ_MS = 5_000
+/** So many places of former plans may hang before no other is opened. */
+const HANGING_MAX = 2
+/** The node keeps this many times its reserve free on its disk before a backup may have anything of it. */
+const RESERVES = 2
+
+export type ScheduledNode = Pick<Executor, 'execute' | 'openSession' | 'backups'>
+
+export interface BackupScheduleOptions {
+  readonly plan: () => BackupPlan | null
+  readonly clusterId: string
+  readonly group: number
+  readonly clock: Clock
+  readonly random: Random
+  readonly logger: Logger
+  readonly disk: Disk
+  /** Of the node's data. */
+  readonly folder: string
+  /** R6: the node's reserve on its disk. */
+  readonly lowSpaceBytes: number
+  readonly log: Log
+  readonly engine: Engine
+  readonly host: ReplicaHost
+  readonly node: ScheduledNode
+}
+
+export class BackupSchedule {
+  readonly #options: BackupScheduleOptions
+  readonly #read: Omit<ExecuteOptions, 'deadlineMs'>
+  #plan: BackupPlan | null = null
+  #planned: PlannedBackups | null = null
+  /** Of plans that do not hold any more: those whose places have not answered yet. */
+  #former: readonly PlannedBackups[] = []
+  /** Of those plans. */
+  #failures = 0
+  #timer: Timer | null = null
+  #isStopped = false
+  #isLeaving = false
+  /** No other node was seen to lead between this node's last term as leader and the start of its shutdown. */
+  #ledLast = false
+
+  constructor(options: BackupScheduleOptions) {
+    this.#options = options
+    this.#read = {
+      session: options.node.openSession(),
+      consistency: 'linearizable',
+      principal: ROOT,
+    }
+  }
+
+  start(): void {
+    this.#look()
+  }
+
+  readonly #look = (): void => {
+    const { plan, clock } = this.#options
+    const present = plan()
+    if (present !== this.#plan) {
+      this.#failures = this.figures.failures
+      this.#planned?.letGo()
+      this.#former = [...this.#former, ...(this.#planned === null ? [] : [this.#planned])].filter(
+        ({ holdsThread }) => holdsThread,
+      )
+      this.#plan = present
+      this.#planned = present === null ? null : this.#carryOut(present)
+    }
+    this.#noteLeader()
+    this.#planned?.tick()
+    this.#timer = clock.setTimer(present === null ? IDLE_MS : LOOK_MS, this.#look)
+  }
+
+  #noteLeader(): void {
+    const { replica } = this.#options.host
+    if (replica.leading) this.#ledLast = true
+    else if (replica.core.leader !== 0 && !this.#isLeaving) this.#ledLast = false
+  }
+
+  /** The shutdown begins. A leader still archives its log in stop(), because its successor may be stopping too. */
+  leave(): void {
+    this.#noteLeader()
+    this.#isLeaving = true
+  }
+
+  stop(done: () => void): void {
+    this.#noteLeader()
+    this.#isStopped = true
+    this.#planned?.letGo()
+    this.#timer?.cancel()
+    if (this.#ledLast && this.#planned !== null) this.#planned.flush(done)
+    else done()
+  }
+
+  /** R9: log up to here may go, as far as its archive is concerned. */
+  get freeIndex(): number {
+    const hasRoom = this.#options.host.space.state === 'ok'
+    return hasRoom && this.#planned !== null ? this.#planned.freeIndex : Number.POSITIVE_INFINITY
+  }
+
+  /** An ordinary end of the process would wait for a place, perhaps for ever. */
+  get isHanging(): boolean {
+    return [...this.#former, this.#planned].some((planned) => planned?.isHanging === true)
+  }
+
+  get figures(): BackupFigures {
+    const figures = this.#planned?.figures ?? NO_BACKUPS
+    return { ...figures, failures: this.#failures + figures.failures }
+  }
+
+  #carryOut(plan: BackupPlan): PlannedBackups {
+    const { host, engine, node } = this.#options
+    const { replica } = host
+    const { wallTime } = engine
+    return new PlannedBackups({
+      ...this.#options,
+      plan,
+      wallTime,
+      logMs: () => (replica.leading && plan === this.#plan && !this.#isStopped ? replica.time.nowMs() : null),
+      wallMs: () => wallTime.toWall(Math.max(engine.stampMs, replica.time.staleMs())),
+      toWall: (logMs) => wallTime.pastToWall(logMs),
+      appliedIndex: () => replica.applier.index,
+      openSource: (done) => node.backups.open(this.#readOptions(), done),
+      confirm: (done) => this.#confirm(done),
+      mayOpen: () => this.#refusal(),
+      hasRoom: (done) => this.#hasRoom(plan, done),
+    })
+  }
+
+  #refusal(): Error | null {
+    if (this.#former.filter(({ holdsThread }) => holdsThread).length < HANGING_MAX) return null
+    return codedError('ETIMEDOUT', 'former places for backups still do not answer: repair these mounts first')
+  }
+
+  #readOptions(): ExecuteOptions {
+    return { ...this.#read, deadlineMs: this.#options.clock.monotonicMs() + READ_MS }
+  }
+
+  #confirm(done: Callback): void {
+    this.#options.node.execute(stateCommand(0), this.#readOptions(), ({ error }) =>
+      done(error === null ? null : codedError(error, errorMeaning(error))),
+    )
+  }
+
+  /** A folder on the disk of the data may fill it, but for what the node itself may need. */
+  #hasRoom({ folder, place }: BackupPlan, done: Callback): void {
+    const { disk, folder: dataFolder, lowSpaceBytes } = this.#options
+    const reserveBytes = RESERVES * lowSpaceBytes
+    if (folder === null) return done(null)
+    disk.space(folder, (error, there) => {
+      // Whatever is wrong with the place is told when it is used.
+      if (error !== null || there.freeBytes >= reserveBytes) return done(null)
+      disk.space(dataFolder, (failure, here) => {
+        const isSame =
+          failure === null && here.totalBytes === there.totalBytes && here.freeBytes < 2 * reserveBytes
+        const what = `${place} is on the disk of the data folder, which needs the last ${reserveBytes} bytes itself`
+        done(isSame ? codedError('ENOSPC', what) : null)
+      })
+    })
+  }
+}

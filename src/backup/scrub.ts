@@ -1,0 +1,135 @@
+/**
+ * Reads what lies in the place for backups, slowly and in turns, so that damage is found before a restore needs what is
+ * lost: behind each backup the part whose turn has come since the one before. Damaged tables want another backup, which
+ * writes those anew that it needs (take-backup.ts), and all that share them are whole again.
+ */
+import type { Clock } from '../lib/clock.ts'
+import { errorCode } from '../lib/coded-error.ts'
+import { crc32 } from '../lib/crc32.ts'
+import type { Logger } from '../lib/logger.ts'
+import { checkStoredTable } from '../storage/backup/check-table.ts'
+import { parsePieceName } from '../storage/backup/log-format.ts'
+import { verifyPiece } from '../storage/backup/log-verify.ts'
+import { TABLES, tableCrc } from '../storage/backup/names.ts'
+import { type BackupTarget, pathIn, type ReadablePlace, type StoredObject } from '../storage/backup/types.ts'
+import type { OnDamage } from '../storage/damage.ts'
+import type { Callback } from '../storage/disk.ts'
+import { inTurn } from '../storage/steps.ts'
+import { notLeading } from './leader-destination.ts'
+
+/** Each object has its turn once in this time. */
+export const ROUND_MS = 7 * 24 * 60 * 60 * 1000
+/** Before each read, of up to a MiB. */
+const PAUSE_MS = 200
+
+export interface PlacePatrolOptions {
+  readonly clock: Clock
+  readonly logger: Logger
+  readonly leads: () => boolean
+  readonly place: (done: Callback<BackupTarget>) => void
+}
+
+export class PlacePatrol {
+  readonly #options: PlacePatrolOptions
+  /** Names of the objects that are damaged. */
+  readonly damaged = new Set<string>()
+  /** The last look found damaged tables that nobody knew of: the newest backup may need them. */
+  wantsBackup = false
+  #hasFoundTable = false
+  #isBusy = false
+  /** The newest backup when it looked last, in log time; null: this reign has not. */
+  #lookedMs: number | null = null
+  /** Whatever had its turn before then was read. */
+  #readMs = 0
+
+  constructor(options: PlacePatrolOptions) {
+    this.#options = options
+  }
+
+  beginReign(): void {
+    this.#lookedMs = null
+    this.damaged.clear()
+    this.wantsBackup = false
+  }
+
+  /** `newestMs`: when the newest backup was begun, in log time. */
+  tick(newestMs: number): void {
+    if (this.#isBusy || newestMs === this.#lookedMs) return
+    if (this.#lookedMs === null) this.#readMs = newestMs
+    this.#lookedMs = newestMs
+    this.#isBusy = true
+    this.#hasFoundTable = false
+    const sinceMs = this.#readMs
+    this.#options.place((error, place) => {
+      const end = (failure: Error | null): void => {
+        this.#isBusy = false
+        this.wantsBackup ||= this.#hasFoundTable
+        // What is wrong with the place as a whole is told by backups.
+        if (failure === null) this.#readMs = newestMs
+      }
+      if (error === null) this.#read(place, (name) => hasTurn(name, sinceMs, newestMs), end)
+      else end(error)
+    })
+  }
+
+  #read(place: BackupTarget, isWanted: (name: string) => boolean, done: Callback): void {
+    place.list(TABLES, (error, tables) => {
+      if (error !== null) return done(error)
+      place.list('log/', (failure, pieces) => {
+        if (failure !== null) return done(failure)
+        const objects = [...tables, ...pieces]
+        const present = new Set(objects.map(({ name }) => name))
+        for (const name of this.damaged) if (!present.has(name)) this.damaged.delete(name)
+        const wanted = objects.filter(({ name }) => isWanted(name) || this.damaged.has(name))
+        inTurn(wanted, (object, next) => this.#check(place, object, next), done)
+      })
+    })
+  }
+
+  #check(place: BackupTarget, object: StoredObject, done: Callback): void {
+    const { clock, logger, leads } = this.#options
+    const { name } = object
+    const file = pathIn(place, name)
+    let found = ''
+    /** Others may remove it meanwhile. */
+    let isGone = false
+    const onDamage: OnDamage = (_, offset, what) => {
+      found ||= `${what} at offset ${offset}`
+    }
+    const slow: ReadablePlace = {
+      place: place.place,
+      read: (_, offset, length, answer) =>
+        void clock.setTimer(PAUSE_MS, () => {
+          const none = Buffer.alloc(0)
+          if (!leads()) return answer(notLeading(), none)
+          place.read(name, offset, length, (error, bytes) => {
+            isGone ||= errorCode(error) === 'ENOENT'
+            answer(error, bytes)
+          })
+        }),
+    }
+    const crc = tableCrc(name)
+    const end = (error: Error | null): void => {
+      if (error !== null && !isGone) return done(error)
+      if (found === '' || isGone) this.damaged.delete(name)
+      else if (!this.damaged.has(name)) {
+        this.damaged.add(name)
+        this.#hasFoundTable ||= crc !== null
+        logger.error('A file of the backups is damaged', { file, what: found })
+      }
+      done(null)
+    }
+    const piece = parsePieceName(name)
+    if (crc !== null) {
+      checkStoredTable(slow, { ...object, path: file, crc, onRead: () => {} }, onDamage, end)
+    } else if (piece !== null) verifyPiece(slow, { ...object, ...piece }, onDamage, end)
+    else done(null)
+  }
+}
+
+/** Each name has its own moment in every round, so leaders that follow each other need not agree on anything. */
+export function hasTurn(name: string, sinceMs: number, untilMs: number): boolean {
+  const turnMs = (crc32(Buffer.from(name)) / 2 ** 32) * ROUND_MS
+  const rounds = (atMs: number): number => Math.floor((atMs - turnMs) / ROUND_MS)
+  return rounds(untilMs) > rounds(sinceMs)
+}

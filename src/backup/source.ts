@@ -1,0 +1,166 @@
+/**
+ * Where backups of a running cluster come from: a read that is confirmed like any other, then the first durable
+ * manifest that holds what it would have seen. Manifest and tables never change, so a backup needs nothing else of the
+ * node but that the tables stay until it is over; any member can give one.
+ */
+
+import type { ExecuteDone, ExecuteOptions } from '../api/execute.ts'
+import { stateCommand } from '../engine/kv/kv-command.ts'
+import { stateFigures } from '../engine/state-figures.ts'
+import type { Clock } from '../lib/clock.ts'
+import { codedError } from '../lib/coded-error.ts'
+import type { Command } from '../protocol/commands.ts'
+import { type ErrorCode, errorMeaning } from '../protocol/errors.ts'
+import { limits } from '../protocol/limits.ts'
+import { decodeMeta } from '../replica/durable/meta.ts'
+import type { BackupHead, BackupSource } from '../storage/backup/types.ts'
+import type { Callback } from '../storage/disk.ts'
+import { GoneError } from '../storage/store/errors.ts'
+import type { Store, StoreSnapshot } from '../storage/store/types.ts'
+import { ReadPace } from './read-throttle.ts'
+
+/** What doors and schedules take backups from. */
+export interface Backups {
+  /**
+   * The state that a linearizable read would see, or a newer one. Errors have an ErrorCode as their code. `done` may
+   * take as long as the node's tables need to be written.
+   */
+  open(options: ExecuteOptions, done: Callback<BackupSource>): void
+}
+
+export interface BackupSourcesOptions {
+  readonly clock: Clock
+  readonly store: Pick<Store, 'snapshot' | 'readFile' | 'manifestMeta'>
+  readonly execute: (command: Command, options: ExecuteOptions, done: ExecuteDone) => void
+  /** Calls `done` when all that is applied by now is in a durable manifest; with false when that does not come. */
+  readonly persist: (done: (isDurable: boolean) => void) => void
+  /** Of an applied entry; null when the log does not have it any more. */
+  readonly checksumOf: (index: number, done: (checksum: number | null) => void) => void
+  /** This node and its cluster, for the head. */
+  readonly origin: () => Pick<BackupHead, 'clusterId' | 'node' | 'version'>
+}
+
+export class BackupSources implements Backups {
+  readonly #options: BackupSourcesOptions
+  readonly #pace: ReadPace
+  readonly #held = new Set<HeldSource>()
+  #open = 0
+
+  constructor(options: BackupSourcesOptions) {
+    this.#options = options
+    this.#pace = new ReadPace(options.clock)
+  }
+
+  /** Sources that were not released. */
+  get size(): number {
+    return this.#open
+  }
+
+  open(options: ExecuteOptions, done: Callback<BackupSource>): void {
+    if (this.#open >= limits.openBackups) return refuse('OVERLOADED', 'others take backups of it', done)
+    this.#open++
+    const refused = (code: ErrorCode, detail: string): void => {
+      this.#open--
+      refuse(code, detail, done)
+    }
+    this.#options.execute(stateCommand(0), { ...options, consistency: 'linearizable' }, ({ error }) => {
+      if (error !== null) return refused(error, '')
+      this.#options.persist((isDurable) => {
+        if (isDurable) this.#hold((source) => done(null, source))
+        else refused('NOT_READY', 'its state could not be written to its disk in time')
+      })
+    })
+  }
+
+  /**
+   * Disk space is short (R6): what backups keep of it may go. They fail, and one that is begun now may come through.
+   */
+  letGo(): void {
+    for (const source of [...this.#held]) source.end(codedError('GONE', 'the node is short of disk space'))
+  }
+
+  #hold(done: (source: BackupSource) => void): void {
+    const { store, origin, checksumOf } = this.#options
+    const snapshot = store.snapshot()
+    const { index, term } = snapshot
+    const figures = stateFigures(decodeMeta(store.manifestMeta).engine)
+    checksumOf(index, (lastChecksum) =>
+      done(this.#heldSource({ ...origin(), index, term, lastChecksum, ...figures }, snapshot)),
+    )
+  }
+
+  #heldSource(head: BackupHead, snapshot: StoreSnapshot): BackupSource {
+    const { store } = this.#options
+    const held = new HeldSource({
+      head,
+      snapshot,
+      pace: this.#pace,
+      read: (table, offset, length, done) => store.readFile(table, offset, length, done),
+      onRelease: () => {
+        this.#held.delete(held)
+        this.#open--
+      },
+    })
+    this.#held.add(held)
+    return held
+  }
+}
+
+interface HeldOptions {
+  readonly head: BackupHead
+  readonly snapshot: StoreSnapshot
+  readonly pace: ReadPace
+  readonly read: BackupSource['read']
+  readonly onRelease: () => void
+}
+
+class HeldSource implements BackupSource {
+  readonly head: BackupHead
+  readonly manifest: Buffer
+  readonly #options: HeldOptions
+  readonly #tables: ReadonlySet<string>
+  /** Why it gives nothing any more; null: it does. */
+  #ended: Error | null = null
+
+  constructor(options: HeldOptions) {
+    this.head = options.head
+    this.manifest = options.snapshot.manifest
+    this.#options = options
+    this.#tables = new Set(options.snapshot.files.map(({ name }) => name))
+  }
+
+  read(table: string, offset: number, length: number, done: Callback<Buffer>): void {
+    const { pace, read } = this.#options
+    pace.run((ended) => {
+      const answer: Callback<Buffer> = (error, value) => {
+        done(error, value)
+        ended()
+      }
+      if (this.#ended !== null) answer(this.#ended, Buffer.alloc(0))
+      else if (this.#tables.has(table)) read(table, offset, length, answer)
+      else answer(withCode('NOT_FOUND', `the backup has no table '${table}'`), Buffer.alloc(0))
+    })
+  }
+
+  release(): void {
+    this.end(new GoneError())
+  }
+
+  /** `reason` is told to who reads on. */
+  end(reason: Error): void {
+    if (this.#ended !== null) return
+    this.#ended = reason
+    this.#options.snapshot.release()
+    this.#options.onRelease()
+  }
+}
+
+function refuse(code: ErrorCode, detail: string, done: Callback<BackupSource>): void {
+  const message = [errorMeaning(code), detail].filter(Boolean).join(': ')
+  done(withCode(code, message), null as unknown as BackupSource)
+}
+
+/** Its message is for people as it stands. */
+function withCode(code: ErrorCode, message: string): Error {
+  return Object.assign(new Error(message), { code })
+}

@@ -1,0 +1,79 @@
+/**
+ * Restores a cluster on this machine: every node begins with the same state. Its layout is there first, so that a start
+ * before the end finds the nodes, and these say what is missing.
+ */
+import { existsSync, readdirSync, rmdirSync, rmSync } from 'node:fs'
+import { resolve } from 'node:path'
+import { isNothing } from '../../node/restore/target-directory.ts'
+import {
+  adaptLayout,
+  DEFAULT_NODES,
+  DEFAULT_PORTS,
+  dataFolder,
+  HOST,
+  type LayoutWishes,
+  layoutFile,
+  loadLayout,
+  newLayout,
+  saveLayout,
+} from '../cluster/layout.ts'
+import { withLock } from '../cluster/lock.ts'
+import { portHolder } from '../cluster/ports.ts'
+import { CliError, exitCodes, narrate } from '../exit.ts'
+import { shellWord } from '../shell-word.ts'
+import { visibleText } from '../sql/text-width.ts'
+import { requireOwner } from './folder-owner.ts'
+import type { BackupWish } from './restore-backup.ts'
+import { printRestored, restoreFolders } from './restore-node.ts'
+
+/** From one row of peer ports to the next, when some are taken. */
+const PORTS_APART = 100
+const ROWS = 50
+
+export async function restoreCluster(wish: BackupWish, data: string, wishes: LayoutWishes): Promise<void> {
+  const folder = resolve(data)
+  const isNew = !existsSync(folder)
+  requireOwner(folder, 'restore')
+  await withLock(folder, () => restoreNodes(wish, folder, wishes)).finally(() => {
+    if (isNew && readdirSync(folder).length === 0) rmdirSync(folder)
+  })
+  narrate(`Start it: kvorum cluster start --data ${shellWord(folder)}`)
+}
+
+async function restoreNodes(wish: BackupWish, folder: string, wishes: LayoutWishes): Promise<void> {
+  const saved = loadLayout(folder)
+  if (saved === null) requireEmpty(folder)
+  const layout =
+    saved === null
+      ? newLayout(folder, { ...wishes, peerPort: wishes.peerPort ?? (await freePeerPort(wishes.nodes)) })
+      : adaptLayout(saved, wishes)
+  if (saved === null) saveLayout(layout)
+  const founders = layout.nodes.map((node) => {
+    return { name: node.name, folder: dataFolder(layout, node), peerAddress: `${HOST}:${node.peerPort}` }
+  })
+  try {
+    // Folders that hold anything but an unfinished restore are refused there.
+    const restored = await restoreFolders(wish, folder, founders)
+    printRestored(restored, folder, `${founders.length} nodes`)
+  } catch (error) {
+    if (saved === null) rmSync(layoutFile(layout), { force: true })
+    throw error
+  }
+}
+
+function requireEmpty(folder: string): void {
+  const names = readdirSync(folder).filter((name) => name !== 'lock' && !isNothing(name))
+  if (names.length === 0) return
+  const what = `${visibleText(folder)} is not empty: it holds ${visibleText(names.sort().slice(0, 3).join(', '))}`
+  throw new CliError(exitCodes.usage, what, 'an empty folder, or one that is not there yet')
+}
+
+/** Members keep their peer ports, so a cluster that runs beside this one must not have them. */
+async function freePeerPort(nodes = DEFAULT_NODES): Promise<number> {
+  for (let row = 0; row < ROWS; row++) {
+    const first = DEFAULT_PORTS.peer + row * PORTS_APART
+    const holders = await Promise.all(Array.from({ length: nodes }, (_, i) => portHolder(HOST, first + i)))
+    if (holders.every((holder) => holder === null)) return first
+  }
+  return DEFAULT_PORTS.peer
+}

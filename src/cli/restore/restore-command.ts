@@ -1,0 +1,78 @@
+/** `kvorum restore`: makes data folders of a backup, for a node or for a cluster on this machine. */
+import { type Command, Option } from 'commander'
+import type { LogPosition } from '../../replica/apply-trace.ts'
+import { nodeName } from '../../server/config-values.ts'
+import { usageError } from '../exit.ts'
+import { parseMoment, wantedMoment } from '../moment.ts'
+import { addMissingOptions, type MissingOptions, missingWishesOf } from '../restore-missing/options.ts'
+import { PORT_MAX, targetOf, wholeNumber, withExamples, withJson } from '../verb.ts'
+import { skipOption } from './skip-flag.ts'
+
+const NODES_MAX = 9
+
+interface Options extends MissingOptions {
+  readonly data?: string
+  readonly nodeId?: string
+  readonly keyFile?: string
+  readonly until?: string
+  readonly skip?: readonly LogPosition[]
+  readonly cluster?: boolean
+  readonly nodes?: number
+  readonly peerPort?: number
+}
+
+export function addRestoreCommand(program: Command): void {
+  const restore = program
+    .command('restore <backup>')
+    .description(
+      'Make the data folder of a node of a backup. It starts as a new cluster, to which others are added. BACKUP ' +
+        'is a folder or s3://BUCKET/PREFIX, for the newest state in it, or the file of one backup there.',
+    )
+    .option('--data <DIR>', 'Where to; empty, or made when it is not there.')
+    .option('--node-id <NAME>', 'The name of the node (default: that of the one the backup was read from).')
+    .option('--key-file <FILE>', 'The key that the backups are encrypted with.')
+    .option('--until <TIME>', `The state of that moment, where the log was kept: ${wantedMoment}.`)
+    .addOption(skipOption())
+    .option('--cluster', 'Make a whole cluster on this machine, for kvorum cluster start --data DIR.')
+    .addOption(new Option('--nodes <COUNT>', 'Its nodes (default: 3).').argParser(wholeNumber(1, NODES_MAX)))
+    .addOption(
+      new Option(
+        '--peer-port <PORT>',
+        'The first of the ports between them, which they keep (default: a free one from 9091 on).',
+      ).argParser(wholeNumber(1, PORT_MAX)),
+    )
+    .action((backup: string, options: Options, command: Command) => restoreBackup(backup, options, command))
+  addMissingOptions(restore)
+  withExamples(withJson(restore, 'what was restored'), [
+    'kvorum restore /backups/orders --data /var/lib/kvorum/data',
+    "kvorum restore /backups/orders --data /var/lib/kvorum/data --until '2026-12-24 14:03'",
+    'kvorum restore /backups/orders --missing      after a mistaken FLUSHALL: brings back what is gone',
+    'kvorum restore /backups/orders/20261224T011100Z-71-3fa9c2d1-9e2f41c7.backup --data ./look --cluster',
+  ])
+}
+
+async function restoreBackup(backup: string, options: Options, command: Command): Promise<void> {
+  const { data = '', nodeId = '', keyFile = null, until, cluster = false, nodes, peerPort } = options
+  const missing = missingWishesOf(options)
+  if (data === '' && missing === null) throw usageError('Say where to restore to', '--data DIR, or --missing')
+  if (nodeId !== '' && nodeName.parse(nodeId) === undefined)
+    throw usageError(`Cannot use '${nodeId}' as a name: wanted ${nodeName.wanted}`)
+  if (!cluster && (nodes ?? peerPort) !== undefined)
+    throw usageError('A node is restored alone', '--cluster, or kvorum node add later')
+  if (cluster && nodeId !== '')
+    throw usageError('The nodes of a cluster on this machine have names of their own')
+  const untilMs = until === undefined ? null : parseMoment(until, Date.now())
+  if (Number.isNaN(untilMs)) throw usageError(`Cannot use '${until}' for --until: wanted ${wantedMoment}`)
+  const wish = { backup, keyFile, untilMs, skips: options.skip ?? [] }
+  // A command line that does something else does not load what a node is made of.
+  if (missing !== null) {
+    const { restoreMissing } = await import('../restore-missing/restore-missing.ts')
+    return restoreMissing(wish, targetOf(command), missing)
+  }
+  if (cluster) {
+    const { restoreCluster } = await import('./restore-cluster.ts')
+    return restoreCluster(wish, data, options)
+  }
+  const { restoreNode } = await import('./restore-node.ts')
+  return restoreNode(wish, data, nodeId)
+}

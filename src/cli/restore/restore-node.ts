@@ -1,0 +1,174 @@
+/** Restores one node, or several at once, and says what came of it. What fails leaves nothing behind. */
+import { existsSync, rmdirSync } from 'node:fs'
+import { join, resolve } from 'node:path'
+import { errorCode } from '../../lib/coded-error.ts'
+import { TooLateError } from '../../node/restore/point-in-time-recovery.ts'
+import { type Restored, type RestoredNode, restoreInto } from '../../node/restore/restore.ts'
+import { RESTORED_PARTS } from '../../node/restore/target-directory.ts'
+import type { LogPosition } from '../../replica/apply-trace.ts'
+import { folderFailure } from '../../server/start-failure.ts'
+import { parsePieceName } from '../../storage/backup/log-format.ts'
+import { CorruptError } from '../../storage/store/errors.ts'
+import { CliError, exitCodes, narrate, note, printResult } from '../exit.ts'
+import { endInterrupted } from '../interrupted.ts'
+import { exactTime } from '../moment.ts'
+import { entriesText, ProgressBar } from '../progress.ts'
+import { shellWord } from '../shell-word.ts'
+import { visibleText } from '../sql/text-width.ts'
+import { requireOwner } from './folder-owner.ts'
+import { type BackupWish, type ChosenBackup, damagedLog, withBackup } from './restore-backup.ts'
+import { noteSkipped, skipError, skippedJson, warnOfFailure } from './skip-report.ts'
+import { onThisMachine } from './this-machine.ts'
+
+const LABELS = { tables: 'Copying', log: 'Replaying the log', copies: 'Copying to the other nodes' } as const
+const REFUSALS = new Set(['LOCKED', 'NOT_EMPTY'])
+const SYSTEM_ERRORS = new Set(['EACCES', 'EPERM', 'EROFS', 'ENOTDIR', 'EEXIST', 'ENOENT'])
+
+export async function restoreNode(wish: BackupWish, data: string, name: string): Promise<void> {
+  const folder = resolve(data)
+  const restored = await restoreFolders(wish, folder, [{ name, folder, peerAddress: '' }])
+  printRestored(restored, folder, `the node ${restored.names.join()}`)
+  narrate(`Start it:            kvorum start --data ${shellWord(folder)}`)
+  narrate('Bring in each other: start it with an empty folder, then kvorum node add NAME HOST:PORT')
+}
+
+/** `data` is what was typed, in which all folders lie. */
+export async function restoreFolders(
+  wish: BackupWish,
+  data: string,
+  nodes: readonly RestoredNode[],
+): Promise<Restored> {
+  for (const { folder } of nodes) requireOwner(folder, 'restore')
+  return withBackup(wish, (chosen) => restoreChosen(chosen, data, nodes, wish.skips ?? []))
+}
+
+async function restoreChosen(
+  chosen: ChosenBackup,
+  data: string,
+  nodes: readonly RestoredNode[],
+  skips: readonly LogPosition[],
+): Promise<Restored> {
+  const { path, source, entries, untilMs, logEnd } = chosen
+  const missing = nodes.filter(({ folder }) => !existsSync(folder))
+  const bars = new Map<string, ProgressBar>()
+  const clear = (): void => {
+    for (const bar of bars.values()) bar.clear()
+  }
+  const stop = (): void =>
+    endInterrupted(() => {
+      clear()
+      note(`Interrupted: ${visibleText(data)} holds an unfinished restore; the same command begins it again`)
+    })
+  process.once('SIGINT', stop)
+  note(`Restoring ${path}`)
+  if (entries === null && logEnd !== null)
+    note(`without the log that was kept behind it; --until ${exactTime(logEnd.toMs)} takes that, too`)
+  try {
+    const restored = await onThisMachine<Restored>((seams, done) =>
+      restoreInto(
+        {
+          backup: source,
+          entries,
+          untilMs,
+          nodes,
+          seams,
+          skips,
+          onEarlierFailure: warnOfFailure,
+          onProgress({ what, done: bytes, total }) {
+            const bar = bars.get(what) ?? barOf(what)
+            if (!bars.has(what)) clear()
+            bars.set(what, bar)
+            bar.show(bytes, total)
+          },
+        },
+        done,
+      ),
+    )
+    clear()
+    warnOfOtherLog(chosen, restored)
+    noteSkipped(restored.skipped)
+    return restored
+  } catch (error) {
+    clear()
+    // Else it is somebody's who may be about to write there.
+    if (!REFUSALS.has(errorCode(error))) {
+      for (const { folder } of nodes) for (const part of RESTORED_PARTS) removeEmpty(join(folder, part))
+      for (const { folder } of missing) removeEmpty(folder)
+    }
+    throw skipError(error as Error) ?? explained(error as Error, data, path)
+  } finally {
+    clear()
+    process.off('SIGINT', stop)
+  }
+}
+
+export function printRestored(restored: Restored, folder: string, forWhom: string): void {
+  const { names, clusterId, keys, rows, index, revision, timeMs } = restored
+  const time = Number.isNaN(timeMs) ? null : new Date(timeMs).toISOString()
+  const skipped = skippedJson(restored.skipped)
+  printResult(
+    { folder, nodes: names, cluster_id: clusterId, keys, rows, entry: index, revision, time, skipped },
+    summary(restored, `${visibleText(folder)}, for ${forWhom}`),
+  )
+}
+
+function summary({ index, timeMs, revision, keys, rows, clusterId }: Restored, where: string): string {
+  const moment = Number.isNaN(timeMs)
+    ? ', chosen by an earlier restore that is finished now,'
+    : ` as of ${exactTime(timeMs)}`
+  const what = `${keys} keys and ${rows} rows${moment}`
+  return `Restored ${what} (entry ${index}, revision ${revision}) to ${where}, as the new cluster ${clusterId}.`
+}
+
+/** The names of its pieces promised more than belongs to the backup. An earlier call that took it has told that. */
+function warnOfOtherLog({ entries, untilMs, logEnd }: ChosenBackup, { index, timeMs }: Restored): void {
+  const isAllWanted = entries !== null && untilMs === Number.POSITIVE_INFINITY
+  if (!isAllWanted || logEnd === null || index >= logEnd.last || Number.isNaN(timeMs)) return
+  note(
+    `warning: the log behind entry ${index} is left out: it is of another history, which ended when machines were ` +
+      'put back to an earlier state',
+  )
+}
+
+function barOf(what: keyof typeof LABELS): ProgressBar {
+  const label = LABELS[what]
+  return what === 'log' ? new ProgressBar(label, process.stderr, entriesText) : new ProgressBar(label)
+}
+
+/** A restore that fails clears what it has made while it still has the folder; empty folders are left. */
+function removeEmpty(folder: string): void {
+  try {
+    rmdirSync(folder)
+  } catch {
+    // It is not there, or something is in it.
+  }
+}
+
+/** The place itself may have any name. */
+function isPiece(file: string): boolean {
+  return parsePieceName(file.split('/').slice(-3).join('/')) !== null
+}
+
+/** In words, with the folder as it was typed. */
+function explained(error: Error, data: string, backup: string): Error {
+  const code = errorCode(error)
+  const text = visibleText(error.message.replace(`${code}: `, ''))
+  const shown = visibleText(data)
+  if (error instanceof TooLateError)
+    return new CliError(
+      exitCodes.usage,
+      `The kept log ends at ${exactTime(error.timeMs)}`,
+      `--until ${exactTime(error.timeMs)}`,
+    )
+  const path = (error as NodeJS.ErrnoException).path ?? ''
+  if (SYSTEM_ERRORS.has(code) && path !== '' && (path.startsWith(data) || data.startsWith(path)))
+    return new CliError(exitCodes.usage, folderFailure(shown, code, text))
+  if (code === 'NOT_EMPTY')
+    return new CliError(exitCodes.usage, text, 'an empty folder, or one that is not there yet')
+  if (error instanceof CorruptError && isPiece(error.file)) return damagedLog(error, backup)
+  if (code === 'OTHER_LOG')
+    return new CliError(exitCodes.failed, text, `the backup without the log: ${shellWord(backup)}`)
+  if (code === 'CORRUPT')
+    return new CliError(exitCodes.failed, text, 'another backup: kvorum backup verify says which are whole')
+  return new CliError(exitCodes.failed, `Cannot restore to ${shown}: ${text}`)
+}

@@ -1,0 +1,27 @@
+/** The machine itself for work on the folder of a node that does not run. */
+
+import type { Clock } from '../../lib/clock.ts'
+import type { RebirthSeams } from '../../node/restore/offline-state.ts'
+import { jobCatalogModule } from '../../server/job-catalog.ts'
+import { RealClock } from '../../server/seams/real-clock.ts'
+import { RealDisk } from '../../server/seams/real-disk.ts'
+import { RealJobs } from '../../server/seams/real-jobs.ts'
+import { RealRandom } from '../../server/seams/real-random.ts'
+import type { Callback } from '../../storage/disk.ts'
+import { called } from '../called.ts'
+
+/** Gives what `work` calls back with; nothing of it runs any more then. */
+export async function onThisMachine<T>(
+  work: (seams: RebirthSeams, done: Callback<T>) => void,
+  clock: Clock = new RealClock(),
+): Promise<T> {
+  const disk = new RealDisk()
+  const jobs = new RealJobs(jobCatalogModule)
+  const seams = { clock, random: new RealRandom(), disk, jobs }
+  try {
+    return await called<T>((done) => work(seams, done))
+  } finally {
+    jobs.close()
+    disk.close()
+  }
+}

@@ -1,0 +1,111 @@
+/**
+ * Templates of programs ready to run: compiled once per process and kept within bounds. Nothing here is state: the same
+ * bytes give the same program on every node, whether it was kept or not.
+ */
+
+import { toByteString } from '../../lib/bytes.ts'
+import type { Evaluate, Expression } from '../../sql/expression/expression.ts'
+import { decodeTemplate } from '../../sql/write-plan/codec.ts'
+import type { Assignment, Basis, Target, Template } from '../../sql/write-plan/program.ts'
+import { compileGuarded } from './guarded.ts'
+
+const KEPT = 2_000
+/** Of the templates: their closures take some twenty times as much. */
+const KEPT_BYTES = 2 * 1024 * 1024
+
+/** Null: the column's default. */
+export interface CompiledAssignment {
+  readonly column: number
+  readonly value: Evaluate | null
+}
+
+export interface CompiledTarget {
+  readonly table: number
+  readonly version: number
+  readonly condition: Evaluate | null
+}
+
+export interface CompiledConflict {
+  readonly arbiter: number
+  readonly assignments: readonly CompiledAssignment[] | null
+  readonly condition: Evaluate | null
+}
+
+export type CompiledInsert = {
+  readonly kind: 'insert'
+  readonly table: number
+  readonly version: number
+  readonly forms: readonly (readonly CompiledAssignment[])[]
+  readonly conflict: CompiledConflict | null
+  readonly source: CompiledTarget | null
+  readonly basis: Basis | null
+}
+
+export type CompiledProgram =
+  | CompiledInsert
+  | {
+      readonly kind: 'update'
+      readonly target: CompiledTarget
+      readonly assignments: readonly CompiledAssignment[]
+    }
+  | { readonly kind: 'delete' | 'select'; readonly target: CompiledTarget }
+
+const kept = new Map<string, CompiledProgram>()
+let keptBytes = 0
+
+export function compiledProgram(template: Buffer): CompiledProgram {
+  const key = toByteString(template)
+  const known = kept.get(key)
+  if (known !== undefined) return known
+  const program = compileTemplate(decodeTemplate(template))
+  kept.set(key, program)
+  keptBytes += key.length
+  for (const oldest of kept.keys()) {
+    if (kept.size <= KEPT && keptBytes <= KEPT_BYTES) break
+    kept.delete(oldest)
+    keptBytes -= oldest.length
+  }
+  return program
+}
+
+function compileTemplate(template: Template): CompiledProgram {
+  switch (template.kind) {
+    case 'insert':
+      return {
+        ...template,
+        forms: template.forms.map(compileAssignments),
+        conflict:
+          template.conflict === null
+            ? null
+            : {
+                arbiter: template.conflict.arbiter,
+                assignments:
+                  template.conflict.assignments === null
+                    ? null
+                    : compileAssignments(template.conflict.assignments),
+                condition: compileOptional(template.conflict.condition),
+              },
+        source: template.source === null ? null : compileTarget(template.source),
+      }
+    case 'update':
+      return {
+        kind: 'update',
+        target: compileTarget(template.target),
+        assignments: compileAssignments(template.assignments),
+      }
+    default:
+      return { kind: template.kind, target: compileTarget(template.target) }
+  }
+}
+
+function compileTarget({ table, version, condition }: Target): CompiledTarget {
+  return { table, version, condition: compileOptional(condition) }
+}
+
+function compileAssignments(assignments: readonly Assignment[]): readonly CompiledAssignment[] {
+  return assignments.map(({ column, value }) => ({ column, value: compileOptional(value) }))
+}
+
+function compileOptional(expression: Expression | null): Evaluate | null {
+  return expression === null ? null : compileGuarded(expression)
+}

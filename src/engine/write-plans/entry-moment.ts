@@ -1,0 +1,44 @@
+/**
+ * Q7: the time and the ids of a program where it is applied: one NOW() for all of it, and ids in the order of the log.
+ */
+
+import { uniqueBytes } from '../../lib/unique-bytes.ts'
+import type { CostMeter } from '../../protocol/cost-meter.ts'
+import type { Moment } from '../../sql/expression/expression.ts'
+import { STEP_COST } from '../../sql/functions/costs.ts'
+import type { Integer } from '../../sql/types/value.ts'
+import type { ProgramHead } from '../../sql/write-plan/codec.ts'
+import type { CommandContext } from '../context.ts'
+import type { Budget } from './budget.ts'
+
+export class EntryMoment implements Moment {
+  readonly #context: CommandContext
+  readonly #budget: Budget
+  readonly meter: CostMeter
+  readonly nowMicros: number
+  readonly user: string
+  /** Computed before: programs do not ask for it. */
+  readonly version = ''
+
+  constructor(context: CommandContext, { nowMs, user }: ProgramHead, budget: Budget) {
+    this.#context = context
+    this.#budget = budget
+    this.meter = context.meter
+    this.nowMicros = (nowMs === 0 ? context.wallTime.toWall(context.stampMs) : nowMs) * 1000
+    this.user = user
+  }
+
+  snowflakeId(): Integer {
+    return this.#context.tables.takeIds(this.#context.stampMs, 1)
+  }
+
+  uniqueBytes(): Buffer {
+    const { tables, stampMs, draw } = this.#context
+    return uniqueBytes(tables.takeIds(stampMs, 1), draw)
+  }
+
+  spend(steps: number): void {
+    if (this.#context.isMetered) this.meter.charge(STEP_COST * steps)
+    else this.#budget.takeSteps(steps)
+  }
+}

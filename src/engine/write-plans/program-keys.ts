@@ -1,0 +1,84 @@
+/**
+ * Q9: the rows that a program will look at, as far as it says so without running: they are fetched together with what
+ * the other commands of its entry want.
+ */
+
+import type { ByteString } from '../../lib/bytes.ts'
+import { SqlFailure } from '../../sql/errors/failure.ts'
+import { encodeKey } from '../../sql/rows/keys.ts'
+import { keyTypesOf } from '../../sql/rows/layout.ts'
+import { placeInTable, TablePlaces } from '../../sql/rows/places.ts'
+import type { TableDefinition } from '../../sql/schema/definition.ts'
+import type { SqlType } from '../../sql/types/sql-type.ts'
+import type { Value } from '../../sql/types/value.ts'
+import { decodeHead, decodeInputs, decodeTemplate } from '../../sql/write-plan/codec.ts'
+import type { Assignment, Inputs, Template } from '../../sql/write-plan/program.ts'
+import { accountKey, accountOf } from '../accounts/account.ts'
+import type { CommandContext } from '../context.ts'
+import { OwnerRecords } from '../tables/parquet/owner-records.ts'
+import { sampleOf } from './sample.ts'
+
+export function programKeys(
+  { tables }: Pick<CommandContext, 'tables'>,
+  args: readonly Buffer[],
+): ByteString[] {
+  const { owner } = decodeHead(args[0] as Buffer)
+  const keys: ByteString[] = owner === '' ? [] : [accountKey(accountOf(owner).name)]
+  for (let at = 1; at < args.length; at += 2) {
+    const template = decodeTemplate(args[at] as Buffer)
+    const inputs = decodeInputs(args[at + 1] as Buffer)
+    const target = template.kind === 'insert' ? template.source : template.target
+    const searched = target === null ? null : tables.catalogue.tableById(target.table)
+    if (searched !== null) {
+      // Those that were searched for are known not to be too large together.
+      const known = inputs.found === null ? sampleOf(inputs.keys) : inputs.keys
+      const places = TablePlaces.reachedBy(owner, searched)
+      keys.push(...known.map((key) => places.row(key)), ...countsOf(searched, places))
+    }
+    if (template.kind !== 'insert') continue
+    const table = tables.catalogue.tableById(template.table)
+    if (table?.version === template.version) {
+      const places = TablePlaces.reachedBy(owner, table)
+      keys.push(...insertedKeys(table, places, template, inputs), ...countsOf(table, places))
+    }
+  }
+  return keys
+}
+
+/** What every change of an owner's rows counts. */
+function countsOf({ id, kind }: TableDefinition, { prefix }: TablePlaces): ByteString[] {
+  return kind === 'user' ? [new OwnerRecords(id).counts(placeInTable(prefix))] : []
+}
+
+/** Of rows whose keys are written down; others get theirs when they are inserted. */
+function insertedKeys(
+  table: TableDefinition,
+  places: TablePlaces,
+  { forms }: Extract<Template, { readonly kind: 'insert' }>,
+  { rows }: Inputs,
+): ByteString[] {
+  const types = keyTypesOf(table)
+  const keys = rows.flatMap(({ form, values }) => {
+    const assignments = forms[form] as readonly Assignment[]
+    const parts: Value[] = []
+    for (const id of table.primaryKey) {
+      const value = assignments.find(({ column }) => column === id)?.value
+      if (value?.kind !== 'value') return []
+      parts.push(values[value.index] as Value)
+    }
+    const key = parts.length === 0 || parts.includes(null) ? null : keyOf(types, parts)
+    return key === null ? [] : [key]
+  })
+  // Rows may be in the way, and large.
+  return [...sampleOf(keys).map((key) => places.row(key)), ...keys.map((key) => places.deleted(key))]
+}
+
+/** Null: the program will fail with it. */
+function keyOf(types: readonly SqlType[], values: readonly Value[]): ByteString | null {
+  try {
+    return encodeKey(types, values)
+  } catch (error) {
+    if (error instanceof SqlFailure) return null
+    throw error
+  }
+}

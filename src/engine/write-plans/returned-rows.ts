@@ -1,0 +1,44 @@
+/**
+ * Hands the rows of RETURNING, and of SELECT in a transaction, from apply to the request on the gateway node. They are
+ * not replicated state: a reply holds rows only when they are small enough to be stored.
+ */
+
+import type { ByteString } from '../../lib/bytes.ts'
+import type { ResultRows } from '../../sql/write-plan/results-reply.ts'
+
+/** As it is stored; of a deleted one as it was. */
+export interface ReturnedRow {
+  readonly key: ByteString
+  readonly bytes: Buffer
+}
+
+export type Returned =
+  /** The stored rows of each statement, when the gateway computes the results. */
+  | { readonly kind: 'stored'; readonly rows: readonly (readonly ReturnedRow[])[] }
+  /** The result of each result query. */
+  | { readonly kind: 'computed'; readonly results: readonly ResultRows[] }
+
+export class ReturnedRows {
+  #lastNumber = 0
+  #program = 0
+  #rows: Returned | null = null
+
+  /** Tells the programs of this node that want rows apart. */
+  nextNumber(): number {
+    this.#lastNumber = (this.#lastNumber % 0xffff_ffff) + 1
+    return this.#lastNumber
+  }
+
+  /** `program`: its number. */
+  keep(program: number, rows: Returned): void {
+    this.#program = program
+    this.#rows = rows
+  }
+
+  /** Returns the rows once. Null: they are gone, for example because a snapshot brought the reply. */
+  take(program: number): Returned | null {
+    const rows = this.#program === program ? this.#rows : null
+    this.#rows = null
+    return rows
+  }
+}

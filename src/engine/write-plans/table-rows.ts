@@ -1,0 +1,381 @@
+/**
+ * The rows of one table as programs change them. Beside each row stand its change row, which leads from its `_seq` to
+ * its key, and its index rows; a deleted one leaves a row that remembers it, with a change row of its own.
+ */
+
+import { must } from '../../lib/assert.ts'
+import { type ByteString, fromByteString, toByteString } from '../../lib/bytes.ts'
+import type { CostMeter } from '../../protocol/cost-meter.ts'
+import { SqlFailure } from '../../sql/errors/failure.ts'
+import { mapRows } from '../../sql/errors/rows.ts'
+import { encodeChange, encodeDeletion, readDeletion } from '../../sql/rows/changes.ts'
+import { encodeKey } from '../../sql/rows/keys.ts'
+import { placeInTable, type TablePlaces } from '../../sql/rows/places.ts'
+import { bornOf, encodeRow, StoredRow, seqOf } from '../../sql/rows/row-codec.ts'
+import { isOwned } from '../../sql/schema/definition.ts'
+import { printValue } from '../../sql/types/print.ts'
+import type { Tuple } from '../../sql/types/value.ts'
+import type { CommandContext } from '../context.ts'
+import { noteDue, removalMs, retentionMs } from '../owners/due.ts'
+import { countChanges } from '../tables/parquet/owner-records.ts'
+import { type Budget, COST, OBJECT_BYTES } from './budget.ts'
+import { removeExpired } from './expired.ts'
+import { type IndexPlace, isHeld, isShared, keyValuesOf, placeIn } from './index-places.ts'
+import { chargedColumns } from './new-row.ts'
+import type { ReturnedRow } from './returned-rows.ts'
+import { FIRST_ROWS, sampleOf } from './sample.ts'
+import type { IndexShape, TableShape } from './table-shape.ts'
+
+/** What becomes of one row: without `before` it is inserted, without `after` deleted. */
+export interface RowChange {
+  readonly before: ReturnedRow | null
+  readonly after: Tuple | null
+}
+
+/** As it is now; a deleted one as it was. */
+export interface ChangedRow extends ReturnedRow {
+  readonly seq: number
+}
+
+/** What a statement did: rows that it changed, and those that it gives back. */
+export interface Effect {
+  readonly changed: readonly ChangedRow[]
+  readonly returned: readonly ReturnedRow[]
+}
+
+/** A change with what it leaves and enters. */
+interface Step extends RowChange {
+  readonly key: ByteString
+  /** Of a row that is known by it; else 0. */
+  readonly seq: number
+  readonly left: readonly IndexPlace[]
+  readonly entered: readonly IndexPlace[]
+}
+
+const NOWHERE: readonly IndexPlace[] = []
+/** So many times as many as were looked at before are looked at next: these may be larger, or there. */
+const MORE_ROWS = 8
+
+export class TableRows {
+  readonly #context: CommandContext
+  readonly shape: TableShape
+  readonly places: TablePlaces
+  readonly #id: number
+  readonly meter: CostMeter
+  readonly #before: StoredRow
+  readonly #budget: Budget
+  /** Somebody wants to hear of its rows. */
+  readonly #isWatched: boolean
+  /** Q15: rows up to this `_seq` are not there any more. */
+  readonly #expiredSeq: number
+
+  constructor(context: CommandContext, shape: TableShape, places: TablePlaces, budget: Budget) {
+    this.#context = context
+    this.meter = context.meter
+    this.#before = new StoredRow(context.meter)
+    this.#isWatched = context.effects.rowTables.has(shape.table.id)
+    this.#expiredSeq = context.tables.expiredSeq(shape.table, context.stampMs)
+    this.shape = shape
+    this.places = places
+    this.#budget = budget
+    this.#id = shape.table.id
+  }
+
+  /** The row with this key. */
+  get(key: ByteString): Buffer | null {
+    const bytes = this.#stored(key)
+    return bytes === null || this.#isExpired(bytes) ? null : bytes
+  }
+
+  #stored(key: ByteString): Buffer | null {
+    return this.#context.rows.get(this.places.row(key))
+  }
+
+  #isExpired(bytes: Buffer): boolean {
+    return this.#expiredSeq > 0 && seqOf(bytes) <= this.#expiredSeq
+  }
+
+  /** Makes sure of the rows with these keys: what is not in memory is one miss. */
+  need(keys: readonly ByteString[]): void {
+    if (keys.length > 1) this.#context.rows.need(keys.map((key) => this.places.row(key)))
+  }
+
+  /**
+   * The same of rows whose sizes nobody knows: a few of them tell how many more may be fetched together. All are in
+   * memory until the command is done, so they have a limit.
+   */
+  needSome(keys: readonly ByteString[]): void {
+    const first = sampleOf(keys)
+    this.need(first)
+    const firstBytes = this.#sizeOf(first)
+    if (first.length === keys.length) return this.#budget.takeFound(firstBytes)
+    let rowBytes = firstBytes / first.length
+    for (let at = 0; at < keys.length; ) {
+      const most = MORE_ROWS * Math.max(at, FIRST_ROWS)
+      const room = Math.floor(this.#budget.foundBytesLeft / (rowBytes + 1) / 2)
+      const next = keys.slice(at, at + Math.max(FIRST_ROWS, Math.min(room, most)))
+      this.need(next)
+      const size = this.#sizeOf(next)
+      this.#budget.takeFound(size)
+      at += next.length
+      rowBytes = Math.max(rowBytes, size / next.length)
+    }
+  }
+
+  #sizeOf(keys: readonly ByteString[]): number {
+    return keys.reduce((sum, key) => sum + (this.#stored(key)?.length ?? 0), 0)
+  }
+
+  /**
+   * Makes sure of all that inserting these rows will look at, the rows in their way included; `readsOthers`: those that
+   * unique indexes lead to, too.
+   */
+  needInserted(inserted: readonly Tuple[], readsOthers: boolean): void {
+    const { rows } = this.#context
+    const unique = this.shape.indexes.filter(({ definition }) => definition.isUnique)
+    const places = inserted.flatMap((row) =>
+      unique
+        .map((index) => this.#held(this.#placeIn(index, row, '?')))
+        .filter(({ holder }) => holder !== null),
+    )
+    const keys = this.shape.hasKey ? mapRows(inserted, (row) => this.keyOf(row)) : []
+    rows.need([...places.map(({ key }) => key), ...keys.map((key) => this.places.deleted(key))])
+    const holders = readsOthers ? places.map(({ key }) => rows.get(key)) : []
+    const others = holders.flatMap((holder) => (holder === null ? [] : [toByteString(holder)]))
+    this.needSome([...new Set([...keys, ...others])])
+  }
+
+  /** The primary key of a row. Throws SqlFailure. */
+  keyOf(row: Tuple): ByteString {
+    const { table, keyTypes } = this.shape
+    return encodeKey(keyTypes, keyValuesOf(row, table.primaryKey, this.meter))
+  }
+
+  /** The key of the row that has what `row` wants to have for itself; null when none does. */
+  holderOf(index: IndexShape, row: Tuple): ByteString | null {
+    const { key, holder } = this.#placeIn(index, row, '?')
+    const bytes = holder === null ? null : this.#context.rows.get(key)
+    const found = bytes === null ? null : toByteString(bytes)
+    return found === null || (this.#expiredSeq > 0 && this.get(found) === null) ? null : found
+  }
+
+  /**
+   * Changes rows together: what some leave is free for the others, so that constraints hold at the end of the statement
+   * and not between its rows. Throws SqlFailure.
+   */
+  change(changes: readonly RowChange[]): readonly ChangedRow[] {
+    this.#budget.takeRows(changes.length)
+    this.meter.charge(COST.changedRow * changes.length)
+    const steps = mapRows(changes, (change) => this.#stepOf(change))
+    if (this.#expiredSeq > 0) this.#clear(steps)
+    this.#need(steps)
+    const deleted = steps.map((step) => this.#leave(step))
+    if (steps.length > 0) this.#noteDue(deleted.some((row) => row !== null))
+    if (this.shape.table.kind === 'user' && changes.length > 0) this.#countChanges(changes)
+    return mapRows(steps, (step, at) => this.#enter(step) ?? (deleted[at] as ChangedRow))
+  }
+
+  /** Rows of streams are removed, and what an owner has deleted is forgotten, when the time is over. */
+  #noteDue(hasDeleted: boolean): void {
+    const { rows, tables, stampMs } = this.#context
+    const { table } = this.shape
+    if (table.kind === 'stream')
+      noteDue(rows, this.places, removalMs(table, stampMs, stampMs), tables.seqAt(stampMs))
+    else if (isOwned(table) && hasDeleted) noteDue(rows, this.places, stampMs + retentionMs(table))
+  }
+
+  /** Q15: what has expired is in nobody's way. */
+  #clear(steps: readonly Step[]): void {
+    const { rows } = this.#context
+    const wanted = steps.flatMap(({ entered }) => entered.filter(({ holder }) => holder !== null))
+    rows.need(wanted.map(({ key }) => key))
+    const holders = wanted.map(({ key }) => rows.get(key)).filter((holder) => holder !== null)
+    const own = this.shape.hasKey ? steps.filter(({ after }) => after !== null).map(({ key }) => key) : []
+    const keys = [...new Set([...own, ...holders.map(toByteString)])]
+    this.needSome(keys)
+    rows.needEach(keys, (key) => {
+      const bytes = this.#stored(key)
+      if (bytes === null || !this.#isExpired(bytes)) return
+      removeExpired(this.#context, this.shape, this.places, { key, seq: seqOf(bytes), bytes })
+    })
+  }
+
+  /** For files: each owner has his own. */
+  #countChanges(changes: readonly RowChange[]): void {
+    const came = changes.filter(({ before }) => before === null).length
+    const gone = changes.filter(({ after }) => after === null).length
+    const owner = placeInTable(this.places.prefix)
+    countChanges(this.#context, this.shape.table, owner, came - gone, changes.length)
+  }
+
+  /** Puts rows that were there before into an index that fills. Throws SqlFailure. */
+  enterIndex(index: IndexShape, found: readonly { readonly key: ByteString; readonly row: Tuple }[]): void {
+    const { rows } = this.#context
+    const places = found.map(({ key, row }) => this.#placeIn(index, row, key))
+    rows.need(places.filter(({ holder }) => holder !== null).map(({ key }) => key))
+    places.forEach((place, i) => {
+      const holder = place.holder === null ? null : rows.get(place.key)
+      if (holder !== null && toByteString(holder) !== place.holder) {
+        throw this.#takenIn(index, (found[i] as (typeof found)[number]).row)
+      }
+      rows.putIndex(place.key, fromByteString(place.holder ?? ''))
+    })
+  }
+
+  #stepOf({ before, after }: RowChange): Step {
+    const { indexes, hasKey, table } = this.shape
+    const isBySeq = !hasKey && table.kind === 'stream' && before === null
+    const seq = isBySeq ? this.#context.tables.takeSeq(this.#context.stampMs) : 0
+    const key = after === null ? '' : this.#newKeyOf(before, after, seq)
+    if (indexes.length === 0) return { before, after, key, seq, left: NOWHERE, entered: NOWHERE }
+    const row =
+      before === null ? null : this.#before.set(this.shape.table, this.places.row(before.key), before.bytes)
+    const left: IndexPlace[] = []
+    const entered: IndexPlace[] = []
+    for (const index of indexes) {
+      const from = before === null || row === null ? null : this.#placeIn(index, row, before.key)
+      const to = after === null ? null : this.#placeIn(index, after, key)
+      if (from !== null && from.key === to?.key && from.holder === to.holder) continue
+      if (from !== null) left.push(this.#held(from))
+      if (to !== null) entered.push(this.#held(to))
+    }
+    return { before, after, key, seq, left, entered }
+  }
+
+  /** Rows of tables without a primary key have one of their own, in the order in which they came; of streams `_seq`. */
+  #newKeyOf(before: ReturnedRow | null, after: Tuple, seq: number): ByteString {
+    const { hasKey, keyTypes } = this.shape
+    if (hasKey) return this.keyOf(after)
+    const { tables, stampMs } = this.#context
+    return before?.key ?? encodeKey(keyTypes, [seq || tables.takeIds(stampMs, 1)])
+  }
+
+  #placeIn(index: IndexShape, row: Tuple, key: ByteString): IndexPlace {
+    return placeIn(this.places, index, row, key, this.meter)
+  }
+
+  #held(place: IndexPlace): IndexPlace {
+    this.meter.hold(OBJECT_BYTES + place.key.length)
+    return place
+  }
+
+  #need(steps: readonly Step[]): void {
+    const needed: ByteString[] = []
+    for (const { before, after, key, left, entered } of steps) {
+      if (this.shape.hasKey && after !== null && before?.key !== key) needed.push(this.places.deleted(key))
+      for (const place of left) if (isShared(place)) needed.push(place.key)
+      for (const place of entered) if (place.holder !== null) needed.push(place.key)
+    }
+    // Those of one row are looked at right away, and the program has declared them.
+    if (needed.length > 1) this.#context.rows.need(needed)
+    if (steps.length > 1 && this.shape.hasKey) this.#needFree(steps)
+  }
+
+  /**
+   * New keys must be free, but for those that the statement leaves. Few are looked at first: a row in the way may be
+   * large, and ends the statement. Throws SqlFailure.
+   */
+  #needFree(steps: readonly Step[]): void {
+    const left = new Set(steps.map(({ before }) => before?.key))
+    const entered = steps.filter(({ after, key }) => after !== null && !left.has(key))
+    for (let at = 0, size = FIRST_ROWS; at < entered.length; at += size, size = MORE_ROWS * FIRST_ROWS) {
+      const taken: Step[] = []
+      this.#context.rows.needEach(entered.slice(at, at + size), (step) => {
+        if (this.get(step.key) !== null) taken.push(step)
+      })
+      const [first] = taken
+      if (first === undefined) continue
+      throw this.#taken('DUPLICATE_KEY', this.shape.table.primaryKey, first.after as Tuple).inRow(
+        steps.indexOf(first),
+      )
+    }
+  }
+
+  /** Takes away what the row does not keep. Gives the row when it is deleted, or goes to another key. */
+  #leave({ before, after, key, left }: Step): ChangedRow | null {
+    if (before === null) return null
+    const { rows, tables, stampMs } = this.#context
+    for (const place of left) {
+      this.#budget.takeBytes(place.key.length)
+      if (isShared(place) && !isHeld(rows, place)) continue
+      rows.putIndex(place.key, null)
+    }
+    rows.putIndex(this.places.change(seqOf(before.bytes)), null)
+    if (after !== null && key === before.key) return null
+    this.#budget.takeBytes(before.key.length + before.bytes.length)
+    const seq = tables.takeSeq(stampMs)
+    rows.put(this.places.row(before.key), null)
+    rows.putIndex(this.places.deleted(before.key), encodeDeletion(seq, bornOf(before.bytes)))
+    rows.putIndex(this.places.change(seq), encodeChange(true, before.key))
+    if (this.#isWatched) this.#tell(before.key, before.bytes, null, seq)
+    tables.count(this.#id, -1)
+    return { ...before, seq }
+  }
+
+  #enter({ before, after, key, seq: given, entered }: Step): ChangedRow | null {
+    if (after === null) return null
+    const { rows, tables, stampMs } = this.#context
+    for (const place of entered) {
+      this.#budget.takeBytes(place.key.length)
+      if (place.holder !== null && rows.get(place.key) !== null) throw this.#takenIn(place.index, after)
+      rows.putIndex(place.key, fromByteString(place.holder ?? ''))
+    }
+    const stays = before?.key === key
+    const seq = given || tables.takeSeq(stampMs)
+    const born = stays && before !== null ? bornOf(before.bytes) : this.#bornOf(key, after, seq)
+    const bytes = encodeRow(this.shape.table, chargedColumns(after, this.#context, this.#budget), seq, born)
+    this.#budget.takeBytes(key.length + bytes.length)
+    rows.put(this.places.row(key), bytes)
+    rows.putIndex(this.places.change(seq), encodeChange(false, key))
+    if (this.#isWatched) this.#tell(key, stays && before !== null ? before.bytes : null, bytes, seq)
+    tables.count(this.#id, stays ? 0 : 1)
+    return { key, bytes, seq }
+  }
+
+  #tell(key: ByteString, before: Buffer | null, after: Buffer | null, seq: number): void {
+    const { prefix } = this.places
+    this.#context.effects.row({ table: this.#id, prefix, place: this.places.row(key), before, after, seq })
+  }
+
+  /** A key that was deleted and comes again has its old birth: subscribers may still know its row. */
+  #bornOf(key: ByteString, row: Tuple, seq: number): number {
+    const { rows } = this.#context
+    const { table, hasKey } = this.shape
+    if (!hasKey) return seq
+    if (this.get(key) !== null) throw this.#taken('DUPLICATE_KEY', table.primaryKey, row)
+    const bytes = rows.get(this.places.deleted(key))
+    if (bytes === null) return seq
+    const deleted = readDeletion(bytes)
+    rows.putIndex(this.places.deleted(key), null)
+    rows.putIndex(this.places.change(deleted.seq), null)
+    return deleted.seq <= this.#expiredSeq ? seq : deleted.born
+  }
+
+  /** For texts of errors: the names of columns, and what the row has there. */
+  valuesIn(
+    ids: readonly number[],
+    row: Tuple,
+    all = this.shape.columns,
+  ): readonly [names: string, values: string] {
+    const columns = ids.map((id) =>
+      must(
+        all.find((column) => column.id === id),
+        'column',
+      ),
+    )
+    const values = columns.map(({ id, type }) => {
+      const value = row.at(id)
+      return value === null ? 'NULL' : printValue(value, type)
+    })
+    return [columns.map(({ name }) => name).join(', '), values.join(', ')]
+  }
+
+  #takenIn({ definition, pending }: IndexShape, row: Tuple): SqlFailure {
+    const values = this.valuesIn(definition.columns, pending?.view(row) ?? row, pending?.columns)
+    return new SqlFailure('DUPLICATE_VALUE', values)
+  }
+
+  #taken(code: 'DUPLICATE_KEY', ids: readonly number[], row: Tuple): SqlFailure {
+    return new SqlFailure(code, this.valuesIn(ids, row))
+  }
+}

@@ -1,0 +1,145 @@
+/**
+ * Which rows a statement changes, fixed before its first change.
+ *
+ * Q6: rows that were searched at the origin are those found there that have not changed since, and those changed since
+ * then that match now: together just what a full scan would find at this moment.
+ */
+
+import type { ByteString } from '../../lib/bytes.ts'
+import { limits } from '../../protocol/limits.ts'
+import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { Frame } from '../../sql/expression/expression.ts'
+import { readChange } from '../../sql/rows/changes.ts'
+import { TablePlaces } from '../../sql/rows/places.ts'
+import { StoredRow, seqOf } from '../../sql/rows/row-codec.ts'
+import { isOwned } from '../../sql/schema/definition.ts'
+import { PLAN_AGAIN, SEARCH_AGAIN } from '../../sql/write-plan/outcome.ts'
+import type { Basis, Found, Inputs } from '../../sql/write-plan/program.ts'
+import { accountKey, accountOf, isLiving } from '../accounts/account.ts'
+import type { CommandContext } from '../context.ts'
+import { CommandAborted } from '../state/abort.ts'
+import { type Budget, COST, OBJECT_BYTES } from './budget.ts'
+import type { CompiledTarget } from './compiled.ts'
+import { floorOf } from './forget.ts'
+import type { ReturnedRow } from './returned-rows.ts'
+import { TableRows } from './table-rows.ts'
+import { shapeOf } from './table-shape.ts'
+
+/** The tables that a program works on, by their ids. */
+export class ProgramTables {
+  readonly #context: CommandContext
+  readonly #owner: string
+  readonly #budget: Budget
+  readonly #rows = new Map<number, TableRows>()
+  /** The counters of changes as the program found them: its own changes do not count. */
+  readonly #changes = new Map<number, number>()
+
+  /** Q12: `owner` has the rows that it reaches in tables where each has one. */
+  constructor(context: CommandContext, owner: string, budget: Budget) {
+    this.#context = context
+    this.#owner = owner
+    this.#budget = budget
+  }
+
+  /** Q5: the program must have been made for the schema that the table has now. */
+  open(id: number, version: number): TableRows {
+    const known = this.#rows.get(id)
+    if (known !== undefined) return known
+    const { tables } = this.#context
+    const table = tables.catalogue.tableById(id)
+    if (table === null || table.version !== version) throw new CommandAborted(PLAN_AGAIN)
+    if (isOwned(table)) checkOwner(this.#context, this.#owner)
+    this.#context.meter.charge(COST.tableColumn * table.columns.length)
+    const rows = new TableRows(
+      this.#context,
+      shapeOf(table),
+      TablePlaces.reachedBy(this.#owner, table),
+      this.#budget,
+    )
+    this.#rows.set(id, rows)
+    this.#changes.set(id, tables.changesOf(id))
+    return rows
+  }
+
+  /** Q10: what was computed from a table holds as long as nothing in it has changed. */
+  checkUnchanged({ table, version }: Basis, { found }: Inputs): void {
+    const { shape, places } = this.open(table, version)
+    const { rows, tables } = this.#context
+    if (found?.changes === tables.changesOf(table)) return
+    // Others may have changed theirs.
+    if (isOwned(shape.table) && found !== null) {
+      const { from, to } = places.changes(found.seq)
+      if (rows.range(from, to, 1, 1).length === 0 && floorOf(rows.get(places.facts)) <= found.seq) return
+    }
+    throw new CommandAborted(SEARCH_AGAIN)
+  }
+
+  /** The rows that a statement means, in the order of their keys. */
+  find(target: CompiledTarget, { keys, found }: Inputs, frame: Frame): readonly ReturnedRow[] {
+    const rows = this.open(target.table, target.version)
+    // Many statements of a transaction may each mean many rows.
+    this.#context.work.rows(keys.length)
+    const { meter } = rows
+    meter.charge(COST.foundRow * keys.length)
+    meter.hold(OBJECT_BYTES * keys.length)
+    rows.needSome(keys)
+    const row = new StoredRow(meter)
+    const matches = (key: ByteString, bytes: Buffer): boolean => {
+      if (target.condition === null) return true
+      const held = meter.heldBytes
+      const result = target.condition(row.set(rows.shape.table, rows.places.row(key), bytes), frame)
+      meter.release(meter.heldBytes - held)
+      return result === true
+    }
+    const isMeant = (key: ByteString, bytes: Buffer): boolean =>
+      found === null ? matches(key, bytes) : seqOf(bytes) <= found.seq
+    const met = take(rows, keys, isMeant)
+    const changed = found === null ? [] : this.#changedSince(rows, found)
+    if (changed.length === 0) return met
+    meter.charge(COST.foundRow * changed.length)
+    rows.needSome(changed)
+    return [...met, ...take(rows, changed, matches)].sort((a, b) => (a.key < b.key ? -1 : 1))
+  }
+
+  /** Keys of rows that were put since, this program's own included. */
+  #changedSince({ shape, places }: TableRows, { seq, changes }: Found): readonly ByteString[] {
+    const { rows, tables } = this.#context
+    const { id } = shape.table
+    // Each change has left one row at most.
+    const all = tables.changesOf(id) - changes
+    if (all === 0) return []
+    const own = tables.changesOf(id) - (this.#changes.get(id) ?? 0)
+    const most = limits.sqlChangesSince + own
+    // Where rows have owners the counter is that of all: the rows of this one tell.
+    if (all > most && !isOwned(shape.table)) throw new CommandAborted(SEARCH_AGAIN)
+    const { from, to } = places.changes(seq)
+    const changed = rows.range(from, to, Math.min(all, most + 1), Number.POSITIVE_INFINITY)
+    if (changed.length > most) throw new CommandAborted(SEARCH_AGAIN)
+    return changed
+      .map(({ value }) => readChange(value))
+      .filter(({ isDeletion }) => !isDeletion)
+      .map(({ key }) => key)
+  }
+}
+
+/** Whoever acts as another was told who that is before; nothing is written for who was dropped since. */
+function checkOwner({ rows }: CommandContext, owner: string): void {
+  const { name, incarnation } = accountOf(owner)
+  const account = rows.get(accountKey(name))
+  // Rows may wait for who is not there yet.
+  if (account === null ? incarnation === 0 : isLiving(account, incarnation)) return
+  throw new SqlFailure('INVALID_USER', [name, 'was dropped'])
+}
+
+function take(
+  rows: TableRows,
+  keys: readonly ByteString[],
+  isMeant: (key: ByteString, bytes: Buffer) => boolean,
+): ReturnedRow[] {
+  const met: ReturnedRow[] = []
+  for (const key of keys) {
+    const bytes = rows.get(key)
+    if (bytes !== null && isMeant(key, bytes)) met.push({ key, bytes })
+  }
+  return met
+}

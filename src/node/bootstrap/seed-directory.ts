@@ -1,0 +1,181 @@
+/**
+ * Learns whose addresses an operator listed, when only addresses are known (R8): names come from the handshakes, and
+ * the nodes tell each other under which addresses they know whom. The result is a list as --cluster would give it, the
+ * same on every node; bootstrap.ts takes it from there, so nothing here decides what is safe. Pure.
+ *
+ * The addresses are either all there are, and then each must answer; or they come and go, as DNS has them, and it takes
+ * a certain number of nodes.
+ */
+import type { ListedNode } from './bootstrap-record.ts'
+import { sortedByName } from './bootstrap-record.ts'
+
+/** So long a new address is waited for although all expected nodes are there: another node may be about to answer. */
+const LATE_MS = 3_000
+
+export class FormationDirectory {
+  readonly self: string
+  /** How many nodes found the cluster; null: those at the addresses. */
+  readonly expected: number | null
+  /** As the operator gave them, or DNS. By address: since when. */
+  readonly #addresses = new Map<string, number>()
+  /** Where the list has this node, as far as that is known. */
+  readonly #own = new Set<string>()
+  /** By address: the node that answered there last. */
+  readonly #names = new Map<string, string>()
+  /** By name: whom that node knows where, itself included. */
+  readonly #views = new Map<string, readonly ListedNode[]>()
+  #nowMs = 0
+
+  /** `ownAddress`: the listed address that is this node's for sure, or ''. */
+  constructor(
+    self: string,
+    addresses: readonly string[],
+    ownAddress: string,
+    expected: number | null = null,
+  ) {
+    this.self = self
+    this.expected = expected
+    if (ownAddress !== '') this.#own.add(ownAddress)
+    for (const address of addresses) this.#addresses.set(address, 0)
+  }
+
+  /** What counts from now on, where addresses come and go. */
+  replaceAddresses(addresses: readonly string[], nowMs: number): void {
+    this.#nowMs = nowMs
+    const wanted = new Set(addresses)
+    for (const known of [this.#addresses, this.#own, this.#names]) {
+      for (const address of known.keys()) if (!wanted.has(address)) known.delete(address)
+    }
+    for (const address of wanted) if (!this.#addresses.has(address)) this.#addresses.set(address, nowMs)
+  }
+
+  /** What the transport found at `address`. A node that is gone for the moment is still expected at a listed one. */
+  note(address: string, answer: { readonly name: string } | 'self' | null): void {
+    if (answer === 'self') this.#own.add(address)
+    else if (answer !== null) this.#names.set(address, answer.name)
+    else if (this.expected !== null) this.#names.delete(address)
+  }
+
+  /** What another node said: its whole view, or nothing yet. */
+  receive(from: string, view: readonly ListedNode[]): void {
+    if (view.length > 0 && this.isExpected(from)) this.#views.set(from, view)
+  }
+
+  /** A node of this name answered at a listed address. */
+  isExpected(name: string): boolean {
+    for (const known of this.#names.values()) if (known === name) return true
+    return false
+  }
+
+  /** The addresses that are not this node's own. */
+  toDial(): readonly string[] {
+    return [...this.#addresses.keys()].filter((address) => !this.#own.has(address))
+  }
+
+  /** Addresses where nobody answered so far. */
+  unanswered(): readonly string[] {
+    return this.toDial().filter((address) => !this.#names.has(address))
+  }
+
+  /** The nodes that were found, this one included. */
+  found(): readonly string[] {
+    return [...new Set([this.self, ...this.#names.values()])].sort()
+  }
+
+  /** Where this node is for the others, as far as it knows; or ''. */
+  get ownAddress(): string {
+    return [...this.#own].reduce(least, '')
+  }
+
+  /**
+   * This node's own view once all are found, sorted by name, this node included (its address is '' when it does not
+   * know it); empty before.
+   */
+  view(): readonly ListedNode[] {
+    if (!this.#isComplete()) return []
+    const byName = new Map<string, string>([[this.self, this.ownAddress]])
+    for (const [address, name] of this.#names) {
+      if (!this.#own.has(address)) byName.set(name, least(byName.get(name) ?? '', address))
+    }
+    return sortedByName([...byName].map(([name, address]) => ({ name, address })))
+  }
+
+  #isComplete(): boolean {
+    const unanswered = this.unanswered()
+    if (this.expected === null) return unanswered.length === 0
+    if (this.found().length !== this.expected) return false
+    return unanswered.every((address) => this.#nowMs - (this.#addresses.get(address) ?? 0) > LATE_MS)
+  }
+
+  /** Expected nodes whose view names other nodes than this one's; empty while this one's is incomplete. */
+  disagreeing(): readonly string[] {
+    const own = namesOf(this.view())
+    if (own === '') return []
+    const isOther = ([name, view]: readonly [string, readonly ListedNode[]]): boolean =>
+      this.isExpected(name) && namesOf(view) !== own
+    return [...this.#views].filter(isOther).map(([name]) => name)
+  }
+
+  /** Expected nodes that have not told their view; empty while this one's is incomplete. */
+  silent(): readonly string[] {
+    return this.view()
+      .map(({ name }) => name)
+      .filter((name) => name !== this.self && !this.#views.has(name))
+  }
+
+  /**
+   * The list on which all its nodes agree, or null while a view is missing or names other nodes. A node's address is
+   * the one that it knows itself under, else the least of those under which the others know it: all nodes compute the
+   * same.
+   */
+  list(): readonly ListedNode[] | null {
+    const view = this.view()
+    const views = [view]
+    for (const { name } of view) {
+      if (name === this.self) continue
+      const theirs = this.#views.get(name)
+      if (theirs === undefined || namesOf(theirs) !== namesOf(view)) return null
+      views.push(theirs)
+    }
+    const list = view.map(({ name }) => ({ name, address: this.#addressOf(name, views) }))
+    return view.length === 0 || list.some(({ address }) => address === '') ? null : list
+  }
+
+  #addressOf(name: string, views: readonly (readonly ListedNode[])[]): string {
+    const own = name === this.self ? views[0] : this.#views.get(name)
+    const declared = addressIn(own ?? [], name)
+    if (declared !== '') return declared
+    return views.map((view) => addressIn(view, name)).reduce(least, '')
+  }
+}
+
+/** For a list whose names are '', or the nodes that DNS is to name; null for any other. `self` may be in the list. */
+export function directoryOf(
+  self: { readonly name: string; readonly peerAddress: string },
+  listed: readonly ListedNode[],
+  expected: number | null,
+): FormationDirectory | null {
+  if (expected !== null) return new FormationDirectory(self.name, [], '', expected)
+  const addresses = listed.filter(({ name }) => name === '').map(({ address }) => address)
+  if (addresses.length === 0) return null
+  return new FormationDirectory(
+    self.name,
+    addresses,
+    addresses.includes(self.peerAddress) ? self.peerAddress : '',
+  )
+}
+
+/** The lesser text; '' stands for none. */
+function least(a: string, b: string): string {
+  if (a === '' || b === '') return a === '' ? b : a
+  return a < b ? a : b
+}
+
+function addressIn(view: readonly ListedNode[], name: string): string {
+  return view.find((node) => node.name === name)?.address ?? ''
+}
+
+/** For comparison; names hold no commas. */
+function namesOf(view: readonly ListedNode[]): string {
+  return view.map(({ name }) => name).join(',')
+}

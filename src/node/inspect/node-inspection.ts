@@ -1,0 +1,179 @@
+/**
+ * What the data folder of one node holds, and everything that is wrong with it. Its parts are judged as a start judges
+ * them (node-storage.ts), and nothing is changed.
+ */
+import { KvEngine } from '../../engine/engine.ts'
+import { ENGINE_LEVEL } from '../../engine/level.ts'
+import type { EngineStore } from '../../engine/types.ts'
+import type { Member } from '../../protocol/members.ts'
+import {
+  type ApplyFailure,
+  decodeFailures,
+  isCrashLoop,
+  TRACE_FILE,
+  worstFailure,
+} from '../../replica/apply-trace.ts'
+import { decodeMeta } from '../../replica/durable/meta.ts'
+import { decodeIdentity, FORMAT_VERSION, type Identity } from '../../storage/data-folder.ts'
+import { CorruptError } from '../../storage/store/errors.ts'
+import { MANIFEST_NAME } from '../../storage/store/file-names.ts'
+import { EMPTY_MANIFEST, type Manifest, manifestTables, totalSize } from '../../storage/store/manifest.ts'
+import { decodeFormationFile, type FormationRecord, NEWER_FORMATION } from '../bootstrap/bootstrap-record.ts'
+import { missingPart } from '../missing-files.ts'
+import { Findings, type FolderPart, type InspectedDisk, type Inspection } from './findings.ts'
+import { inspectLog, type LogFacts } from './log-inspection.ts'
+import { inspectTables, readManifest, readWhole } from './store-inspection.ts'
+
+/** What the store's manifest says: the log's entries behind it come on top at the next start. */
+export interface StoreFacts {
+  /** The last entry in it. */
+  readonly index: number
+  readonly term: number
+  readonly files: number
+  readonly bytes: number
+  readonly revision: number
+  readonly members: readonly Member[]
+  readonly databases: readonly { readonly database: number; readonly keys: number }[]
+  readonly tables: readonly { readonly name: string; readonly rows: number }[]
+}
+
+export interface NodeFacts {
+  readonly folder: string
+  /** Null: lost or damaged, as a finding says. */
+  readonly identity: Identity | null
+  readonly formation: FormationRecord | null
+  readonly log: LogFacts
+  readonly store: StoreFacts | null
+  /** R21: an entry at which earlier processes ended. It is a finding only when that happened repeatedly. */
+  readonly applyFailure: ApplyFailure | null
+  readonly findings: Findings
+}
+
+export function* inspectNode(disk: InspectedDisk, folder: string): Inspection<NodeFacts> {
+  const findings = new Findings(folder)
+  const path = `${folder}/IDENTITY`
+  const identity = inFile(disk, path, 'identity', findings, (bytes) => {
+    const found = bytes === null ? null : decodeIdentity(bytes)
+    if (bytes === null) return 'there is no such file'
+    if (found === null) return 'its checksum does not match'
+    if (found.formatVersion <= FORMAT_VERSION) return found
+    throw new CorruptError(path, 0, `format version ${found.formatVersion} is not known`, true)
+  })
+  const unfinished = identity?.unfinished ?? null
+  if (unfinished !== null)
+    findings.add('identity', 'unfinished', path, 0, `'kvorum ${unfinished.command}' has not come to its end`)
+  // Whatever else is wrong with an unfinished folder comes from that.
+  const parts = yield* inspectParts(disk, folder, unfinished === null ? findings : new Findings(folder))
+  // A restore replays an archive, not the folder's log.
+  const last = unfinished?.command === 'restore' ? Number.POSITIVE_INFINITY : parts.log.lastIndex
+  const applyFailure = worstFailure(decodeFailures(readTrace(disk, folder), parts.store?.index ?? 0, last))
+  if (applyFailure !== null && isCrashLoop(applyFailure)) {
+    const { index, command, count } = applyFailure
+    const where = `entry ${index}${command === 0 ? '' : `, last at its command ${command}`}`
+    findings.add(
+      'log',
+      'crashing',
+      `${folder}/log`,
+      0,
+      `crashed or hung ${count} times while applying ${where}`,
+    )
+  }
+  return { folder, identity, findings, applyFailure, ...parts }
+}
+
+/** A node starts without its trace, so one that cannot be read is no finding. */
+function readTrace(disk: InspectedDisk, folder: string): Buffer | null {
+  try {
+    return readWhole(disk, `${folder}/${TRACE_FILE}`)
+  } catch {
+    return null
+  }
+}
+
+function* inspectParts(
+  disk: InspectedDisk,
+  folder: string,
+  findings: Findings,
+): Inspection<Pick<NodeFacts, 'formation' | 'log' | 'store'>> {
+  const formation = inFile(disk, `${folder}/formation`, 'formation', findings, (bytes) =>
+    bytes === null ? null : decodeFormationFile(bytes),
+  )
+  const log = yield* inspectLog(disk, `${folder}/log`, findings)
+  if (log.engineLevel > ENGINE_LEVEL)
+    findings.add(
+      'log',
+      'newer',
+      `${folder}/log`,
+      0,
+      `engine level ${log.engineLevel} is newer than this program`,
+    )
+  const before = findings.count
+  const manifest = readManifest(disk, `${folder}/store`, log.install?.manifest ?? null, findings)
+  const isManifestRead = findings.count === before
+  const store = manifest === null ? null : storeFacts(manifest, `${folder}/store/${MANIFEST_NAME}`, findings)
+  if (manifest !== null) yield* inspectTables(disk, `${folder}/store`, manifest, findings)
+  // What is damaged says nothing of the other parts.
+  if (log.isWhole && isManifestRead) {
+    const missing = missingPart({ formation, stored: manifest ?? EMPTY_MANIFEST, log })
+    if (missing !== null) addMissing(folder, missing, findings)
+  }
+  return { formation, log, store }
+}
+
+/** A text says what is wrong with the bytes. */
+function inFile<T extends object>(
+  disk: InspectedDisk,
+  path: string,
+  part: FolderPart,
+  findings: Findings,
+  decode: (bytes: Buffer | null) => T | string | null,
+): T | null {
+  try {
+    const bytes = readWhole(disk, path)
+    const found = decode(bytes)
+    if (typeof found !== 'string') return found
+    const kind = bytes === null ? 'missing' : found.startsWith(NEWER_FORMATION) ? 'newer' : 'damaged'
+    findings.add(part, kind, path, 0, found)
+  } catch (error) {
+    findings.addError(part, path, 0, error)
+  }
+  return null
+}
+
+/** 'PATH: how that is known' */
+function addMissing(folder: string, missing: string, findings: Findings): void {
+  const end = missing.indexOf(': ')
+  const path = missing.slice(0, end)
+  const part = path === 'log' || path === 'formation' ? path : 'manifest'
+  // A file that was found damaged is not told of twice.
+  if (findings.list.some((finding) => finding.part === part)) return
+  findings.add(part, 'missing', `${folder}/${path}`, 0, missing.slice(end + 2))
+}
+
+const NO_ROWS: EngineStore = { get: () => null, range: () => [], put: () => {}, dropRange: () => {} }
+
+function storeFacts(manifest: Manifest, path: string, findings: Findings): StoreFacts | null {
+  const files = manifestTables(manifest)
+  try {
+    const { members, engine: state } = decodeMeta(manifest.meta)
+    const engine = new KvEngine(NO_ROWS)
+    engine.load(state)
+    const { tables } = engine
+    return {
+      index: manifest.index,
+      term: manifest.term,
+      files: files.length,
+      bytes: totalSize(files),
+      revision: engine.revision,
+      members,
+      databases: engine.keyspace().map(({ database, keys }) => ({ database, keys })),
+      tables: tables.catalogue.tables.map(({ id, namespace, name }) => ({
+        name: `${namespace}.${name}`,
+        rows: tables.rowsOf(id),
+      })),
+    }
+  } catch (error) {
+    findings.addError('manifest', path, 0, error)
+    return null
+  }
+}

@@ -1,0 +1,284 @@
+/** Builds the NodeStatus that doors, CLI and readiness probes see from the parts of a running node. */
+
+import type { HealthCheck, NodeStatus, PeerStatus, Position } from '../api/execute.ts'
+import type { MachineFigures } from '../api/machine-metrics.ts'
+import type { Engine } from '../engine/types.ts'
+import { connectableAddress, isWildcardHost } from '../lib/host-port.ts'
+import type { Member, PeerId } from '../protocol/members.ts'
+import type { RaftCore } from '../raft/core.ts'
+import { EMPTY_CONF } from '../raft/membership.ts'
+import type { SpaceWatch } from '../replica/guards/space.ts'
+import type { Configuration } from '../replica/members/configuration.ts'
+import type { Replica } from '../replica/replica.ts'
+import type { Timing } from '../replica/timing.ts'
+import type { DamageRegister } from '../storage/damage.ts'
+import type { Log } from '../storage/log/types.ts'
+import type { Store } from '../storage/store/types.ts'
+import { hostOf } from '../transport/address.ts'
+import type { ConnectedPeer, Transport } from '../transport/types.ts'
+
+/** A node is not ready while a committed entry has waited longer than this to be applied. */
+const READY_LAG_MS = 5_000
+
+/** What is known of a node before it has a replica. */
+export interface NodeIdentity {
+  readonly self: Member
+  readonly clusterId: string
+  readonly bootId: string
+  readonly version: string
+  readonly machine: (() => MachineFigures) | null
+  readonly redisAddress: string
+  readonly httpAddress: string
+}
+
+export interface StatusSources {
+  readonly identity: NodeIdentity
+  readonly replica: Replica
+  readonly engine: Engine
+  readonly log: Log
+  readonly store: Store
+  readonly damage: DamageRegister
+  readonly space: SpaceWatch
+  readonly transport: Transport
+  readonly timing: Timing
+  readonly nowMs: number
+  readonly leaving: boolean
+}
+
+/** The status of a node that waits to be formed or to be made a member; `reasons` say for what. */
+export function formingStatus(identity: NodeIdentity, reasons: readonly string[]): NodeStatus {
+  const own = selfPeer(identity, identity.self, { voter: false, learner: false, matchIndex: 0 })
+  return {
+    ...identityFields(identity, own),
+    role: 'forming',
+    term: 0,
+    leader: '',
+    leaderRedisAddress: '',
+    leaderHttpAddress: '',
+    commitIndex: 0,
+    appliedIndex: 0,
+    lastIndex: 0,
+    firstIndex: 0,
+    revision: 0,
+    engineLevel: 0,
+    confState: EMPTY_CONF,
+    peers: [own],
+    quorum: false,
+    quorumLost: true,
+    keyspace: [],
+    space: 'ok',
+    ready: false,
+    reasons,
+    checks: [{ name: 'formation', failure: reasons.join('; ') || 'the cluster is not formed yet' }],
+    counters: {},
+  }
+}
+
+/** `replica` null = the node is not formed yet. */
+export function positionOf(node: string, engine: Engine, replica: Replica | null): Position {
+  return {
+    revision: engine.revision,
+    engineLevel: engine.engineLevel,
+    appliedIndex: replica?.applier.index ?? 0,
+    term: replica?.core.term ?? 0,
+    node,
+    leader: replica === null ? '' : (replica.configuration.member(replica.core.leader)?.name ?? ''),
+    sinceLedMs: replica?.elections.sinceLedMs ?? Infinity,
+  }
+}
+
+export function nodeStatus(sources: StatusSources): NodeStatus {
+  const { identity, replica, engine, space } = sources
+  const { core, configuration, applier } = replica
+  const leader = configuration.member(core.leader)
+  const checks = healthChecks(sources)
+  const reasons = checks.flatMap(({ failure }) => (failure === null ? [] : [failure]))
+  const own = ownStatus(sources)
+  const peers = [own, ...otherStatuses(sources)]
+  const leading = peers.find(({ member }) => member.peerId === core.leader)
+  return {
+    ...identityFields(identity, own),
+    role: configuration.isLearner(identity.self.peerId) ? 'learner' : core.role,
+    term: core.term,
+    leader: leader?.name ?? '',
+    leaderRedisAddress: leading?.redisAddress ?? '',
+    leaderHttpAddress: leading?.httpAddress ?? '',
+    commitIndex: core.commitIndex,
+    appliedIndex: applier.index,
+    lastIndex: core.lastIndex,
+    firstIndex: sources.log.group(0).firstIndex(),
+    engineLevel: engine.engineLevel,
+    revision: engine.revision,
+    confState: configuration.confState,
+    peers,
+    quorum: replica.reachability.isHeard(),
+    quorumLost: !replica.reachability.hasQuorum(),
+    keyspace: engine.keyspace(),
+    space: space.state,
+    ready: checks.every(({ failure, isWarning }) => failure === null || isWarning === true),
+    reasons,
+    checks,
+    counters: counters(sources),
+  }
+}
+
+function healthChecks(sources: StatusSources): HealthCheck[] {
+  const { replica, identity, damage, leaving, nowMs } = sources
+  const { core, configuration, applier } = replica
+  const lag = replica.lag.commitIndex - applier.index
+  const lagMs = replica.lag.ms(nowMs)
+  // Nobody else has what is whole here.
+  const isNeeded = configuration.confState.voters.length === 1 && !applier.isStuck
+  return [
+    check('node', leaving, 'this node is shutting down'),
+    check(
+      'member',
+      !configuration.contains(identity.self.peerId),
+      'this node is not a member of the cluster',
+    ),
+    check('leader', core.leader === 0, 'no leader is known'),
+    check('quorum', !replica.reachability.isHeard(), 'no majority of the voters is reachable'),
+    check('term', core.role === 'leader' && !replica.leading, 'the leader has not committed in its term yet'),
+    check('session', replica.clients.origin.session === 0, 'no session is open yet'),
+    check(
+      'applied',
+      lagMs > READY_LAG_MS,
+      `this node lacks ${lag} committed entries and is ${Math.round(lagMs / 1000)} s behind`,
+    ),
+    // The stall guard withholds them (R4). Unlike the age of a sync, it discounts time in which this node was blocked.
+    check('log', core.heartbeatsWithheld, 'the disk of the log does not answer'),
+    { ...check('data', damage.count > 0, damageOf(damage)), isWarning: isNeeded },
+  ]
+}
+
+function damageOf({ first, count, advice }: DamageRegister): string {
+  const others = count > 1 ? ` and ${count - 1} more places` : ''
+  return `stored data is damaged: ${first}${others}; ${advice}`
+}
+
+function check(name: string, fails: boolean, failure: string): HealthCheck {
+  return { name, failure: fails ? failure : null }
+}
+
+function ownStatus({ identity, replica: { configuration, core } }: StatusSources): PeerStatus {
+  const { peerId } = identity.self
+  // The cluster may know this node under another address than it was told itself.
+  const member = configuration.member(peerId) ?? identity.self
+  return selfPeer(identity, member, rolesOf(peerId, configuration, matchesOf(core)))
+}
+
+function otherStatuses({ identity, replica, transport, nowMs, timing }: StatusSources): PeerStatus[] {
+  const { core, configuration } = replica
+  const connected = new Map(transport.peers().map((peer) => [peer.info.peerId, peer]))
+  const matches = matchesOf(core)
+  return configuration.members
+    .filter((member) => member.peerId !== identity.self.peerId)
+    .map((member) => {
+      const lastHeardMs = nowMs - transport.lastHeardMs(member.peerId)
+      const peer = connected.get(member.peerId)
+      return {
+        member,
+        ...rolesOf(member.peerId, configuration, matches),
+        reachable: peer !== undefined && lastHeardMs <= timing.silenceMs,
+        lastHeardMs,
+        ...clientAddresses(member, peer),
+      }
+    })
+}
+
+/** What is surely on whose disk; only the leader knows. */
+function matchesOf(core: RaftCore): ReadonlyMap<PeerId, number> {
+  if (core.role !== 'leader') return new Map()
+  return new Map(core.status().progress.map((progress) => [progress.peer, progress.match]))
+}
+
+function rolesOf(peer: PeerId, configuration: Configuration, matches: ReadonlyMap<PeerId, number>) {
+  return {
+    voter: configuration.isVoter(peer),
+    learner: configuration.isLearner(peer),
+    matchIndex: matches.get(peer) ?? 0,
+  }
+}
+
+/** Of a node that listens at all its addresses: at the host under which the other nodes reach it. */
+function clientAddresses(
+  member: Member,
+  peer: ConnectedPeer | undefined,
+): Pick<PeerStatus, 'redisAddress' | 'httpAddress'> {
+  const hosts = [hostOf(member.peerAddress), peer?.cameFrom ?? '']
+  if (peer === undefined || hosts.every(isWildcardHost)) return { redisAddress: '', httpAddress: '' }
+  const { redisAddress, httpAddress } = peer.info
+  return {
+    redisAddress: connectableAddress(redisAddress, ...hosts),
+    httpAddress: connectableAddress(httpAddress, ...hosts),
+  }
+}
+
+function selfPeer(
+  identity: NodeIdentity,
+  member: Member,
+  roles: { voter: boolean; learner: boolean; matchIndex: number },
+): PeerStatus {
+  const host = hostOf(member.peerAddress)
+  const redisAddress = connectableAddress(identity.redisAddress, host)
+  const httpAddress = connectableAddress(identity.httpAddress, host)
+  return { member, ...roles, reachable: true, lastHeardMs: 0, redisAddress, httpAddress }
+}
+
+function identityFields(identity: NodeIdentity, { redisAddress, httpAddress }: PeerStatus) {
+  const { self, clusterId, bootId, version, machine } = identity
+  const { name, peerId } = self
+  return { name, peerId, clusterId, bootId, version, machine, redisAddress, httpAddress }
+}
+
+function counters(sources: StatusSources): Record<string, number> {
+  const { replica, engine, log, store } = sources
+  const logStatus = log.status()
+  const storeStatus = store.status()
+  return {
+    entries_proposed: replica.leaderSide.proposer.entriesCut,
+    commands_proposed: replica.leaderSide.proposer.commandsCut,
+    commands_applied: replica.applier.commandsApplied,
+    apply_misses: replica.applier.misses,
+    writes_resolved: replica.clients.origin.resolved,
+    writes_held: replica.clients.origin.heldCount,
+    writes_unresolved: replica.clients.origin.unresolvedCount,
+    stream_restarts: replica.clients.origin.restarts,
+    read_rounds: replica.clients.gate.rounds,
+    reads_waiting: replica.clients.gate.waiting,
+    apply_stalls: replica.applier.stalls,
+    elections: replica.elections.elections,
+    leader_changes: replica.elections.leaderChanges,
+    sessions: engine.sessionCount,
+    keyspace_hits: engine.tally.hits,
+    keyspace_misses: engine.tally.misses,
+    expired_keys: engine.tally.expiredKeys,
+    snapshots_sent: replica.leaderSide.sender.sent,
+    snapshots_received: replica.intake.receiver.received,
+    snapshot_bytes_sent: replica.leaderSide.sender.bytesSent,
+    log_syncs: logStatus.syncs,
+    log_bytes: logStatus.logBytes,
+    log_bytes_written: logStatus.bytesWritten,
+    log_segments: logStatus.segments,
+    log_sync_age_ms: logStatus.syncAgeMs,
+    entry_cache_bytes: logStatus.cacheBytes,
+    memtable_bytes: storeStatus.memtableBytes,
+    tables: storeStatus.tables,
+    table_bytes: storeStatus.tableBytes,
+    table_entries: storeStatus.tableEntries,
+    index_bytes: storeStatus.indexBytes,
+    pinned_bytes: storeStatus.pinnedBytes,
+    cache_bytes: storeStatus.cacheBytes,
+    cache_hits: storeStatus.cacheHits,
+    cache_misses: storeStatus.cacheMisses,
+    warm_reads: storeStatus.warmReads,
+    cold_reads: storeStatus.coldReads,
+    flushes: storeStatus.flushes,
+    compactions: storeStatus.compactions,
+    bytes_flushed: storeStatus.bytesFlushed,
+    bytes_compacted: storeStatus.bytesCompacted,
+    job_failures: storeStatus.jobFailures,
+    damaged_places: sources.damage.count,
+    disk_free_bytes: Math.min(sources.space.report.freeBytes, Number.MAX_SAFE_INTEGER),
+  }
+}

@@ -1,0 +1,205 @@
+/**
+ * Opens what a node keeps on disk, in the order that crash recovery needs (R10): the folder's lock and identity, the
+ * log, then the store, which redoes an install that the log has a record of. A folder that has lost a part is refused.
+ *
+ *   <data>/IDENTITY, formation   who this node is and which cluster it formed
+ *   <data>/applying              the entry that is being replayed (apply-trace.ts)
+ *   <data>/log/                  the write-ahead log
+ *   <data>/store/                tables and manifest
+ */
+import { ENGINE_LEVEL } from '../engine/level.ts'
+import type { Clock } from '../lib/clock.ts'
+import { codedError } from '../lib/coded-error.ts'
+import type { Logger } from '../lib/logger.ts'
+import type { Random } from '../lib/random.ts'
+import { type Member, peerIdOf } from '../protocol/members.ts'
+import { type ApplyTrace, isCrashLoop, openApplyTrace, worstFailure } from '../replica/apply-trace.ts'
+import { DamageRegister } from '../storage/damage.ts'
+import { type DataFolder, type Identity, openDataFolder } from '../storage/data-folder.ts'
+import type { Callback, Disk } from '../storage/disk.ts'
+import type { Jobs } from '../storage/jobs.ts'
+import { openLog } from '../storage/log/log.ts'
+import type { FoundGroup, Log } from '../storage/log/types.ts'
+import { readManifestFile } from '../storage/store/manifest-file.ts'
+import { openStore } from '../storage/store/store.ts'
+import type { Store } from '../storage/store/types.ts'
+import { loadFormation } from './bootstrap/bootstrap-driver.ts'
+import type { FormationRecord } from './bootstrap/bootstrap-record.ts'
+import { judgeFolder, type ReadParts } from './missing-files.ts'
+
+export interface NodeStorageOptions {
+  readonly clock: Clock
+  readonly random: Random
+  readonly disk: Disk
+  readonly jobs: Jobs
+  readonly logJobs?: Jobs
+  readonly logger: Logger
+  readonly folder: string
+  readonly node: string
+  /** Where other nodes reach this one. */
+  readonly peerAddress: string
+  readonly onFatal: (error: Error) => void
+  readonly segmentBytes: number
+  readonly entryCacheBytes: number
+  readonly memtableBytes: number
+  readonly memtableLogBytes: number
+  readonly blockCacheBytes: number
+  readonly snapshotMemoryBytes?: number
+  readonly engineLevel?: number
+}
+
+export interface NodeStorage {
+  readonly dataFolder: DataFolder
+  readonly log: Log
+  readonly store: Store
+  readonly trace: ApplyTrace
+  /** What was found wrong with the files of this node. */
+  readonly damage: DamageRegister
+  /** What earlier starts left of formation. */
+  readonly formation: FormationRecord | null
+  /** Calls back when something of the log is durable. */
+  readonly beginLog: (done: () => void) => void
+  close(done: () => void): void
+}
+
+const GROUP = 0
+
+export function openNodeStorage(options: NodeStorageOptions, done: Callback<NodeStorage>): void {
+  const fail = (error: Error): void => done(error, undefined as never)
+  openDataFolder({ ...options, wallMs: options.clock.wallMs() }, (error, dataFolder) => {
+    if (error !== null) return fail(error)
+    const { lock } = dataFolder
+    if (lock.gap !== '') options.logger.warn(lock.gap)
+    if (dataFolder.isNew) options.logger.info('The data folder is new: this node begins without data')
+    openParts(options, dataFolder, (failure, storage) => {
+      if (failure !== null) return lock.release(() => fail(failure))
+      done(null, storage)
+    })
+  })
+}
+
+function openParts(options: NodeStorageOptions, dataFolder: DataFolder, done: Callback<NodeStorage>): void {
+  const { disk, folder, peerAddress } = options
+  const fail = (error: Error): void => done(error, undefined as never)
+  loadFormation(disk, folder, selfMember(dataFolder, peerAddress), (error, formation) => {
+    if (error !== null) return fail(error)
+    readManifestFile(disk, `${folder}/store`, (failure, bytes) => {
+      if (failure !== null) return fail(failure)
+      openBoth(options, dataFolder, { formation, manifest: bytes }, done)
+    })
+  })
+}
+
+function openBoth(
+  options: NodeStorageOptions,
+  dataFolder: DataFolder,
+  { formation, manifest }: ReadParts,
+  done: Callback<NodeStorage>,
+): void {
+  const { folder, disk, jobs, clock, random, onFatal, segmentBytes, entryCacheBytes, logger } = options
+  const damage = new DamageRegister({ logger, folder, advice: adviceFor(dataFolder, options.peerAddress) })
+  const refuse = (error: Error): void => {
+    damage.report(error)
+    done(error, undefined as never)
+  }
+  const logOptions = {
+    folder: `${folder}/log`,
+    disk,
+    jobs,
+    clock,
+    random,
+    onFatal,
+    onDamage: damage.onDamage,
+    segmentBytes,
+    entryCacheBytes,
+    engineLevelMax: options.engineLevel ?? ENGINE_LEVEL,
+    judge: (found: FoundGroup) => judge(options, dataFolder, { formation, manifest }, found),
+  }
+  openLog(logOptions, (error, log) => {
+    if (error !== null) return refuse(error)
+    const { install } = log.recovered(GROUP)
+    openStore(
+      {
+        folder: `${folder}/store`,
+        disk,
+        jobs,
+        clock,
+        filePrefix: filePrefix(dataFolder.identity),
+        pendingInstall: install?.manifest ?? null,
+        onFatal,
+        onDamage: damage.onDamage,
+        log: (level, message, fields) => logger[level](message, fields),
+        memtableBytes: options.memtableBytes,
+        memtableLogBytes: options.memtableLogBytes,
+        blockCacheBytes: options.blockCacheBytes,
+        pinnedBytes: options.snapshotMemoryBytes,
+      },
+      (failure, store) => {
+        if (failure !== null) return log.close(() => refuse(failure))
+        if (install !== null) log.group(GROUP).installed(install.index)
+        const beginLog = (begun: () => void): void => {
+          log.group(GROUP).append([], log.recovered(GROUP).hardState, begun)
+          log.flush()
+        }
+        const replayed = { applied: store.manifestIndex, last: log.group(GROUP).lastIndex() }
+        openApplyTrace({ ...options, ...replayed }, (trace) => {
+          reportFailure(trace, logger)
+          const close = (closed: () => void): void =>
+            trace.close(() => store.close(() => log.close(() => dataFolder.lock.release(closed))))
+          done(null, { dataFolder, log, store, trace, damage, formation, beginLog, close })
+        })
+      },
+    )
+  })
+}
+
+/** R21. The node tries the entry again all the same: it may have more memory now, or be a version with a fix. */
+function reportFailure(trace: ApplyTrace, logger: Logger): void {
+  const failure = worstFailure(trace.failures)
+  if (failure === null) return
+  const { index: entry, command, count } = failure
+  if (!isCrashLoop(failure))
+    return logger.info('An earlier process ended while applying a log entry', { entry })
+  const advice =
+    "stop the node and run 'kvorum inspect' on its data directory; see docs/runbooks/crash-loop.md"
+  logger.error('This node keeps crashing or hanging at one log entry', { entry, command, count, advice })
+}
+
+/** An error when parts of the folder are missing, or the manifest is damaged. */
+function judge(
+  { folder, peerAddress }: NodeStorageOptions,
+  dataFolder: DataFolder,
+  parts: ReadParts,
+  log: FoundGroup,
+): Error | null {
+  const missing = judgeFolder(folder, parts, log)
+  if (missing === null || missing instanceof Error) return missing
+  const what =
+    `a part of the data folder is missing: ${folder}/${missing}. Put it back, or ` +
+    `${replacement(dataFolder, peerAddress)}; a node without others begins anew, without its data, in an empty folder`
+  return codedError('INCOMPLETE', what)
+}
+
+/** What to do about damaged files: this node cannot repair them, the others have everything. */
+function adviceFor(dataFolder: DataFolder, peerAddress: string): string {
+  const alone = 'a node without others: first copy what it still serves to a new one'
+  return `${replacement(dataFolder, peerAddress)}; ${alone}`
+}
+
+function replacement({ identity: { node } }: DataFolder, peerAddress: string): string {
+  return (
+    `replace this node: stop it, move its data folder away, start it again and run ` +
+    `'kvorum node replace ${node} ${node} ${peerAddress}' against another member`
+  )
+}
+
+/** Table files are named uniquely across nodes: by name and incarnation. */
+export function filePrefix({ node, incarnation }: Pick<Identity, 'node' | 'incarnation'>): string {
+  return `${node}-${incarnation.slice(0, 12)}`
+}
+
+/** This node as a member, by its identity on disk. */
+export function selfMember({ identity }: Pick<DataFolder, 'identity'>, peerAddress: string): Member {
+  const { node: name, incarnation } = identity
+  return { peerId: peerIdOf(name, incarnation), name, incarnation, peerAddress }
+}

@@ -1,0 +1,96 @@
+/**
+ * The last steps of making a folder that of a founder: its store is ready, and log, formation and identity follow, in
+ * an order in which no node can start before all of it is durable.
+ */
+import type { Clock } from '../../lib/clock.ts'
+import { codedError, errorCode } from '../../lib/coded-error.ts'
+import type { Member } from '../../protocol/members.ts'
+import { NO_PEER } from '../../raft/types.ts'
+import type { ApplyTrace } from '../../replica/apply-trace.ts'
+import { writeFileAtomically } from '../../storage/atomic-file.ts'
+import type { Callback, Disk, FolderLock } from '../../storage/disk.ts'
+import type { Log } from '../../storage/log/types.ts'
+import { type Step, steps } from '../../storage/steps.ts'
+import type { Store } from '../../storage/store/types.ts'
+import { clusterIdOf, encodeFormationFile, sortedByName } from '../bootstrap/bootstrap-record.ts'
+import type { Attempt } from './attempt.ts'
+import type { OfflineState } from './offline-state.ts'
+
+const GROUP = 0
+const LOOK_MS = 1_000
+/** Of nobody: others find the node by what it says of itself. */
+export const ADDRESS_UNKNOWN = '0.0.0.0:9090'
+
+export interface LogBeginning {
+  readonly log: Log
+  readonly store: Store
+  readonly clock: Clock
+  readonly attempt: Attempt
+}
+
+/** The log begins behind what the store holds, as behind an installed snapshot: entries of before are void (R10). */
+export function beginLog({ log, store, clock, attempt }: LogBeginning, done: Callback): void {
+  const group = log.group(GROUP)
+  const snapshot = store.snapshot()
+  const { index, term, manifest } = snapshot
+  snapshot.release()
+  const hardState = { term, votedFor: NO_PEER, commitIndex: index }
+  let isDurable = false
+  // A log that finds no room waits for it.
+  const watch = (): void => {
+    if (isDurable || attempt.isOver) return
+    if (log.status().spaceShort) attempt.fail(codedError('ENOSPC', 'there is no room for the log'))
+    else clock.setTimer(LOOK_MS, watch)
+  }
+  clock.setTimer(LOOK_MS, watch)
+  group.install({ index, term, manifest }, hardState, () => {
+    group.installed(index)
+    group.append([], null, () => {
+      isDurable = true
+      done(null)
+    })
+    log.flush()
+  })
+  log.flush()
+}
+
+/** What is open in a folder that is being made. */
+export interface OpenFolder {
+  readonly state: OfflineState | null
+  readonly log: Log | null
+  readonly lock: FolderLock | null
+  readonly trace?: ApplyTrace | null
+}
+
+/** Closes everything; each folder is locked until its files are closed, but for a log that waits for room. */
+export function closeAll(folders: readonly OpenFolder[], done: () => void): void {
+  const closing = folders.flatMap(({ state, log, lock, trace = null }): Step[] => [
+    (next) => (trace === null ? next(null) : trace.close(() => next(null))),
+    (next) => (state === null ? next(null) : state.store.close(() => next(null))),
+    (next) => (log === null || log.busy ? next(null) : log.close(() => next(null))),
+    (next) => (lock === null ? next(null) : lock.release(() => next(null))),
+  ])
+  steps(closing, () => done())
+}
+
+/**
+ * Files of flushed tables lie in the data folder, unless --storage-root says otherwise, and belong to the former
+ * cluster: they stay as they are, under another name. `done` gets the folder's path, '' when there is none.
+ */
+export function setFilesAside(disk: Disk, folder: string, incarnation: string, done: Callback<string>): void {
+  const to = `${folder}/storage-before-${incarnation.slice(0, 8)}`
+  disk.rename(`${folder}/storage`, to, (error) => {
+    if (error !== null && errorCode(error) !== 'ENOENT') return done(error, '')
+    disk.syncFolder(folder, (failure) => {
+      if (failure !== null) return done(failure, '')
+      disk.realPath(to, (missing) => done(null, missing === null ? to : ''))
+    })
+  })
+}
+
+/** R8: the cluster of these founders exists. */
+export function formed(disk: Disk, folder: string, founders: readonly Member[]): Step {
+  const members = sortedByName(founders)
+  const record = { state: 'formed', clusterId: clusterIdOf(members), members } as const
+  return (next) => writeFileAtomically(disk, `${folder}/formation`, encodeFormationFile(record), next)
+}

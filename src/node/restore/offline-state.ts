@@ -1,0 +1,95 @@
+/**
+ * The state in a folder that no node runs on: the store, and the engine and the configuration at the same entry. Its
+ * jobs and files fail it at once, where a node would try again: somebody waits who can make room.
+ */
+import { KvEngine } from '../../engine/engine.ts'
+import { CollectionIds, type Shape } from '../../engine/keyspace/collections/collection-ids.ts'
+import { isTooNew } from '../../engine/too-new.ts'
+import type { Clock } from '../../lib/clock.ts'
+import type { Random } from '../../lib/random.ts'
+import type { Member } from '../../protocol/members.ts'
+import { confOfVoters } from '../../raft/membership.ts'
+import { type AppliedState, loadAppliedState } from '../../replica/applied-state.ts'
+import { Configuration } from '../../replica/members/configuration.ts'
+import type { Identity } from '../../storage/data-folder.ts'
+import type { Callback, Disk } from '../../storage/disk.ts'
+import type { Jobs } from '../../storage/jobs.ts'
+import { openStore } from '../../storage/store/store.ts'
+import { filePrefix } from '../node-storage.ts'
+
+/** Codes of the system for a full disk. */
+const NO_ROOM = new Set<unknown>(['ENOSPC', 'EDQUOT'])
+
+export interface RebirthSeams {
+  readonly clock: Clock
+  readonly random: Random
+  readonly disk: Disk
+  /** Runs storeJobs and logJobs. */
+  readonly jobs: Jobs
+}
+
+/** As in the settings of a node, and with the same default. */
+export interface StateShape {
+  readonly collectionShape?: Partial<Shape>
+}
+
+export interface StateOptions extends StateShape {
+  readonly seams: RebirthSeams
+  /** The data folder. */
+  readonly folder: string
+  readonly identity: Identity
+  /** The configuration before the first entry. */
+  readonly founders: readonly Member[]
+  /** Of the log: an install that was not finished. */
+  readonly pendingInstall: Buffer | null
+  readonly fail: (error: Error) => void
+}
+
+export interface OfflineState extends AppliedState {
+  readonly engine: KvEngine
+  readonly configuration: Configuration
+  /** What was found damaged, in the order of finding; what is whole goes on. */
+  readonly damage: readonly string[]
+}
+
+/** The engine is as the store's manifest says; load() does that again. */
+export function openState(options: StateOptions, done: Callback<OfflineState>): void {
+  const { seams, folder, identity, founders, pendingInstall, fail } = options
+  const damage: string[] = []
+  const storeOptions = {
+    ...seams,
+    folder: `${folder}/store`,
+    filePrefix: filePrefix(identity),
+    pendingInstall,
+    // Whoever fills it gives up by himself: a place for backups that hangs may come back.
+    transferIdleMs: Number.POSITIVE_INFINITY,
+    onFatal: fail,
+    onDamage: (file: string, offset: number, what: string) =>
+      damage.push(`${file} at offset ${offset}: ${what}`),
+    log: (_level: 'info' | 'warn', _message: string, fields: Record<string, unknown> = {}) => {
+      if (fields.job === 'flush' || NO_ROOM.has(fields.code))
+        fail(new Error(`Cannot write to ${folder}/store: ${fields.error}`))
+    },
+  }
+  openStore(storeOptions, (error, store) => {
+    if (error !== null) return done(error, undefined as never)
+    const ids = new CollectionIds(options.collectionShape)
+    const engine = new KvEngine(store, undefined, undefined, ids)
+    const voters = confOfVoters(founders.map(({ peerId }) => peerId))
+    const state = { store, engine, configuration: new Configuration(voters, founders), damage }
+    const refusal = load(state)
+    if (refusal === null) done(null, state)
+    else store.close(() => done(refusal, undefined as never))
+  })
+}
+
+/** Takes over what the store's manifest says. The error: only a later version of this program knows it (R7). */
+export function load(state: AppliedState): Error | null {
+  try {
+    loadAppliedState(state)
+    return null
+  } catch (error) {
+    if (isTooNew(error)) return error
+    throw error
+  }
+}

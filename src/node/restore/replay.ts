@@ -1,0 +1,171 @@
+/**
+ * Runs entries of a log through a state that no node runs on, as its node would have: the same applier, without clients
+ * and without other nodes.
+ */
+import { internalCommands } from '../../engine/commands/command-table.ts'
+import { assert } from '../../lib/assert.ts'
+import type { Clock, Timer } from '../../lib/clock.ts'
+import type { DecodedCommand } from '../../protocol/commands.ts'
+import { type Entry, EntryKind, entryPayload } from '../../protocol/entry.ts'
+import { decodeConfChange } from '../../raft/conf-change.ts'
+import { changeConf } from '../../raft/membership.ts'
+import { saveAppliedState } from '../../replica/applied-state.ts'
+import { Applier } from '../../replica/applier.ts'
+import {
+  type ApplyFailure,
+  type ApplyTrace,
+  type LogPosition,
+  worstFailure,
+} from '../../replica/apply-trace.ts'
+import type { CommandCursor } from '../../replica/command-cursor.ts'
+import { decodeSessionEntry } from '../../replica/session-entry.ts'
+import type { Callback } from '../../storage/disk.ts'
+import type { LogGroup } from '../../storage/log/types.ts'
+import type { OfflineState } from './offline-state.ts'
+import { isSkipped, type SkippedCommand, skippedAt } from './skipped-commands.ts'
+
+const LOOK_MS = 100
+const NOBODY = { isOn: false, setAuthor(): void {} }
+/** Takes the sequence number of a skipped command, so that a resent copy in a later entry counts as a duplicate. */
+const NOOP: DecodedCommand = { code: internalCommands.noop.code, database: 0, args: [] }
+
+/** Applying an entry threw an exception. */
+export class ReplayCrash extends Error {
+  readonly position: LogPosition
+
+  constructor(cause: Error, position: LogPosition) {
+    super(`Applying entry ${position.index} threw an exception: ${cause.message}`, { cause })
+    this.position = position
+  }
+}
+
+/** R21: what recovery and restore offer against an entry that crashes the replay. */
+export interface SkipOptions {
+  /** The commands to leave out. */
+  readonly skips?: readonly LogPosition[]
+  /** Earlier attempts ended at an entry that is about to be applied again. */
+  readonly onEarlierFailure?: (failure: ApplyFailure) => void
+}
+
+export function reportEarlierFailure(trace: ApplyTrace, { skips = [], onEarlierFailure }: SkipOptions): void {
+  const failure = worstFailure(
+    trace.failures.filter(({ index, command }) => !isSkipped(skips, index, command)),
+  )
+  if (failure !== null) onEarlierFailure?.(failure)
+}
+
+export interface ReplayOptions {
+  readonly trace: ApplyTrace
+  readonly skips: readonly LogPosition[]
+  readonly state: OfflineState
+  readonly log: Pick<LogGroup, 'entries' | 'read'>
+  readonly clock: Clock
+  readonly fail: (error: Error) => void
+  readonly onApplied: (index: number) => void
+}
+
+export class EntryReplay {
+  /** The commands that were left out so far. */
+  readonly skipped: SkippedCommand[] = []
+  readonly #options: ReplayOptions
+  readonly #applier: Applier
+  #waiting: { readonly index: number; readonly done: Callback } | null = null
+  #timer: Timer | null = null
+
+  constructor(options: ReplayOptions) {
+    this.#options = options
+    const { state, clock, log, fail, trace } = options
+    const { store, engine } = state
+    this.#applier = new Applier({
+      clock,
+      engine,
+      store,
+      log,
+      effects: NOBODY,
+      ownSession: () => 0,
+      authorOf: () => null,
+      readsBefore: () => null,
+      serveRead: () => true,
+      resolve: () => {},
+      applyOther: (entry) => this.#applyOther(entry),
+      onApplied: (index) => this.#applied(index),
+      mustWait: () => store.stalled && store.shouldSeal(0),
+      onOverrun: () => {},
+      onFatal: fail,
+      trace,
+      onCrash: (error, position) => fail(new ReplayCrash(error, position)),
+      substitute: (cursor) => this.#substitute(cursor),
+    })
+    this.#applier.reset(store.manifestIndex)
+    store.onManifest(() => this.#applier.resume())
+  }
+
+  get index(): number {
+    return this.#applier.index
+  }
+
+  /** Applies everything up to `index`; one call at a time. */
+  advance(index: number, done: Callback): void {
+    const { clock } = this.#options
+    if (index <= this.index) return clock.defer(() => done(null))
+    this.#waiting = { index, done }
+    this.#look()
+    this.#applier.advance(index)
+  }
+
+  /** Nothing is applied any more. */
+  stop(): void {
+    this.#timer?.cancel()
+    this.#waiting = null
+    this.#applier.stop()
+  }
+
+  #substitute(cursor: CommandCursor): DecodedCommand | null {
+    const { skips, state } = this.#options
+    if (!isSkipped(skips, cursor.index, cursor.number)) return null
+    const last = this.skipped.at(-1)
+    // After a miss the applier comes to the same command again.
+    if (last?.index !== cursor.index || last.command !== cursor.number)
+      this.skipped.push(skippedAt(cursor, state.engine))
+    return NOOP
+  }
+
+  /** What is damaged and needed stops the applier without a word. */
+  #look(): void {
+    const { clock, fail, state } = this.#options
+    this.#timer?.cancel()
+    this.#timer = clock.setTimer(LOOK_MS, () => {
+      if (!this.#applier.isStuck) return this.#look()
+      fail(
+        new Error(`Cannot apply entry ${this.index + 1}: ${state.damage[0] ?? 'what it needs is damaged'}`),
+      )
+    })
+  }
+
+  #applied(index: number): void {
+    const { state, onApplied, clock } = this.#options
+    const { store } = state
+    if (store.shouldSeal(0) && !store.stalled) store.seal(saveAppliedState(state))
+    onApplied(index)
+    const waiting = this.#waiting
+    if (waiting === null || index < waiting.index) return
+    this.#waiting = null
+    this.#timer?.cancel()
+    clock.defer(() => waiting.done(null))
+  }
+
+  /** What the entries of a cluster about itself mean to its commands; nobody leads it any more. */
+  #applyOther(entry: Entry): void {
+    const { engine, configuration } = this.#options.state
+    const payload = entryPayload(entry)
+    if (entry.kind === EntryKind.session) {
+      const { peerId, bootId } = decodeSessionEntry(payload)
+      engine.openSession(entry.index, peerId, bootId)
+    }
+    if (entry.kind !== EntryKind.config) return
+    const change = decodeConfChange(payload)
+    const conf = changeConf(configuration.confState, change)
+    assert(typeof conf !== 'string', () => `Configuration entry ${entry.index} is not valid: ${conf}`)
+    for (const peer of configuration.applied(change, conf)) engine.closeSessionsOf(peer)
+  }
+}

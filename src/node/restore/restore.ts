@@ -1,0 +1,381 @@
+/**
+ * Makes data folders of a backup, from which a new cluster starts: a single node, or all founders at once. Until the
+ * last step each folder says of itself that it is unfinished, so no node takes it for data, whenever this ends.
+ */
+import { ENGINE_LEVEL } from '../../engine/level.ts'
+import { stateFigures } from '../../engine/state-figures.ts'
+import { must } from '../../lib/assert.ts'
+import { codedError } from '../../lib/coded-error.ts'
+import { type Member, NODE_NAME } from '../../protocol/members.ts'
+import { type ApplyTrace, openApplyTrace } from '../../replica/apply-trace.ts'
+import { decodeMeta } from '../../replica/durable/meta.ts'
+import type { ArchivedEntries } from '../../storage/backup/log-reader.ts'
+import type { BackupSource } from '../../storage/backup/types.ts'
+import { finished, type Identity, newIdentity, writeIdentity } from '../../storage/data-folder.ts'
+import type { Callback, FolderLock } from '../../storage/disk.ts'
+import { openLog } from '../../storage/log/log.ts'
+import type { Log } from '../../storage/log/types.ts'
+import { inTurn, type Step, steps } from '../../storage/steps.ts'
+import { CorruptError } from '../../storage/store/errors.ts'
+import { decodeManifest, manifestTables, totalSize } from '../../storage/store/manifest.ts'
+import { isConnectable } from '../../transport/address.ts'
+import { clusterIdOf } from '../bootstrap/bootstrap-record.ts'
+import { selfMember } from '../node-storage.ts'
+import { Attempt } from './attempt.ts'
+import { copyState, type StateSource } from './copy-state.ts'
+import { finishFounders, readFounder } from './finish-members.ts'
+import { ADDRESS_UNKNOWN, beginLog, closeAll, formed } from './member-directory.ts'
+import { beginAnew } from './new-cluster.ts'
+import { load, type OfflineState, openState, type RebirthSeams, type StateShape } from './offline-state.ts'
+import { ArchivedLog } from './point-in-time-recovery.ts'
+import { EntryReplay, reportEarlierFailure, type SkipOptions } from './replay.ts'
+import { type SkippedCommand, unmatchedError } from './skipped-commands.ts'
+import { clearFolder, discardRestore, requireEmpty, requireRoom, traceRemoved } from './target-directory.ts'
+
+/** What a folder takes beside its tables: log segments, and what is replayed. */
+const ROOM_BYTES = 64 * 1024 * 1024
+
+export interface RestoredNode {
+  /** '': as the node that the backup was read from. */
+  readonly name: string
+  readonly folder: string
+  /** Where the other nodes reach it; '': as the backup has it. */
+  readonly peerAddress: string
+}
+
+export interface RestoreProgress {
+  readonly what: 'tables' | 'log' | 'copies'
+  /** Bytes, or of the log entries; `total` 0: not known. */
+  readonly done: number
+  readonly total: number
+}
+
+export interface RestoreOptions extends StateShape, SkipOptions {
+  readonly backup: BackupSource & StateSource
+  /** What was logged behind the backup; null: the backup alone. */
+  readonly entries: ArchivedEntries | null
+  /** Entries up to this time of people's clocks; Infinity: all that there are without a gap. */
+  readonly untilMs: number
+  /** The founders of the new cluster; each folder is empty or does not exist. */
+  readonly nodes: readonly RestoredNode[]
+  readonly seams: RebirthSeams
+  readonly onProgress?: (progress: RestoreProgress) => void
+}
+
+export interface Restored {
+  readonly clusterId: string
+  /** The last entry that was taken, and its time as clocks showed it; NaN: an earlier call took it. */
+  readonly index: number
+  readonly timeMs: number
+  readonly revision: number
+  /** In all databases, and in all SQL tables. */
+  readonly keys: number
+  readonly rows: number
+  /** Of the nodes, in their order. */
+  readonly names: readonly string[]
+  readonly skipped: readonly SkippedCommand[]
+}
+
+/**
+ * Errors: NOT_EMPTY, LOCKED, UNSUPPORTED, ENOSPC; GAP, OTHER_LOG, FOREIGN (log-reader.ts), TOO_LATE
+ * (point-in-time-recovery.ts); CORRUPT with the file in the backup; NO_COMMAND (a skip names none); ReplayCrash; system
+ * errors.
+ */
+export function restoreInto(options: RestoreOptions, done: Callback<Restored>): void {
+  const { clock } = options.seams
+  let restoring: Restoring
+  try {
+    restoring = new Restoring(options)
+  } catch (error) {
+    if (!(error instanceof CorruptError)) throw error
+    return clock.defer(() => done(error, undefined as never))
+  }
+  const folders = options.nodes.map(({ folder }) => folder)
+  finishFounders(options.seams.disk, folders, (_error, isWhole) => {
+    if (isWhole) {
+      const [folder = ''] = folders
+      return readFounder(options.seams.disk, folder, (error, found) => {
+        done(error, { ...found, timeMs: Number.NaN, skipped: [] })
+      })
+    }
+    restoring.run((error) => done(error, error === null ? restoring.result() : (undefined as never)))
+  })
+}
+
+/** A folder that is being made. */
+interface Made {
+  readonly folder: string
+  readonly identity: Identity
+  readonly self: Member
+  lock: FolderLock | null
+  /** What is in the folder is this restore's, and may go. */
+  isOwn: boolean
+  state: OfflineState | null
+  log: Log | null
+  trace: ApplyTrace | null
+}
+
+class Restoring {
+  readonly #options: RestoreOptions
+  readonly #attempt = new Attempt()
+  readonly #made: readonly Made[]
+  readonly #bytes: number
+  #replay: EntryReplay | null = null
+  #timeMs: number
+  #index: number
+  #term: number
+
+  constructor(options: RestoreOptions) {
+    const { backup, nodes, seams } = options
+    const { head, manifest } = backup
+    this.#options = options
+    this.#timeMs = head.timeMs
+    this.#index = head.index
+    this.#term = head.term
+    const stored = decodeManifest(manifest, 'manifest of the backup')
+    this.#bytes = totalSize(manifestTables(stored))
+    const { members } = decodeMeta(stored.meta)
+    if (!NODE_NAME.test(head.node)) throw new CorruptError('backup', 0, 'it names no node that could be')
+    this.#made = nodes.map(({ name, folder, peerAddress }) => {
+      const identity = newIdentity(name || head.node, seams.random, seams.clock.wallMs(), {
+        command: 'restore',
+      })
+      const known = peerAddress || (members.find((one) => one.name === identity.node)?.peerAddress ?? '')
+      const self = selfMember({ identity }, isConnectable(known) ? known : ADDRESS_UNKNOWN)
+      return { folder, identity, self, lock: null, isOwn: false, state: null, log: null, trace: null }
+    })
+  }
+
+  run(done: Callback): void {
+    const { clock } = this.#options.seams
+    const refusal = this.#refusal()
+    if (refusal !== null) return clock.defer(() => done(refusal))
+    const [first, ...others] = this.#made
+    const filled = must(first, 'node to restore')
+    const each = (work: (made: Made, next: Callback) => void, list = this.#made): Step[] =>
+      list.map((made) => (next) => work(made, next))
+    this.#attempt.run(
+      [
+        ...each((made, next) => this.#take(made, next)),
+        // All may lie on one disk, which was full of what is gone now.
+        ...each((made, next) => this.#begin(made, next)),
+        ...each((made, next) => this.#open(made, next)),
+        (next) => this.#fill(filled, next),
+        ...each((made, next) => this.#copy(filled, made, next), others),
+        ...each((made, next) => this.#found(made, next)),
+        ...each((made, next) => this.#finish(made, next)),
+      ],
+      (error) => {
+        this.#replay?.stop()
+        const files = this.#made.map((made) => ({ ...made, lock: null }))
+        closeAll(files, () => this.#release(error !== null, () => done(error)))
+      },
+    )
+  }
+
+  result(): Restored {
+    const { engine } = must(this.#made[0]?.state ?? null, 'state')
+    const { keys, rows, revision } = stateFigures(engine.save())
+    return {
+      clusterId: clusterIdOf(this.#founders),
+      index: this.#index,
+      timeMs: this.#timeMs,
+      revision,
+      keys,
+      rows,
+      names: this.#made.map(({ self }) => self.name),
+      skipped: this.#replay?.skipped ?? [],
+    }
+  }
+
+  get #founders(): readonly Member[] {
+    return this.#made.map(({ self }) => self)
+  }
+
+  #refusal(): Error | null {
+    const { engineLevel, version } = this.#options.backup.head
+    if (engineLevel <= ENGINE_LEVEL) return null
+    const what = `the backup was made by kvorum ${version} and has engine level ${engineLevel}`
+    const known = `this program knows up to ${ENGINE_LEVEL}`
+    return codedError('UNSUPPORTED', `${what}; ${known}: restore with that version`)
+  }
+
+  /** From here on nobody else uses the folder. What an earlier attempt has left there is gone. */
+  #take(made: Made, done: Callback): void {
+    const { disk } = this.#options.seams
+    const { folder } = made
+    steps(
+      [
+        (next) => disk.makeFolder(folder, next),
+        (next) => requireEmpty(disk, folder, next),
+        (next) =>
+          disk.lock(folder, (error, lock) => {
+            if (error === null) made.lock = lock
+            next(error)
+          }),
+        (next) => requireEmpty(disk, folder, next),
+        (next) => {
+          made.isOwn = true
+          clearFolder(disk, folder, next)
+        },
+      ],
+      done,
+    )
+  }
+
+  /** From here on no node starts in the folder. */
+  #begin({ folder, identity }: Made, done: Callback): void {
+    const { seams } = this.#options
+    // Nobody can tell whether they lie on one disk.
+    const wanted = this.#made.length * (this.#bytes + ROOM_BYTES)
+    requireRoom(seams, folder, wanted, (error) => {
+      if (error === null) writeIdentity(seams.disk, folder, identity, done)
+      else done(error)
+    })
+  }
+
+  #open(made: Made, done: Callback): void {
+    const { seams } = this.#options
+    const { folder, identity } = made
+    const { fail } = this.#attempt
+    const state = { ...this.#options, folder, identity, founders: [made.self], pendingInstall: null, fail }
+    const logOptions = {
+      ...seams,
+      folder: `${folder}/log`,
+      onFatal: fail,
+      onDamage: () => {},
+      engineLevelMax: ENGINE_LEVEL,
+    }
+    openState(state, (error, opened) => {
+      if (error !== null) return done(error)
+      made.state = opened
+      openLog(logOptions, (failure, log) => {
+        if (failure === null) made.log = log
+        done(failure)
+      })
+    })
+  }
+
+  /** The first folder gets the backup, what was logged behind it, and begins anew. */
+  #fill(made: Made, done: Callback): void {
+    const { backup, seams } = this.#options
+    const state = must(made.state, 'state')
+    const { store, engine } = state
+    steps(
+      [
+        (next) => copyState({ from: backup, to: store, onBytes: this.#counter('tables', this.#bytes) }, next),
+        (next) => next(load(state)),
+        (next) => this.#openTrace(made, next),
+        (next) => this.#replayEntries(state, must(made.trace, 'trace'), next),
+        (next) => next(unmatchedError(this.#options.skips ?? [], this.#replay?.skipped ?? [])),
+        (next) => {
+          // What has run out since stays gone, by the clock of whoever restores (docs/time.md).
+          engine.beginEntry(engine.wallTime.toLog(seams.clock.wallMs()))
+          const { clock } = seams
+          beginAnew(
+            {
+              state,
+              founders: this.#founders,
+              index: this.#index,
+              term: this.#term,
+              clock,
+              attempt: this.#attempt,
+            },
+            next,
+          )
+        },
+      ],
+      done,
+    )
+  }
+
+  /** An attempt that was killed has left its trace in the folder. */
+  #openTrace(made: Made, done: Callback): void {
+    const range = { applied: this.#index, last: Number.POSITIVE_INFINITY }
+    openApplyTrace({ ...this.#options.seams, folder: made.folder, ...range }, (trace) => {
+      made.trace = trace
+      reportEarlierFailure(trace, this.#options)
+      done(null)
+    })
+  }
+
+  #replayEntries(state: OfflineState, trace: ApplyTrace, done: Callback): void {
+    const { entries: archive, untilMs, seams, onProgress, skips = [] } = this.#options
+    if (archive === null) return done(null)
+    const log = new ArchivedLog({ state, archive, untilMs, timeMs: this.#timeMs })
+    const first = this.#index
+    const replay = new EntryReplay({
+      state,
+      log,
+      trace,
+      skips,
+      clock: seams.clock,
+      fail: this.#attempt.fail,
+      onApplied: (index) => onProgress?.({ what: 'log', done: index - first, total: 0 }),
+    })
+    this.#replay = replay
+    log.run(replay, (error) => {
+      this.#index = replay.index
+      this.#term = Math.max(this.#term, log.term)
+      this.#timeMs = log.timeMs
+      done(error)
+    })
+  }
+
+  /** A further founder begins with the same state, from the first one's folder. */
+  #copy(from: Made, to: Made, done: Callback): void {
+    const source = must(from.state, 'state').store
+    const state = must(to.state, 'state')
+    const snapshot = source.snapshot()
+    const read: BackupSource['read'] = (table, offset, length, answer) =>
+      source.readFile(table, offset, length, answer)
+    const onBytes = this.#counter('copies', totalSize(snapshot.files))
+    copyState({ from: { manifest: snapshot.manifest, read }, to: state.store, onBytes }, (error) => {
+      snapshot.release()
+      done(error)
+    })
+  }
+
+  #found({ folder, state, log }: Made, done: Callback): void {
+    steps(
+      [
+        (next) =>
+          beginLog(
+            {
+              log: must(log, 'log'),
+              store: must(state, 'state').store,
+              clock: this.#options.seams.clock,
+              attempt: this.#attempt,
+            },
+            next,
+          ),
+        traceRemoved(this.#options.seams.disk, folder),
+        formed(this.#options.seams.disk, folder, this.#founders),
+      ],
+      done,
+    )
+  }
+
+  /** From the first of these on the cluster exists: nothing of it goes any more. */
+  #finish({ folder, identity }: Made, done: Callback): void {
+    for (const made of this.#made) made.isOwn = false
+    writeIdentity(this.#options.seams.disk, folder, finished(identity), done)
+  }
+
+  #counter(what: RestoreProgress['what'], total: number): (bytes: number) => void {
+    let done = 0
+    return (bytes) => {
+      done += bytes
+      this.#options.onProgress?.({ what, done, total })
+    }
+  }
+
+  /** What failed leaves nothing but empty folders. */
+  #release(isFailed: boolean, done: () => void): void {
+    const { disk } = this.#options.seams
+    const left = this.#made.filter(({ isOwn }) => isFailed && isOwn)
+    const clear = ({ folder }: Made, next: Callback): void => discardRestore(disk, folder, () => next(null))
+    const locks = this.#made.map(({ lock }) => ({ state: null, log: null, lock }))
+    inTurn(left, clear, () => closeAll(locks, done))
+  }
+}

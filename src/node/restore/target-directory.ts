@@ -1,0 +1,119 @@
+/**
+ * The folder that a restore writes to: an empty one, or one in which a restore did not come to its end. Whatever else
+ * is in a folder is somebody's, and stays.
+ */
+import type { Clock } from '../../lib/clock.ts'
+import { codedError, errorCode } from '../../lib/coded-error.ts'
+import { TRACE_FILE } from '../../replica/apply-trace.ts'
+import { readIdentity } from '../../storage/data-folder.ts'
+import type { Callback, Disk } from '../../storage/disk.ts'
+import { inTurn, type Step, steps } from '../../storage/steps.ts'
+
+/** What locks leave, a write that power ended, and what file systems have in their roots. */
+const NOTHING = /^(lock-.*|LOCK-.*|IDENTITY\.tmp|lost\+found)$/
+/** Folders that a restore makes in a data folder. */
+export const RESTORED_PARTS: readonly string[] = ['store', 'log']
+
+const ROOM_WAIT_MS = 10_000
+const ROOM_LOOK_MS = 500
+
+/** Whether it counts as nothing in a folder. */
+export function isNothing(name: string): boolean {
+  return NOTHING.test(name)
+}
+
+/** The error is NOT_EMPTY when there is anything that no restore has left. */
+export function requireEmpty(disk: Disk, folder: string, done: Callback): void {
+  disk.list(folder, (error, names) => {
+    if (error !== null) return done(error)
+    const found = names.filter((name) => !isNothing(name)).sort()
+    if (found.length === 0) return done(null)
+    readIdentity(disk, folder, (_error, identity) => {
+      const command = identity?.unfinished?.command
+      if (command === 'restore') return done(null)
+      const what =
+        command === undefined
+          ? `it holds ${found.slice(0, 3).join(', ')}`
+          : `it holds an unfinished 'kvorum ${command}'`
+      const refusal = codedError('NOT_EMPTY', `${folder} is not empty: ${what}`)
+      if (found.some((name) => !RESTORED_PARTS.includes(name))) return done(refusal)
+      countIn(
+        disk,
+        found.map((part) => `${folder}/${part}`),
+        (count) => done(count === 0 ? null : refusal),
+      )
+    })
+  })
+}
+
+/** How much is in all folders together. What a restore that failed has left is empty. */
+function countIn(disk: Disk, folders: readonly string[], done: (count: number) => void): void {
+  let count = 0
+  const look = (folder: string, next: Callback): void =>
+    disk.list(folder, (error, names) => {
+      count += error === null ? names.length : 1
+      next(null)
+    })
+  inTurn(folders, look, () => done(count))
+}
+
+/**
+ * The error is ENOSPC when so many bytes do not fit. Some file systems take seconds to give back the room of files that
+ * were removed.
+ */
+export function requireRoom(
+  { disk, clock }: { readonly disk: Disk; readonly clock: Clock },
+  folder: string,
+  wanted: number,
+  done: Callback,
+): void {
+  const untilMs = clock.monotonicMs() + ROOM_WAIT_MS
+  const look = (): void =>
+    disk.space(folder, (error, space) => {
+      if (error !== null || space.freeBytes >= wanted) return done(error)
+      if (clock.monotonicMs() < untilMs) return void clock.setTimer(ROOM_LOOK_MS, look)
+      const what = `${folder} has room for ${space.freeBytes} bytes, and the backup needs ${wanted}`
+      done(codedError('ENOSPC', what))
+    })
+  look()
+}
+
+/** Removes what an unfinished restore has written; the folder goes on to say that it is one. */
+export function clearFolder(disk: Disk, folder: string, done: Callback): void {
+  const parts = RESTORED_PARTS.map((part) => clearPart(disk, `${folder}/${part}`))
+  steps([...parts, removed(disk, `${folder}/formation`)], done)
+}
+
+/** The same, and at the end the folder says nothing any more. */
+export function discardRestore(disk: Disk, folder: string, done: Callback): void {
+  steps(
+    [
+      (next) => clearFolder(disk, folder, next),
+      traceRemoved(disk, folder),
+      removed(disk, `${folder}/IDENTITY`),
+      (next) => disk.syncFolder(folder, next),
+    ],
+    done,
+  )
+}
+
+/** The positions in the apply trace belong to the former cluster's log. */
+export function traceRemoved(disk: Disk, folder: string): Step {
+  return removed(disk, `${folder}/${TRACE_FILE}`)
+}
+
+function clearPart(disk: Disk, folder: string): Step {
+  return (next) =>
+    disk.list(folder, (error, names) => {
+      if (errorCode(error) === 'ENOENT') return next(null)
+      if (error !== null) return next(error)
+      steps(
+        [...names.map((name) => removed(disk, `${folder}/${name}`)), (then) => disk.syncFolder(folder, then)],
+        next,
+      )
+    })
+}
+
+function removed(disk: Disk, path: string): Step {
+  return (next) => disk.remove(path, (error) => next(errorCode(error) === 'ENOENT' ? null : error))
+}

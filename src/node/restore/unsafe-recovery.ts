@@ -1,0 +1,355 @@
+/**
+ * Makes a cluster of its own of one member whose cluster has lost its majority for good. Everything in its log is
+ * taken, committed or not: what was acknowledged may be beyond the commit index that it knew. From the first change on
+ * IDENTITY says that the folder is unfinished, and the same call goes on from whatever an earlier one has left.
+ * Commands that crash every node can be left out (R21).
+ */
+import { ENGINE_LEVEL } from '../../engine/level.ts'
+import { must } from '../../lib/assert.ts'
+import { codedError, errorCode } from '../../lib/coded-error.ts'
+import { type Member, peerIdOf } from '../../protocol/members.ts'
+import { type ApplyTrace, openApplyTrace } from '../../replica/apply-trace.ts'
+import type { Configuration } from '../../replica/members/configuration.ts'
+import { readFileIfPresent } from '../../storage/atomic-file.ts'
+import {
+  finished,
+  type Identity,
+  newIdentity,
+  readIdentity,
+  unfinishedError,
+  writeIdentity,
+} from '../../storage/data-folder.ts'
+import type { Callback, FolderLock } from '../../storage/disk.ts'
+import { openLog } from '../../storage/log/log.ts'
+import type { FoundGroup, Log } from '../../storage/log/types.ts'
+import { inTurn, steps } from '../../storage/steps.ts'
+import { readManifestFile } from '../../storage/store/manifest-file.ts'
+import { clusterIdOf, decodeFormationFile, formedClusterId } from '../bootstrap/bootstrap-record.ts'
+import { judgeFolder, type ReadParts } from '../missing-files.ts'
+import { selfMember } from '../node-storage.ts'
+import { Attempt } from './attempt.ts'
+import { ADDRESS_UNKNOWN, beginLog, closeAll, formed, setFilesAside } from './member-directory.ts'
+import { beginAnew } from './new-cluster.ts'
+import { type OfflineState, openState, type RebirthSeams, type StateShape } from './offline-state.ts'
+import { EntryReplay, reportEarlierFailure, type SkipOptions } from './replay.ts'
+import { type SkippedCommand, skippedIn, unmatchedError } from './skipped-commands.ts'
+import { type LogEnd, type Role, readLogEnd, type Survey } from './survey.ts'
+import { traceRemoved } from './target-directory.ts'
+
+const GROUP = 0
+
+export interface RecoverOptions extends StateShape, SkipOptions {
+  readonly folder: string
+  readonly seams: RebirthSeams
+  /** Asked before anything is changed; false leaves all as it is. Not asked when an earlier call goes on. */
+  readonly confirm: (survey: Survey, answer: (isWanted: boolean) => void) => void
+  /** Asked before any command is left out, also when an earlier call goes on. */
+  readonly confirmSkips?: (commands: readonly SkippedCommand[], answer: (isWanted: boolean) => void) => void
+  /** Entries that were applied, of those that are to be. */
+  readonly onProgress?: (done: number, total: number) => void
+}
+
+export interface Recovered {
+  readonly self: Member
+  readonly clusterId: string
+  /** The last entry of the old cluster that it has. */
+  readonly index: number
+  readonly revision: number
+  /** Where the files of flushed tables are now; '': there were none. */
+  readonly filesIn: string
+  /** Places that are damaged, and were not needed for this. */
+  readonly damage: readonly string[]
+  readonly skipped: readonly SkippedCommand[]
+}
+
+/**
+ * Errors: NO_NODE, LOCKED, NO_DATA, ALONE, DECLINED, UNFINISHED (a restore), INCOMPLETE with the missing part,
+ * CORRUPT with file and offset, UNSUPPORTED, NO_COMMAND (a skip names none); ReplayCrash; system errors.
+ */
+export function recoverFolder(options: RecoverOptions, done: Callback<Recovered>): void {
+  new Recovery(options).run(done)
+}
+
+/** What is open and known once the folder has been read. */
+interface Opened {
+  readonly log: Log
+  readonly state: OfflineState
+  readonly end: LogEnd
+  readonly self: Member
+}
+
+class Recovery {
+  readonly #options: RecoverOptions
+  readonly #attempt = new Attempt()
+  #lock: FolderLock | null = null
+  /** As it was found, and as it will be while this is under way. */
+  #former: Identity | null = null
+  #identity: Identity | null = null
+  #parts: ReadParts = { formation: null, manifest: null }
+  #log: Log | null = null
+  #state: OfflineState | null = null
+  #opened: Opened | null = null
+  #replay: EntryReplay | null = null
+  #trace: ApplyTrace | null = null
+  #toSkip: SkippedCommand[] = []
+  #filesIn = ''
+
+  constructor(options: RecoverOptions) {
+    this.#options = options
+  }
+
+  run(done: Callback<Recovered>): void {
+    this.#attempt.run(
+      [
+        (next) => this.#take(next),
+        (next) => this.#readParts(next),
+        (next) => this.#openLog(next),
+        (next) => this.#openState(next),
+        (next) => this.#openTrace(next),
+        (next) => this.#findSkipped(next),
+        (next) => this.#survey(next),
+        (next) => this.#confirmSkips(next),
+        (next) => writeIdentity(this.#options.seams.disk, this.#options.folder, this.#known, next),
+        (next) => this.#begin(next),
+        (next) => this.#found(next),
+      ],
+      (error) => this.#close(() => done(error, error === null ? this.#result() : (undefined as never))),
+    )
+  }
+
+  get #known(): Identity {
+    return must(this.#identity, 'identity')
+  }
+
+  /** An earlier call has begun: who is in the folder is told no more, but all that matters is there. */
+  get #goesOn(): boolean {
+    return this.#former?.unfinished?.command === 'recover'
+  }
+
+  #take(done: Callback): void {
+    const { folder, seams } = this.#options
+    const { disk, random, clock } = seams
+    const nobody = codedError('NO_NODE', `${folder} does not hold the data of a node`)
+    disk.lock(folder, (error, lock) => {
+      if (error !== null) return done(errorCode(error) === 'ENOENT' ? nobody : error)
+      this.#lock = lock
+      readIdentity(disk, folder, (failure, identity) => {
+        if (failure !== null || identity === null) return done(failure ?? nobody)
+        this.#former = identity
+        this.#identity = this.#goesOn
+          ? identity
+          : newIdentity(identity.node, random, clock.wallMs(), { command: 'recover' })
+        done(this.#goesOn ? null : unfinishedError(identity, folder))
+      })
+    })
+  }
+
+  #readParts(done: Callback): void {
+    const { folder, seams } = this.#options
+    const path = `${folder}/formation`
+    readFileIfPresent(seams.disk, path, (error, bytes) => {
+      if (error !== null) return done(error)
+      const formation = bytes === null ? null : decodeFormationFile(bytes)
+      if (typeof formation === 'string')
+        return done(codedError('CORRUPT', `Cannot use ${path}: ${formation}`))
+      readManifestFile(seams.disk, `${folder}/store`, (failure, manifest) => {
+        this.#parts = { formation, manifest }
+        done(failure)
+      })
+    })
+  }
+
+  #openLog(done: Callback): void {
+    const { folder, seams } = this.#options
+    const logOptions = {
+      ...seams,
+      folder: `${folder}/log`,
+      onFatal: this.#attempt.fail,
+      // Told by the state as well: applying stops there.
+      onDamage: () => {},
+      engineLevelMax: ENGINE_LEVEL,
+      judge: (found: FoundGroup) => (this.#goesOn ? null : this.#judge(found)),
+    }
+    openLog(logOptions, (error, log) => {
+      if (error === null) this.#log = log
+      done(error)
+    })
+  }
+
+  #judge(found: FoundGroup): Error | null {
+    const { folder } = this.#options
+    const missing = judgeFolder(folder, this.#parts, found)
+    if (missing instanceof Error) return missing
+    if (missing !== null)
+      return codedError(
+        'INCOMPLETE',
+        `a part of the data folder is missing: ${folder}/${missing}. Put it back`,
+      )
+    const isFormed = formedClusterId(this.#parts.formation) !== ''
+    if (isFormed && found.lastIndex > 0) return null
+    const what = isFormed ? 'has not received anything of its cluster yet' : 'has not been in any cluster yet'
+    return codedError('NO_DATA', `the node of ${folder} ${what}: there is nothing to recover`)
+  }
+
+  #openState(done: Callback): void {
+    const log = must(this.#log, 'log')
+    const { install } = log.recovered(GROUP)
+    const founders = this.#parts.formation?.members ?? []
+    const pendingInstall = install?.manifest ?? null
+    const { fail } = this.#attempt
+    openState({ ...this.#options, identity: this.#known, founders, pendingInstall, fail }, (error, state) => {
+      if (error !== null) return done(error)
+      this.#state = state
+      if (install !== null) log.group(GROUP).installed(install.index)
+      const { commitIndex } = log.recovered(GROUP).hardState
+      readLogEnd(state, log.group(GROUP), commitIndex, (failure, end) => {
+        if (failure !== null) return done(failure)
+        this.#opened = { log, state, end, self: this.#founder(end) }
+        done(null)
+      })
+    })
+  }
+
+  /** Where it was, under its old name: with a new incarnation it is another peer. */
+  #founder({ configuration }: LogEnd): Member {
+    const identity = this.#known
+    return selfMember({ identity }, configuration.named(identity.node)?.peerAddress ?? ADDRESS_UNKNOWN)
+  }
+
+  #openTrace(done: Callback): void {
+    const { folder, seams } = this.#options
+    const { log, state } = must(this.#opened, 'folder')
+    const last = log.group(GROUP).lastIndex()
+    openApplyTrace({ ...seams, folder, applied: state.store.manifestIndex, last }, (trace) => {
+      this.#trace = trace
+      reportEarlierFailure(trace, this.#options)
+      done(null)
+    })
+  }
+
+  #findSkipped(done: Callback): void {
+    const { log, state } = must(this.#opened, 'folder')
+    const group = log.group(GROUP)
+    const applied = state.store.manifestIndex
+    // An earlier call may have come past some of them.
+    const skips = (this.#options.skips ?? []).filter(({ index }) => !this.#goesOn || index > applied)
+    const indexes = [...new Set(skips.map(({ index }) => index))].sort((a, b) => a - b)
+    const find = (index: number, next: Callback): void =>
+      group.read(index, index + 1, 1, (error, entries) => {
+        if (error === null)
+          this.#toSkip.push(...entries.flatMap((one) => skippedIn(one, skips, state.engine)))
+        next(error)
+      })
+    const inLog = indexes.filter((index) => index > applied && index <= group.lastIndex())
+    inTurn(inLog, find, (error) => done(error ?? unmatchedError(skips, this.#toSkip)))
+  }
+
+  #confirmSkips(done: Callback): void {
+    const { confirmSkips } = this.#options
+    if (this.#toSkip.length === 0 || confirmSkips === undefined) return done(null)
+    confirmSkips(this.#toSkip, (isWanted) => done(isWanted ? null : declined()))
+  }
+
+  #survey(done: Callback): void {
+    if (this.#goesOn) return done(null)
+    const { log, state, end } = must(this.#opened, 'folder')
+    const { node, incarnation } = must(this.#former, 'identity')
+    const { configuration, stampMs } = end
+    const peer = peerIdOf(node, incarnation)
+    const others = configuration.members.filter(({ peerId }) => peerId !== peer)
+    const role = roleOf(configuration, peer)
+    if (role === 'voter' && others.length === 0) {
+      const alone = codedError('ALONE', `${node} is a cluster of its own: it needs no others to start`)
+      return done(this.#toSkip.length > 0 ? null : alone)
+    }
+    const group = log.group(GROUP)
+    const survey: Survey = {
+      node,
+      clusterId: formedClusterId(this.#parts.formation),
+      role,
+      others,
+      lastIndex: group.lastIndex(),
+      lastTerm: group.term(group.lastIndex()) ?? 0,
+      lastMs: state.engine.wallTime.toWall(stampMs),
+      commitIndex: log.recovered(GROUP).hardState.commitIndex,
+    }
+    this.#options.confirm(survey, (isWanted) => done(isWanted ? null : declined()))
+  }
+
+  /** The state with all of the log becomes the first of the new cluster, unless it is that already. */
+  #begin(done: Callback): void {
+    const { seams, onProgress } = this.#options
+    const { log, state, self } = must(this.#opened, 'folder')
+    if (state.configuration.member(self.peerId) !== undefined) return done(null)
+    const { clock } = seams
+    const group = log.group(GROUP)
+    const first = state.store.manifestIndex
+    const last = group.lastIndex()
+    const replay = new EntryReplay({
+      state,
+      log: group,
+      trace: must(this.#trace, 'trace'),
+      skips: this.#toSkip,
+      clock,
+      fail: this.#attempt.fail,
+      onApplied: (index) => onProgress?.(index - first, last - first),
+    })
+    this.#replay = replay
+    const term = Math.max(log.recovered(GROUP).hardState.term, group.term(last) ?? 0)
+    steps(
+      [
+        (next) => replay.advance(last, next),
+        (next) =>
+          beginAnew({ state, founders: [self], index: last, term, clock, attempt: this.#attempt }, next),
+      ],
+      done,
+    )
+  }
+
+  #found(done: Callback): void {
+    const { folder, seams } = this.#options
+    const { disk } = seams
+    const { log, state, self } = must(this.#opened, 'folder')
+    steps(
+      [
+        (next) => beginLog({ log, store: state.store, clock: seams.clock, attempt: this.#attempt }, next),
+        (next) =>
+          setFilesAside(disk, folder, self.incarnation, (error, path) => {
+            this.#filesIn = path
+            next(error)
+          }),
+        traceRemoved(disk, folder),
+        formed(disk, folder, [self]),
+        (next) => writeIdentity(disk, folder, finished(this.#known), next),
+      ],
+      done,
+    )
+  }
+
+  #result(): Recovered {
+    const { state, self } = must(this.#opened, 'folder')
+    return {
+      self,
+      clusterId: clusterIdOf([self]),
+      index: state.store.manifestIndex - 1,
+      revision: state.engine.revision,
+      filesIn: this.#filesIn,
+      damage: state.damage,
+      skipped: this.#replay?.skipped ?? [],
+    }
+  }
+
+  #close(done: () => void): void {
+    this.#replay?.stop()
+    closeAll([{ state: this.#state, log: this.#log, lock: this.#lock, trace: this.#trace }], done)
+  }
+}
+
+function declined(): Error {
+  return codedError('DECLINED', 'nothing was changed')
+}
+
+function roleOf(configuration: Configuration, peer: number): Role {
+  if (configuration.isVoter(peer)) return 'voter'
+  return configuration.removed.includes(peer) ? 'former' : 'learner'
+}

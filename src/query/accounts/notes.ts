@@ -1,0 +1,64 @@
+/** What the audit log tells of statements. It is made of what was understood, into which no password goes. */
+
+import { encodeNote } from '../../engine/accounts/audit.ts'
+import type { Name, QualifiedName } from '../../sql/parser/query-syntax.ts'
+import type { StatementSyntax } from '../../sql/parser/syntax.ts'
+
+const DETAILS_LENGTH = 1_000
+const HIDDEN = '[REDACTED]'
+
+type Kind = StatementSyntax['kind']
+type Told<K extends Kind> = (
+  statement: Extract<StatementSyntax, { readonly kind: K }>,
+) => readonly (Name | QualifiedName)[]
+
+/** Statements that are recorded, with what they are about. */
+const TARGETS: { readonly [K in Kind]?: Told<K> } = {
+  'create namespace': ({ name }) => [name],
+  'alter namespace': ({ name }) => [name],
+  'drop namespace': ({ name }) => [name],
+  'create table': ({ table }) => [table],
+  'alter table': ({ table }) => [table],
+  'drop table': ({ tables }) => tables,
+  truncate: ({ tables }) => tables,
+  'create index': ({ table }) => [table],
+  'drop index': ({ index }) => [index],
+  'create storage': ({ name }) => [name],
+  'alter storage': ({ name }) => [name],
+  'drop storage': ({ name }) => [name],
+  'create user': ({ name }) => [name],
+  'alter user': ({ name }) => [name],
+  'drop user': ({ name }) => [name],
+}
+
+/** Null: it is not recorded. `namespace`: where names without one are looked for. */
+export function noteOf(
+  statement: StatementSyntax,
+  {
+    actor,
+    namespace,
+    address,
+  }: { readonly actor: string; readonly namespace: string; readonly address: string },
+): Buffer | null {
+  const targets = TARGETS[statement.kind] as Told<Kind> | undefined
+  if (targets === undefined) return null
+  const names = targets(statement).map((target) => {
+    return 'name' in target ? `${target.namespace || namespace}.${target.name}` : target.text
+  })
+  return encodeNote({
+    action: statement.kind.toUpperCase().replace(' ', '_'),
+    actor,
+    subject: statement.kind.endsWith(' user') ? (names[0] ?? '') : '',
+    target: names.join(', ').slice(0, DETAILS_LENGTH),
+    details: detailsOf(statement).slice(0, DETAILS_LENGTH),
+    address,
+  })
+}
+
+function detailsOf(statement: StatementSyntax): string {
+  if (statement.kind === 'drop user') return statement.isPurged ? 'purge' : ''
+  if (statement.kind !== 'create user' && statement.kind !== 'alter user') return ''
+  return statement.changes
+    .map(({ kind, value }) => `${kind}${value === '' ? '' : ` ${kind === 'password' ? HIDDEN : value}`}`)
+    .join(', ')
+}

@@ -1,0 +1,158 @@
+/** CREATE, ALTER and DROP USER. Who may do it is judged here, by what the user is at the moment of the change. */
+
+import type { AccountDraft } from '../../api/accounts.ts'
+import { type Account, isAtLeast, newAccount, type Role } from '../../engine/accounts/account.ts'
+import { ALL_RIGHTS } from '../../engine/accounts/acl/rules.ts'
+import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { Name } from '../../sql/parser/query-syntax.ts'
+import type { UserChange } from '../../sql/parser/syntax.ts'
+import type { QueryHost, StatementCall } from '../host.ts'
+import { bindRunners, type Done, type SchemaRunner, told } from '../schema/runner.ts'
+
+/** What KalamDB calls roles, too. */
+const ROLES: Readonly<Record<string, Role>> = {
+  user: 'user',
+  viewer: 'user',
+  readonly: 'user',
+  service: 'service',
+  developer: 'service',
+  analyst: 'service',
+  dba: 'dba',
+  admin: 'dba',
+  system: 'system',
+}
+const EMAIL_BYTES = 254
+const OPEN = '; root has no password yet: who reaches this cluster may do everything until --password is set'
+
+const createUser: SchemaRunner<'create user'> = (host, call, { name, ifNotExists, changes }, done) => {
+  const exists = new SqlFailure('USER_EXISTS', [name.text], name.at)
+  const made = told(`User '${name.text}' created${call.isRootOpen ? OPEN : ''}`)
+  const password = changes.find(({ kind }) => kind === 'password')
+  if (password === undefined) {
+    throw new SqlFailure('INVALID_USER', [name.text, "WITH PASSWORD '…' is missing"], name.at)
+  }
+  change(
+    host,
+    call,
+    name,
+    done,
+    made,
+    (before) => {
+      if (before !== null && before.droppedMs === 0) throw exists
+      return changed(newAccount(name.text, before), changes, call.actor.role)
+    },
+    (failure) => (ifNotExists && failure === exists ? told(exists.message) : null),
+  )
+}
+
+const alterUser: SchemaRunner<'alter user'> = (host, call, { name, changes }, done) => {
+  const { role, user } = call.actor
+  const isAdmin = isAtLeast(role, 'dba')
+  const isOwn = user === name.text && changes.every(({ kind }) => kind === 'password' || kind === 'email')
+  if (!isAdmin && !isOwn) throw new SqlFailure('ADMIN_ONLY', ['user operations'], name.at)
+  const isRestored = changes.some(({ kind }) => kind === 'restore')
+  change(host, call, name, done, told(`User '${name.text}' updated`), (before) => {
+    if (before === null || (before.droppedMs > 0 && !isRestored)) {
+      throw new SqlFailure('USER_NOT_FOUND', [name.text], name.at)
+    }
+    if (isRestored && before.droppedMs === 0) throw new SqlFailure('USER_NOT_DROPPED', [name.text], name.at)
+    if (before.isErased) throw new SqlFailure('INVALID_USER', [name.text, 'was dropped for good'], name.at)
+    checkReach(before, role, name.at)
+    return changed({ ...before, droppedMs: 0 }, changes, role)
+  })
+}
+
+const dropUser: SchemaRunner<'drop user'> = (host, call, { name, ifExists, isPurged }, done) => {
+  const missing = new SqlFailure('USER_NOT_FOUND', [name.text], name.at)
+  change(
+    host,
+    call,
+    name,
+    done,
+    told(`User '${name.text}' dropped (${isPurged ? 'for good' : 'soft delete'})`),
+    (before) => {
+      const isGone = before !== null && (isPurged ? before.isErased : before.droppedMs > 0)
+      if (before === null || isGone) throw missing
+      checkReach(before, call.actor.role, name.at)
+      return { account: { ...before, droppedMs: 1, isErased: isPurged } }
+    },
+    (failure) => (ifExists && failure === missing ? told(`User '${name.text}' does not exist`) : null),
+  )
+}
+
+export function accountRunners(host: QueryHost): ReturnType<typeof bindRunners> {
+  return bindRunners(host, { 'create user': createUser, 'alter user': alterUser, 'drop user': dropUser })
+}
+
+/** `edit` may throw SqlFailure; `pardon` makes a result of one after all. */
+function change(
+  { accounts }: QueryHost,
+  { options }: StatementCall,
+  { text, at }: Name,
+  done: Done,
+  outcome: ReturnType<typeof told>,
+  edit: (before: Account | null) => AccountDraft,
+  pardon: (failure: SqlFailure) => ReturnType<typeof told> | null = () => null,
+): void {
+  let failure: SqlFailure | null = null
+  const tryEdit = (before: Account | null): AccountDraft | string => {
+    try {
+      return edit(before)
+    } catch (error) {
+      if (!(error instanceof SqlFailure)) throw error
+      failure = error
+      return error.message
+    }
+  }
+  accounts.change(text, tryEdit, options, (refusal) => {
+    if (refusal === null) return done(outcome)
+    if ('text' in refusal) {
+      const reason = failure ?? new SqlFailure('INVALID_USER', [text, refusal.text], at)
+      return done(pardon(reason) ?? { kind: 'error', error: { kind: 'sql', failure: reason } })
+    }
+    const { code } = refusal
+    if (code === 'ACCOUNT_CHANGED') done({ kind: 'again' })
+    else done({ kind: 'error', error: { kind: 'cluster', code, detail: '' } })
+  })
+}
+
+/** Admins do not reach those above them. */
+function checkReach({ role }: Account, actor: Role, at: number): void {
+  if (role === 'system' && actor !== 'system') {
+    throw new SqlFailure('ROLE_TOO_HIGH', [actor.toUpperCase(), 'change users of'], at)
+  }
+}
+
+function changed(before: Account, changes: readonly UserChange[], actor: Role): AccountDraft {
+  let account = before
+  let addedPasswords: readonly Buffer[] = []
+  for (const { kind, value, at } of changes) {
+    if (kind === 'password') {
+      if (value === '') throw new SqlFailure('INVALID_USER', [before.name, 'a password is not empty'], at)
+      account = { ...account, verifiers: [], needsNoPassword: false }
+      addedPasswords = [Buffer.from(value)]
+    } else if (kind === 'email') {
+      if (Buffer.byteLength(value) > EMAIL_BYTES) {
+        throw new SqlFailure('INVALID_USER', [before.name, `an address has ${EMAIL_BYTES} bytes at most`], at)
+      }
+      account = { ...account, email: value }
+    } else if (kind === 'role') account = withRole(account, value, actor, at)
+  }
+  return { account, addedPasswords }
+}
+
+function withRole(account: Account, name: string, actor: Role, at: number): Account {
+  const role = Object.hasOwn(ROLES, name) ? ROLES[name] : undefined
+  if (role === undefined) throw new SqlFailure('UNKNOWN_ROLE', [name], at)
+  if (role === 'system' && actor !== 'system') {
+    throw new SqlFailure('ROLE_TOO_HIGH', [actor.toUpperCase(), 'grant'], at)
+  }
+  // The rights of an admin come and go with his role: whoever was one keeps nothing of them.
+  const isAlike = isAtLeast(account.role, 'dba') === isAtLeast(role, 'dba')
+  return { ...account, role, acl: isAlike ? account.acl : rightsOf(role) }
+}
+
+/** An admin has all rights to keys and channels, others none until ACL SETUSER gives some. */
+function rightsOf(role: Role): string {
+  return isAtLeast(role, 'dba') ? ALL_RIGHTS : ''
+}

@@ -1,0 +1,227 @@
+/** Who may do what with SQL, by the roles of accounts. */
+import assert from 'node:assert/strict'
+import { describe, test } from 'node:test'
+import type { ExecuteOptions } from '../api/execute.ts'
+import { ROLES, type Role } from '../engine/accounts/account.ts'
+import { must } from '../lib/assert.ts'
+import { limits } from '../protocol/limits.ts'
+import { parse } from '../sql/parser/parse.ts'
+import type { Catalogue } from '../sql/schema/definition.ts'
+import { TestAccount } from '../testing/queries/accounts.ts'
+import { SqlNode } from '../testing/queries/sql-node.ts'
+import { checkRights } from './authorization.ts'
+
+const ACCOUNTS = Object.fromEntries(ROLES.map((role) => [role, new TestAccount(`a_${role}`, role)]))
+
+function accountOf(role: Role): TestAccount {
+  return ACCOUNTS[role] as TestAccount
+}
+
+/** '' when it is done, else what is said. */
+async function tryAs(
+  node: SqlNode,
+  { principal }: TestAccount,
+  text: string,
+  options: Partial<ExecuteOptions> = {},
+): Promise<string> {
+  const { error } = await node.answer(text, [], { principal, ...options })
+  if (error === null) return ''
+  return error.kind === 'sql' ? error.failure.message : error.code
+}
+
+async function nodeWithTables(): Promise<SqlNode> {
+  const node = new SqlNode()
+  for (const level of ['public', 'private', 'restricted', 'dba']) {
+    await node.rows(`CREATE TABLE ${level}_t (id INT PRIMARY KEY, n INT) WITH (ACCESS_LEVEL = '${level}')`)
+    await node.rows(`INSERT INTO ${level}_t VALUES (1, 1)`)
+  }
+  await node.rows("CREATE TABLE empty (id INT PRIMARY KEY, n INT) WITH (ACCESS_LEVEL = 'public')")
+  await node.rows('CREATE USER TABLE own (id INT PRIMARY KEY, n INT, gone INT)')
+  return node
+}
+
+const HIDDEN = 'Requested table is not available'
+
+describe('what roles may do', () => {
+  /** Statements with what makes them possible again, and the roles that may give them. */
+  const matrix: readonly (readonly [text: string, roles: string, refusal: RegExp])[] = [
+    ['SELECT * FROM public_t', 'user service dba system', /^$/],
+    ['SELECT * FROM private_t', 'service dba system', /not available/],
+    ['SELECT * FROM restricted_t', 'service dba system', /not available/],
+    [
+      'SELECT * FROM dba_t',
+      'dba system',
+      /not available|read shared table 'default.dba_t' \(Access Level: Dba\)/,
+    ],
+    [
+      'UPDATE public_t SET n = n + 1',
+      'service dba system',
+      /Insufficient privileges to write to shared table/,
+    ],
+    ['DELETE FROM public_t WHERE id = 7', 'service dba system', /write to/],
+    ['INSERT INTO public_t VALUES (1, 1) ON CONFLICT DO NOTHING', 'service dba system', /write to/],
+    ['DELETE FROM private_t WHERE id = 7', 'service dba system', /not available/],
+    ['DELETE FROM dba_t WHERE id = 7', 'dba system', /not available|read/],
+    [
+      'CREATE SHARED TABLE IF NOT EXISTS s (id INT PRIMARY KEY)',
+      'service dba system',
+      /create shared tables/,
+    ],
+    ['ALTER TABLE public_t SET ACCESS LEVEL public', 'service dba system', /alter shared table/],
+    ['CREATE INDEX IF NOT EXISTS i ON empty (n)', 'service dba system', /alter shared table/],
+    ['ALTER TABLE own ADD COLUMN IF NOT EXISTS more INT', 'user service dba system', /^$/],
+    ['ALTER TABLE own ADD COLUMN IF NOT EXISTS least INT DEFAULT -1', 'user service dba system', /^$/],
+    ['ALTER TABLE own DROP COLUMN IF EXISTS gone', 'service dba system', /except by ADD COLUMN name type/],
+    ['CREATE UNIQUE INDEX IF NOT EXISTS u ON own (n)', 'service dba system', /alter table 'default.own'/],
+    ['STORAGE FLUSH TABLE public_t', 'service dba system', /flush tables/],
+    [
+      'DROP TABLE IF EXISTS gone',
+      'dba system',
+      /^Admin privileges \(DBA or System role\) required for DROP TABLE$/,
+    ],
+    ['TRUNCATE public_t', 'dba system', /^Admin privileges/],
+    ['CREATE NAMESPACE IF NOT EXISTS n', 'dba system', /^Admin privileges .* namespace operations$/],
+    ['ALTER NAMESPACE n SET OPTIONS (a = 1)', 'dba system', /^Admin privileges/],
+    ['DROP NAMESPACE IF EXISTS m', 'dba system', /^Admin privileges/],
+    ['DROP STORAGE IF EXISTS s', 'dba system', /^Admin privileges/],
+    ['SELECT * FROM system.users', 'dba system', /access system table 'system.users'/],
+    ['SHOW TABLES', 'dba system', /^Admin privileges/],
+    ['SHOW COLUMNS FROM public_t', 'dba system', /^Admin privileges/],
+    ['DESCRIBE public_t', 'dba system', /^Admin privileges/],
+    ['EXPLAIN SELECT * FROM public_t', 'dba system', /^Admin privileges .* EXPLAIN commands$/],
+    ["SET timezone = 'UTC'", 'dba system', /^Admin privileges/],
+    ["SET wide_statements = 'batches'", 'user service dba system', /^$/],
+    ['USE default', 'user service dba system', /^$/],
+    ['BEGIN; SELECT n FROM public_t WHERE id = 1; COMMIT', 'user service dba system', /^$/],
+    ['BEGIN; DELETE FROM public_t WHERE id = 7; COMMIT', 'service dba system', /write to/],
+  ]
+
+  test('is the same for every statement, alone and behind others', async () => {
+    const node = await nodeWithTables()
+    for (const role of ROLES) {
+      for (const [text, roles, refusal] of matrix) {
+        const isFree = roles.split(' ').includes(role)
+        for (const whole of [text, `SELECT 1; ${text}`]) {
+          const said = await tryAs(node, accountOf(role), whole)
+          assert.equal(said === '', isFree, `${role}: ${whole}: ${said}`)
+          if (!isFree) assert.match(said, refusal, `${role}: ${whole}`)
+        }
+      }
+    }
+  })
+
+  test('a new column of a user neither tells of the rows of others nor keeps them from writing', async () => {
+    const node = await nodeWithTables()
+    await node.rows('INSERT INTO own (id, n) VALUES (1, 42)')
+    for (const column of [
+      'INT CHECK (n <> 42)',
+      'INT CHECK (n <> 41)',
+      'INT UNIQUE',
+      'INT NOT NULL',
+      "INT DEFAULT CASE WHEN CURRENT_USER() = 'a_user' THEN 1 ELSE 1 / 0 END",
+    ]) {
+      const said = await tryAs(node, accountOf('user'), `ALTER TABLE own ADD COLUMN c ${column}`)
+      assert.match(said, /alter table 'default.own' except by/, column)
+    }
+  })
+
+  test('users leave half of the schema to others', () => {
+    const [parsed] = parse('CREATE USER TABLE mine (id INT PRIMARY KEY)')
+    const { statement } = must(parsed, 'statement')
+    const tryWith = (role: Role, tableCount: number, bytes: number): void => {
+      const catalogue = { tableCount, bytes, table: () => null } as unknown as Catalogue
+      const actor = { user: 'ann', owner: 'ann', role, revision: 1 }
+      checkRights(actor, statement, { catalogue, namespace: 'default' })
+    }
+    const { sqlTables, sqlSchemaBytes } = limits
+    tryWith('user', sqlTables / 2 - 1, 0)
+    assert.throws(() => tryWith('user', sqlTables / 2, 0), /half of it/)
+    assert.throws(() => tryWith('user', 0, sqlSchemaBytes / 2), /half of it/)
+    tryWith('service', sqlTables - 1, sqlSchemaBytes - 1)
+  })
+
+  test('is judged before anything of a request is done, in every part of a query', async () => {
+    const node = await nodeWithTables()
+    const service = accountOf('service')
+    assert.match(
+      await tryAs(node, service, 'INSERT INTO public_t VALUES (2, 2); CREATE NAMESPACE x'),
+      /Admin/,
+    )
+    assert.match(
+      await tryAs(node, service, 'DELETE FROM public_t; USE system; SELECT * FROM users'),
+      /access system/,
+    )
+    assert.deepEqual(await node.rows('SELECT id FROM public_t'), [[1]])
+    for (const text of [
+      'SELECT * FROM (SELECT * FROM system.users) AS u',
+      'SELECT 1 WHERE 1 IN (SELECT 1 FROM system.users)',
+      'SELECT n FROM public_t JOIN system.users ON TRUE',
+      'WITH u AS (SELECT * FROM system.users) SELECT * FROM u',
+      'INSERT INTO public_t SELECT 1, 2 FROM system.users',
+      'TABLE system.users',
+    ]) {
+      assert.match(await tryAs(node, service, text), /access system table/, text)
+    }
+  })
+
+  test('tells a user the same of tables that are hidden and of those that are not there', async () => {
+    const node = await nodeWithTables()
+    const user = accountOf('user')
+    for (const text of [
+      'SELECT * FROM private_t',
+      'SELECT * FROM privat_t',
+      'SELECT * FROM nowhere.private_t',
+      'UPDATE privat_t SET n = 1',
+      'BEGIN; DELETE FROM privat_t; COMMIT',
+    ]) {
+      assert.equal(await tryAs(node, user, text), HIDDEN, text)
+    }
+    assert.match(await tryAs(node, accountOf('service'), 'SELECT * FROM privat_t'), /'privat_t' not found/)
+    const listed = async (role: Role): Promise<string> => {
+      const text =
+        "SELECT table_name FROM information_schema.tables WHERE table_schema <> 'information_schema'"
+      return (await node.rowsAs(accountOf(role).principal, text)).flat().join(' ')
+    }
+    assert.equal(await listed('user'), 'empty own public_t')
+    assert.equal(await listed('service'), 'empty own private_t public_t restricted_t')
+    assert.match(await listed('dba'), /^dba_t empty own private_t public_t restricted_t .*users/)
+  })
+})
+
+test('a change of the account counts for the statement that is under way', async () => {
+  const node = await nodeWithTables()
+  const account = new TestAccount('a', 'service')
+  const { execute } = node.executor
+  // The answer of a read is there, and with it the news.
+  const changing = async (text: string, change: () => void): Promise<string> => {
+    let isChanged = false
+    node.executor.execute = (command, options, done) =>
+      execute.call(node.executor, command, options, (result) => {
+        if (!isChanged) change()
+        isChanged = true
+        done(result)
+      })
+    const said = await tryAs(node, account, text)
+    node.executor.execute = execute
+    return said
+  }
+  assert.equal(
+    await changing('SELECT * FROM private_t WHERE id = 1', () => account.change({ email: 'a@b' })),
+    '',
+  )
+  assert.equal(
+    await changing('SELECT * FROM private_t WHERE id = 1', () => account.change({ role: 'user' })),
+    HIDDEN,
+  )
+  account.change({ role: 'service' })
+  assert.equal(
+    await changing('SELECT COUNT(*) FROM private_t', () => account.change({ role: 'user' })),
+    HIDDEN,
+  )
+  account.change({ role: 'service' })
+  const search = 'UPDATE private_t SET n = 9 WHERE n < 9'
+  assert.equal(await changing(search, () => account.change({ role: 'user' })), HIDDEN)
+  assert.deepEqual(await node.rows('SELECT n FROM private_t WHERE n = 9'), [])
+  assert.equal(await changing('SELECT * FROM public_t', () => account.change(null)), 'UNAUTHENTICATED')
+  assert.equal(await tryAs(node, account, 'SELECT 1'), 'UNAUTHENTICATED')
+})

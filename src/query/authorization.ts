@@ -1,0 +1,223 @@
+/**
+ * What an account may do with SQL: one table for all statements, by roles, of which each may do what those before it
+ * may. Rows of USER and STREAM tables need no rights: everybody has his own there and reaches no others.
+ */
+
+import { isAtLeast, type Role } from '../engine/accounts/account.ts'
+import { limits } from '../protocol/limits.ts'
+import { SqlFailure } from '../sql/errors/failure.ts'
+import type { QualifiedName } from '../sql/parser/query-syntax.ts'
+import type { CreateTableSyntax, StatementSyntax, TableChange } from '../sql/parser/syntax.ts'
+import type { AccessLevel, Catalogue, TableDefinition, TableKind } from '../sql/schema/definition.ts'
+import { wantedKind } from '../sql/schema/options.ts'
+import type { Actor } from './actor.ts'
+import { WIDE_STATEMENTS } from './schema/session-settings.ts'
+
+type Kind = StatementSyntax['kind']
+
+/** The lowest role that may give a statement, and what the others read of it. */
+const STATEMENTS: { readonly [K in Kind]: readonly [role: Role, what: string] } = {
+  select: ['user', ''],
+  insert: ['user', ''],
+  update: ['user', ''],
+  delete: ['user', ''],
+  begin: ['user', ''],
+  commit: ['user', ''],
+  rollback: ['user', ''],
+  'use namespace': ['user', ''],
+  // Judged as the SELECT that it means.
+  subscribe: ['user', ''],
+  // What it holds is judged as the other one's.
+  'execute as': ['user', ''],
+  // Nobody can give them.
+  unsupported: ['user', ''],
+  // As the table says.
+  'create table': ['user', ''],
+  'alter table': ['user', ''],
+  'create index': ['user', ''],
+  'drop index': ['user', ''],
+  flush: ['service', 'flush tables'],
+  'drop table': ['dba', 'DROP TABLE'],
+  truncate: ['dba', 'TRUNCATE'],
+  'create namespace': ['dba', 'namespace operations'],
+  'alter namespace': ['dba', 'namespace operations'],
+  'drop namespace': ['dba', 'namespace operations'],
+  'create storage': ['dba', 'storage operations'],
+  'alter storage': ['dba', 'storage operations'],
+  'drop storage': ['dba', 'storage operations'],
+  'check storage': ['dba', 'storage operations'],
+  'kill job': ['dba', 'KILL commands'],
+  'kill live': ['dba', 'KILL commands'],
+  'create user': ['dba', 'user operations'],
+  'drop user': ['dba', 'user operations'],
+  // His own password and address.
+  'alter user': ['user', ''],
+  describe: ['dba', 'DESCRIBE commands'],
+  explain: ['dba', 'EXPLAIN commands'],
+  show: ['dba', 'SHOW commands'],
+  set: ['dba', 'SET commands'],
+}
+
+/** The lowest role that may read a shared table. */
+const READERS: Readonly<Record<AccessLevel, Role>> = {
+  public: 'user',
+  private: 'service',
+  restricted: 'service',
+  dba: 'dba',
+}
+/** The lowest that may make, change and write one. */
+const WRITER = 'service'
+
+interface TableUse {
+  readonly name: QualifiedName
+  /** 'extend': what takes nothing from others who have rows there (isExtension). */
+  readonly use: 'read' | 'write to' | 'extend' | 'alter'
+}
+
+export interface Surroundings {
+  readonly catalogue: Catalogue
+  /** Where names without one are looked for. */
+  readonly namespace: string
+}
+
+/** What a new table is when the statement does not say it: in the namespace of a user's own name, his. */
+export function kindOfNew(
+  statement: CreateTableSyntax,
+  { user, role }: Pick<Actor, 'user' | 'role'>,
+  namespace: string,
+): TableKind {
+  const isHome = !isAtLeast(role, 'dba') && namespace.toLowerCase() === user.toLowerCase()
+  return wantedKind(statement) || (isHome ? 'user' : 'shared')
+}
+
+/**
+ * Throws SqlFailure when the actor may not do it. Tables that are not there are not judged: the statement fails with
+ * them, or one before it makes them.
+ */
+export function checkRights(actor: Actor, statement: StatementSyntax, surroundings: Surroundings): void {
+  const { role } = actor
+  if (isAtLeast(role, 'dba')) return
+  // It is about how his own rows are changed.
+  if (statement.kind === 'set' && statement.name === WIDE_STATEMENTS) return
+  const [wanted, what] = STATEMENTS[statement.kind]
+  if (!isAtLeast(role, wanted)) {
+    throw new SqlFailure(wanted === 'dba' ? 'ADMIN_ONLY' : 'NOT_PERMITTED', [what], statement.at)
+  }
+  const isGrowth = statement.kind === 'create table' || statement.kind === 'alter table'
+  if (isGrowth && !isAtLeast(role, WRITER)) checkRoom(surroundings.catalogue, statement.at)
+  if (statement.kind === 'create table' && !isAtLeast(role, WRITER)) {
+    const namespace = statement.table.namespace || surroundings.namespace
+    if (kindOfNew(statement, actor, namespace) === 'shared')
+      throw new SqlFailure('NOT_PERMITTED', ['create shared tables'], statement.at)
+  }
+  if (statement.kind === 'drop index') {
+    const { namespace, name, at } = statement.index
+    const { catalogue } = surroundings
+    const found = catalogue.indexNamed(namespace === '' ? surroundings.namespace : namespace, name)
+    if (found !== null) checkUse(role, found.table, 'alter', at)
+  }
+  for (const { name, use } of usesOf(statement)) {
+    const namespace = name.namespace === '' ? surroundings.namespace : name.namespace
+    const table = surroundings.catalogue.table(namespace, name.name)
+    if (table !== null) checkUse(role, table, use, name.at)
+  }
+}
+
+/** R20: users fill half of a schema, so that there is room left for who looks after the cluster. */
+function checkRoom({ tableCount, bytes }: Catalogue, at: number): void {
+  if (tableCount < limits.sqlTables / 2 && bytes < limits.sqlSchemaBytes / 2) return
+  const half = ['what users add to the schema', 'half of it', 'sqlTables, sqlSchemaBytes']
+  throw new SqlFailure('SCHEMA_LIMIT', half, at)
+}
+
+/** Whoever acts as another is after his rows. Throws SqlFailure when a table has none of his own. */
+export function checkOwned(statement: StatementSyntax, { catalogue, namespace }: Surroundings): void {
+  for (const { name } of usesOf(statement)) {
+    const table = catalogue.table(name.namespace || namespace, name.name)
+    if (table?.kind !== 'shared') continue
+    throw new SqlFailure('SHARED_AS_USER', [`${table.namespace}:${table.name}`], name.at)
+  }
+}
+
+/** What `role` is told when a statement failed: of tables that he might not see, nothing. */
+export function toldTo(role: Role, failure: SqlFailure): SqlFailure {
+  const isHidden = role === 'user' && failure.code === 'TABLE_NOT_FOUND'
+  return isHidden ? new SqlFailure('TABLE_HIDDEN', [], failure.at) : failure
+}
+
+export function mayRead(role: Role, { kind, namespace, options }: TableDefinition): boolean {
+  if (kind === 'system') return namespace === 'information_schema' || isAtLeast(role, 'dba')
+  return kind !== 'shared' || isAtLeast(role, READERS[options.accessLevel])
+}
+
+function checkUse(role: Role, table: TableDefinition, use: TableUse['use'], at: number): void {
+  const { kind, namespace, name, options } = table
+  if (!mayRead(role, table)) {
+    if (kind === 'system')
+      throw new SqlFailure('NOT_PERMITTED', [`access system table '${namespace}.${name}'`], at)
+    if (role === 'user') throw new SqlFailure('TABLE_HIDDEN', [], at)
+    const level = options.accessLevel
+    const shown = `'${namespace}.${name}' (Access Level: ${level[0]?.toUpperCase()}${level.slice(1)})`
+    throw new SqlFailure('NOT_PERMITTED', [`read shared table ${shown}`], at)
+  }
+  if (use === 'read' || isAtLeast(role, WRITER)) return
+  if (kind === 'shared') {
+    const what = use === 'extend' ? 'alter' : use
+    throw new SqlFailure('NOT_PERMITTED', [`${what} shared table '${namespace}.${name}'`], at)
+  }
+  // Columns and indexes are those of all who have rows there.
+  if (use !== 'alter') return
+  const extension = 'ADD COLUMN name type [DEFAULT constant]'
+  throw new SqlFailure('NOT_PERMITTED', [`alter table '${namespace}.${name}' except by ${extension}`], at)
+}
+
+/** By the trees of statements, which many of them share. */
+const known = new WeakMap<StatementSyntax, readonly TableUse[]>()
+
+function usesOf(statement: StatementSyntax): readonly TableUse[] {
+  const uses = known.get(statement)
+  if (uses !== undefined) return uses
+  const found = ownUses(statement)
+  addSources(statement, found)
+  known.set(statement, found)
+  return found
+}
+
+function ownUses(statement: StatementSyntax): TableUse[] {
+  switch (statement.kind) {
+    case 'insert':
+    case 'update':
+    case 'delete':
+      return [{ name: statement.table, use: 'write to' }]
+    case 'alter table': {
+      return [{ name: statement.table, use: statement.changes.every(isExtension) ? 'extend' : 'alter' }]
+    }
+    case 'create index':
+      return [{ name: statement.table, use: 'alter' }]
+    default:
+      return []
+  }
+}
+
+/**
+ * A column that every row can have. What must be there, is unique, checked or computed would stop others from writing,
+ * and whether it can be added would tell what is in their rows.
+ */
+function isExtension(change: TableChange): boolean {
+  if (change.kind !== 'add column') return false
+  const { isNullable, isPrimaryKey, isUnique, isGenerated, checks, default: value } = change.column
+  const isFree = isNullable !== false && !isPrimaryKey && !isUnique && !isGenerated && checks.length === 0
+  const constant = value?.kind === 'unary' ? value.operand : value
+  return isFree && (constant === null || constant.kind === 'literal')
+}
+
+/** Adds every table that a part of a statement reads, however deep it stands. */
+function addSources(part: object, uses: TableUse[]): void {
+  const { kind, table } = part as { readonly kind?: string; readonly table?: QualifiedName }
+  // Most parts of a long statement are these.
+  if (kind === 'literal') return
+  if (kind === 'table' && table !== undefined) uses.push({ name: table, use: 'read' })
+  for (const value of Object.values(part)) {
+    if (typeof value === 'object' && value !== null) addSources(value, uses)
+  }
+}

@@ -1,0 +1,144 @@
+/**
+ * The rows with which a subscription to a large table begins, from a pinned state: those that a key or an index leads
+ * to, or the newest ones, found from the last change back.
+ */
+
+import type { LiveRow } from '../../api/live.ts'
+import { kept, sizeOfValues } from '../../sql/executor/kept-values.ts'
+import type { Memory, Operator, Places } from '../../sql/executor/operator.ts'
+import { Pipeline } from '../../sql/executor/pipeline.ts'
+import type { Expression } from '../../sql/expression/expression.ts'
+import type { TableSource } from '../../sql/planner/plan.ts'
+import { StoredRow } from '../../sql/rows/row-codec.ts'
+import { isOwned, SEQ_COLUMN } from '../../sql/schema/definition.ts'
+import type { SqlType } from '../../sql/types/sql-type.ts'
+import type { PinnedState } from '../../storage/store/types.ts'
+import { accessRows } from '../reads/table-rows.ts'
+import type { Work } from '../reads/work.ts'
+import type { LivePlan } from './live-plan.ts'
+import type { LiveQuery } from './live-query.ts'
+import { NewestRows } from './newest-rows.ts'
+
+/** Smaller tables are read as a whole. */
+const SMALL_TABLE = 200
+/** A way to rows is taken when it leads to less than this share of them. */
+const WAY_SHARE = 0.1
+const OPERATOR = 'A live query'
+const BIGINT: SqlType = { kind: 'bigint' }
+const SEQ: Expression = { kind: 'column', type: BIGINT, column: SEQ_COLUMN }
+
+export interface Beginning {
+  /** May be called again, when the state before was lost. */
+  begin(state: PinnedState, ready: () => void): Work
+  /** In the order of `_seq`, once the work is done. */
+  readonly rows: readonly LiveRow[]
+}
+
+/** Null: all changes are to be gone through. */
+export function beginningOf(
+  query: LiveQuery,
+  tableRows: number,
+  lastRows: number | null,
+  memory: Memory,
+): Beginning | null {
+  const { source, table } = query.plan.form
+  // How many an owner has nobody knows: most have few.
+  if (tableRows <= SMALL_TABLE || (isOwned(table) && lastRows === null)) return null
+  const scan = (): Beginning => byAccess(query.plan, source, tableRows, lastRows, memory)
+  if (source.access.rows < WAY_SHARE * tableRows) return scan()
+  return lastRows === null
+    ? null
+    : byChanges(query, lastRows, memory, isOwned(table) ? SMALL_TABLE : tableRows, scan)
+}
+
+function byAccess(
+  { form, frame, places }: LivePlan,
+  { table, access }: TableSource,
+  tableRows: number,
+  lastRows: number | null,
+  memory: Memory,
+): Beginning {
+  let rows: LiveRow[] = []
+  const isDescending = lastRows !== null
+  const pipeline = new Pipeline({
+    ...form.select,
+    order: [{ expression: SEQ, isDescending, nullsFirst: false }],
+    limit: lastRows === null ? null : { kind: 'constant', type: BIGINT, value: lastRows },
+    isInOrder: false,
+  })
+  const output: Operator<Places> = {
+    add: (row) => {
+      const values = form.shape.columns.map((_column, at) => kept(row.at(at)))
+      memory.take(sizeOfValues(values), OPERATOR)
+      rows.push(values)
+      return true
+    },
+    finish: () => true,
+  }
+  return {
+    begin: (state, ready) => {
+      rows = []
+      const operators = pipeline.open({ frame, memory }, output, true)
+      const stored = new StoredRow(frame.moment.meter)
+      const visit = (placed: Parameters<StoredRow['read']>[1]): boolean => {
+        frame.moment.beginRow?.()
+        return operators.add(stored.read(table, placed))
+      }
+      const source = accessRows({ table, places, access, tableRows, frame, memory, visit }, state, ready)
+      let isRead = false
+      return {
+        step: (slice) => {
+          frame.moment.beginSlice?.(slice)
+          const outcome = isRead ? 'done' : source.step(slice)
+          isRead = outcome === 'done'
+          if (!isRead) return outcome
+          return operators.finish(slice) ? 'done' : 'again'
+        },
+      }
+    },
+    get rows() {
+      return isDescending ? rows.toReversed() : rows
+    },
+  }
+}
+
+/** After more than `tombstonesMax` tombstones, a `scan` of the rows is cheaper and takes over. */
+function byChanges(
+  query: LiveQuery,
+  count: number,
+  memory: Memory,
+  tombstonesMax: number,
+  scan: () => Beginning,
+): Beginning {
+  let rows: LiveRow[] = []
+  let scanned: Beginning | null = null
+  return {
+    begin: (state, ready) => {
+      rows = []
+      scanned = null
+      const visit = (place: string, value: Buffer): boolean => {
+        const row = rows.length < count ? query.shown(place, value) : null
+        if (row !== null) {
+          memory.take(sizeOfValues(row), OPERATOR)
+          rows.push(row)
+        }
+        return rows.length < count
+      }
+      const newest = new NewestRows(state, query.plan.places, ({ key, value }) => visit(key, value), ready)
+      let work: Work = newest
+      return {
+        step: (slice) => {
+          const outcome = work.step(slice)
+          if (outcome === 'again' && scanned === null && newest.tombstones > tombstonesMax) {
+            scanned = scan()
+            work = scanned.begin(state, ready)
+          }
+          return outcome
+        },
+      }
+    },
+    get rows() {
+      return scanned?.rows ?? rows.toReversed()
+    },
+  }
+}

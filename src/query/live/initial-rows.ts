@@ -1,0 +1,79 @@
+/** The rows with which a subscription begins, on their way to its door: in batches, of which the last one says so. */
+
+import type { LiveRow, LiveShape, LiveSink } from '../../api/live.ts'
+import { TombstoneSkipper } from './tombstone-skipper.ts'
+
+/** Larger rows come in smaller batches. */
+const BATCH_BYTES = 1024 * 1024
+
+interface Found {
+  readonly row: LiveRow
+  readonly seq: number
+}
+
+export interface InitialRowsOptions {
+  readonly sink: LiveSink
+  readonly shape: LiveShape
+  readonly batchRows: number
+  /** Only so many are wanted, the newest ones; null: all. */
+  readonly lastRows: number | null
+  /** How many there are, as far as is known before the end. */
+  readonly expected: number
+  /** Rows of the table, matching or not; 0 if unknown. */
+  readonly tableRows: number
+}
+
+export class InitialRows {
+  readonly skipper: TombstoneSkipper
+  readonly #options: InitialRowsOptions
+  #found: Found[] = []
+  #bytes = 0
+  #batches = 0
+
+  constructor(options: InitialRowsOptions) {
+    this.#options = options
+    this.skipper = new TombstoneSkipper(options.tableRows)
+  }
+
+  /** In the order of `_seq`; `bytes`: about its size. */
+  add(row: LiveRow, seq: number, bytes: number): void {
+    const { lastRows, batchRows, expected } = this.#options
+    if (lastRows === null) {
+      this.#bytes += bytes
+      const isFull = this.#found.length === batchRows || this.#bytes > BATCH_BYTES
+      // The last row stays here, so that the last batch is never empty.
+      if (isFull && this.#found.length > 0) {
+        if (this.#batches === 0) this.#open(Math.max(expected, this.#found.length + 1), null)
+        this.#give(this.#found, null)
+        this.#found = []
+        this.#bytes = bytes
+      }
+    }
+    this.#found.push({ row, seq })
+    if (lastRows !== null && this.#found.length > lastRows) this.#found.shift()
+  }
+
+  /** There are no more among all changes up to `seq`. */
+  finish(seq: number): void {
+    const found = this.#found
+    const { batchRows } = this.#options
+    if (this.#batches === 0) this.#open(found.length, found.length === 0 ? seq : null)
+    for (let at = 0; at < found.length; at += batchRows) {
+      this.#give(found.slice(at, at + batchRows), at + batchRows >= found.length ? seq : null)
+    }
+  }
+
+  #open(total: number, checkpoint: number | null): void {
+    this.#options.sink.opened(this.#options.shape, total, checkpoint)
+  }
+
+  /** `lastSeq`: it is the last one, and the client knows all up to there. */
+  #give(batch: readonly Found[], lastSeq: number | null): void {
+    const seq = lastSeq ?? (batch.at(-1) as Found).seq
+    const place = { number: this.#batches++, isLast: lastSeq !== null, seq }
+    this.#options.sink.batch(
+      batch.map(({ row }) => row),
+      place,
+    )
+  }
+}

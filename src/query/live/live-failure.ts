@@ -1,0 +1,32 @@
+/** Why a subscription cannot begin, or go on. */
+
+import type { LiveError } from '../../api/live.ts'
+import type { StatementError } from '../../api/sql.ts'
+
+export class LiveFailure extends Error {
+  readonly code: LiveError
+
+  constructor(code: LiveError, text: string) {
+    super(text)
+    this.code = code
+  }
+}
+
+export function tooOld(): LiveFailure {
+  return new LiveFailure(
+    'RESUME_TOO_OLD',
+    'what has changed since then is not known any more: subscribe without from',
+  )
+}
+
+export function failureOf(error: StatementError): Error {
+  if (error.kind === 'sql') return error.failure
+  return new LiveFailure(
+    'SUBSCRIPTION_FAILED',
+    `${error.code}${error.detail === '' ? '' : `: ${error.detail}`}`,
+  )
+}
+
+export function isTooLarge(error: StatementError): boolean {
+  return error.kind === 'sql' && error.failure.code === 'QUERY_TOO_LARGE'
+}

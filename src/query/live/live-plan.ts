@@ -1,0 +1,223 @@
+/** What a live query asks for: SELECT … FROM namespace.table [WHERE …], bound by the planner of all queries (Q19). */
+
+import type { LiveError, LiveRequest, LiveShape } from '../../api/live.ts'
+import { ByteWriter } from '../../lib/byte-writer.ts'
+import { limits } from '../../protocol/limits.ts'
+import { type SqlErrorName, SqlFailure } from '../../sql/errors/failure.ts'
+import { compile } from '../../sql/expression/compile.ts'
+import { comparisonOf, conjunctsOf } from '../../sql/expression/conditions.ts'
+import type { Evaluate, Expression, Frame, Moment } from '../../sql/expression/expression.ts'
+import { isMoment, replace, valuesOf } from '../../sql/expression/hoist.ts'
+import type { Inputs } from '../../sql/expression/inputs.ts'
+import { parse } from '../../sql/parser/parse.ts'
+import type { QuerySyntax, SelectSyntax } from '../../sql/parser/query-syntax.ts'
+import { isForSize } from '../../sql/planner/access.ts'
+import type { OutputColumn, SelectPlan, TableSource } from '../../sql/planner/plan.ts'
+import { type RelationColumn, tableColumns } from '../../sql/planner/relation.ts'
+import { planSelect } from '../../sql/planner/select.ts'
+import { TablePlaces } from '../../sql/rows/places.ts'
+import { SEQ_COLUMN, type TableDefinition } from '../../sql/schema/definition.ts'
+import { writeValue } from '../../sql/types/codec.ts'
+import { extentOf } from '../../sql/types/value.ts'
+import { isSameForm } from '../../sql/types/widening.ts'
+import type { Actor } from '../actor.ts'
+import { checkRights, toldTo } from '../authorization.ts'
+import type { QueryHost } from '../host.ts'
+import { PlanCache, type PlannedCall } from '../plan-cache.ts'
+import { LiveFailure } from './live-failure.ts'
+
+/** What queries share that differ in literals only. */
+export interface LiveForm {
+  /** Tells it from all others of this process. */
+  readonly number: number
+  readonly table: TableDefinition
+  readonly shape: LiveShape
+  /** Gives the columns of the shape. */
+  readonly select: SelectPlan
+  readonly source: TableSource
+  /** Give the values of the shape's columns. */
+  readonly items: readonly Evaluate[]
+  /** Ids of the columns that it shows or filters by; null for SELECT *. */
+  readonly usedColumns: ReadonlySet<number> | null
+  /** Null: every row. */
+  readonly matches: Evaluate | null
+  /** Columns that must be what the frame has at `index`, for a row to match. */
+  readonly equalities: readonly { readonly column: number; readonly index: number }[]
+  readonly taken: readonly Expression[]
+  /** Rows are judged or shown by who asks, or by when he began. */
+  readonly isOfMoment: boolean
+}
+
+export interface LivePlan {
+  readonly form: LiveForm
+  /** Whose rows it is about, where each has his own. */
+  readonly owner: string
+  readonly places: TablePlaces
+  readonly frame: Frame
+  /** Equal for queries that answer the same. */
+  readonly identity: string
+}
+
+/** Of tables without one: there are none. */
+const NAMESPACE = 'default'
+const CODES: Readonly<Partial<Record<SqlErrorName, LiveError>>> = {
+  TABLE_NOT_FOUND: 'NOT_FOUND',
+  TABLE_HIDDEN: 'UNAUTHORIZED',
+  NAMESPACE_NOT_FOUND: 'NOT_FOUND',
+  ADMIN_ONLY: 'UNAUTHORIZED',
+  NOT_PERMITTED: 'UNAUTHORIZED',
+}
+/** Each open query keeps the values of its constant expressions, which can be far longer than its text. */
+const CONSTANT_BYTES = 8 * limits.liveTextBytes
+const FORM = 'a live query is SELECT … FROM namespace.table [WHERE …]'
+
+type LiveText = Pick<LiveRequest, 'sql' | 'parameters'>
+
+export function textBytesOf({ sql, parameters }: LiveText): number {
+  return Buffer.byteLength(sql) + (parameters?.bytes ?? 0)
+}
+
+export class LivePlans {
+  readonly #host: QueryHost
+  readonly #forms: PlanCache<LiveForm>
+  #lastNumber = 0
+  #lastMoment = 0
+
+  constructor(host: QueryHost) {
+    this.#host = host
+    const { tables } = host.engine
+    this.#forms = new PlanCache(
+      (call, inputs) => this.#bind(call, inputs),
+      ({ source, table }) => isForSize(source.access, tables.rowsOf(table.id)),
+    )
+  }
+
+  /** As schema and rights are now; `moment` is that of the subscription. Throws LiveFailure. */
+  get(asked: LiveText, moment: Moment, actor: Actor): LivePlan {
+    try {
+      return this.#get(asked, moment, actor)
+    } catch (error) {
+      if (!(error instanceof SqlFailure)) throw error
+      const told = toldTo(actor.role, error)
+      throw new LiveFailure(CODES[told.code] ?? 'INVALID_SQL', told.message)
+    }
+  }
+
+  #get(asked: LiveText, moment: Moment, actor: Actor): LivePlan {
+    const { sql, parameters: { values: parameters = [] } = {} } = asked
+    if (textBytesOf(asked) > limits.liveTextBytes)
+      throw new LiveFailure('INVALID_SQL', `a live query has at most ${limits.liveTextBytes} bytes`)
+    const [parsed, ...others] = parse(sql)
+    if (parsed === undefined || others.length > 0) throw new LiveFailure('INVALID_SQL', FORM)
+    if (parsed.parameters > parameters.length)
+      throw new SqlFailure('MISSING_PARAMETER', [`${parsed.parameters}`, `${parameters.length}`])
+    const { catalogue } = this.#host.engine.tables
+    const surroundings = { catalogue, namespace: NAMESPACE }
+    checkRights(actor, parsed.statement, surroundings)
+    const { plan: form, inputs } = this.#forms.get({ parsed, parameters, ...surroundings })
+    moment.beginRow?.()
+    const values = valuesOf(form.taken, { values: inputs.values, moment })
+    if (values.reduce<number>((sum, value) => sum + extentOf(value), 0) > CONSTANT_BYTES) {
+      throw new LiveFailure('INVALID_SQL', `the constants of a live query may total ${CONSTANT_BYTES} bytes`)
+    }
+    const writer = new ByteWriter()
+    for (const value of values) writeValue(writer, value)
+    // NOW() and CURRENT_USER() that could not be taken out answer each subscription in its own way.
+    const own = form.isOfMoment ? `${++this.#lastMoment} ` : ''
+    const identity = `${form.number} ${own}${writer.finish().toString('latin1')}`
+    const { owner } = actor
+    const places = TablePlaces.reachedBy(owner, form.table)
+    return { form, owner, places, frame: { values, moment }, identity }
+  }
+
+  #bind({ parsed: { statement }, catalogue, namespace }: PlannedCall, inputs: Inputs): LiveForm {
+    if (statement.kind !== 'select') throw new LiveFailure('INVALID_SQL', FORM)
+    const { tables } = this.#host.engine
+    const rowsOf = (table: number): number => tables.rowsOf(table)
+    const plan = planSelect(simpleQuery(statement.query), { catalogue, namespace, inputs, rowsOf })
+    const { source, where, taken } = plan
+    if (plan.grouping !== null || plan.isVolatile) throw new LiveFailure('INVALID_SQL', FORM)
+    if (source.kind !== 'table')
+      throw new LiveFailure('UNSUPPORTED', 'Tables of the system have no live queries')
+    if (source.isDeleted) throw new LiveFailure('UNSUPPORTED', 'Deleted rows have no live queries')
+    const { table } = source
+    if (table.primaryKey.length === 0 && table.kind !== 'stream') {
+      throw new LiveFailure('UNSUPPORTED', `Table '${table.namespace}.${table.name}' has no primary key`)
+    }
+    const { shape, items } = withKey(table, plan.columns, plan.items)
+    const expressions = where === null ? items : [...items, where]
+    const { body } = statement.query
+    const hasStar = body.kind === 'select' && body.items.some(({ expression }) => expression.kind === 'star')
+    return {
+      number: ++this.#lastNumber,
+      table,
+      shape,
+      select: { ...plan, columns: shape.columns, items },
+      source,
+      items: items.map(compile),
+      usedColumns: hasStar ? null : columnsIn(expressions),
+      matches: where === null ? null : compile(where),
+      equalities: where === null ? [] : conjunctsOf(where).flatMap((one) => equalityOf(one) ?? []),
+      taken,
+      isOfMoment: expressions.some(isMoment),
+    }
+  }
+}
+
+/** ORDER BY is taken and says nothing: rows come in the order of their changes. */
+function simpleQuery(query: QuerySyntax): QuerySyntax {
+  const { body } = query
+  const isWhole = query.with.length === 0 && query.limit === null && query.offset === null
+  if (!isWhole || body.kind !== 'select' || !isSimple(body)) throw new LiveFailure('INVALID_SQL', FORM)
+  if (body.from?.kind === 'table' && body.from.table.namespace === '') {
+    throw new LiveFailure('INVALID_SQL', 'Query must use namespace.table format')
+  }
+  return { ...query, order: [] }
+}
+
+function isSimple({ from, distinct, group, having, windows }: SelectSyntax): boolean {
+  const isOneTable = from?.kind === 'table'
+  return isOneTable && distinct === 'all' && group.length === 0 && having === null && windows.length === 0
+}
+
+/** Clients tell rows apart by their keys, and go on by `_seq`: both are there although nobody asked for them. */
+function withKey(
+  table: TableDefinition,
+  asked: readonly OutputColumn[],
+  expressions: readonly Expression[],
+): { readonly shape: LiveShape; readonly items: readonly Expression[] } {
+  const columns = [...asked]
+  const items = [...expressions]
+  const all = tableColumns(table, false)
+  const placeOf = (column: number): number => {
+    const at = items.findIndex((item) => item.kind === 'column' && item.column === column)
+    if (at >= 0) return at
+    const missing = all.find((one) => one.column === column) as RelationColumn
+    columns.push(missing)
+    return items.push({ kind: 'column', type: missing.type, column }) - 1
+  }
+  const keyAt = table.primaryKey.map(placeOf)
+  const seqAt = placeOf(SEQ_COLUMN)
+  return { shape: { columns, keyAt: keyAt.length === 0 ? [seqAt] : keyAt, seqAt }, items }
+}
+
+function columnsIn(expressions: readonly Expression[]): ReadonlySet<number> {
+  const ids = new Set<number>()
+  const note = (part: Expression): null => {
+    if (part.kind === 'column') ids.add(part.column)
+    return null
+  }
+  for (const expression of expressions) replace(expression, note)
+  return ids
+}
+
+/** `column = value`, where equal values are the same to a Map. */
+function equalityOf(condition: Expression): LiveForm['equalities'][number] | null {
+  const comparison = comparisonOf(condition)
+  if (comparison?.operator !== '=') return null
+  const sides = [comparison.left, ...comparison.right]
+  const column = sides.find((side) => side.kind === 'column')
+  const value = sides.find((side) => side.kind === 'value')
+  if (column?.kind !== 'column' || value?.kind !== 'value') return null
+  return isSameForm(value.type.kind, column.type.kind) ? { column: column.column, index: value.index } : null
+}

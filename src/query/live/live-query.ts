@@ -1,0 +1,67 @@
+/**
+ * What one live query makes of rows, for all subscriptions that ask the same. Q13: both images of a change are judged,
+ * so that a row which leaves the condition is told as gone.
+ */
+
+import type { LiveChange, LiveRow } from '../../api/live.ts'
+import type { RowEvent } from '../../engine/effects/effects.ts'
+import type { ByteString } from '../../lib/bytes.ts'
+import { limits } from '../../protocol/limits.ts'
+import { SqlFailure } from '../../sql/errors/failure.ts'
+import { sizeOfValues } from '../../sql/executor/kept-values.ts'
+import { decodeKey } from '../../sql/rows/keys.ts'
+import { keyTypesOf } from '../../sql/rows/layout.ts'
+import { ownPart } from '../../sql/rows/places.ts'
+import { StoredRow } from '../../sql/rows/row-codec.ts'
+import type { LivePlan } from './live-plan.ts'
+
+/** A subscription that hears of each change as it happens. */
+export interface LiveMember {
+  tell(change: LiveChange): void
+  /** It can be told no more, and reads by itself what it has missed. It was told all up to `seq`, or more. */
+  fallBehind(seq: number): void
+  fail(error: Error): void
+}
+
+export class LiveQuery {
+  readonly plan: LivePlan
+  readonly members = new Set<LiveMember>()
+
+  constructor(plan: LivePlan) {
+    this.plan = plan
+  }
+
+  /** Null: the change does not concern it. May throw SqlFailure. */
+  judge({ place, before, after, seq }: RowEvent): LiveChange | null {
+    const was = before === null ? null : this.shown(place, before)
+    const is = after === null ? null : this.shown(place, after)
+    if (was === null && is === null) return null
+    return this.change(place, was, is, was === null ? 'insert' : is === null ? 'delete' : 'update', seq)
+  }
+
+  change(
+    place: ByteString,
+    before: LiveRow | null,
+    after: LiveRow | null,
+    kind: LiveChange['kind'],
+    seq: number,
+  ): LiveChange {
+    const { shape, table } = this.plan.form
+    const row = after ?? before
+    const key =
+      row === null ? decodeKey(keyTypesOf(table), ownPart(place)) : shape.keyAt.map((at) => row[at] ?? null)
+    return { kind, shape, key, before, after, seq, bodies: new Map() }
+  }
+
+  /** The row as the query shows it; null: it does not match. May throw SqlFailure. */
+  shown(place: ByteString, bytes: Buffer): LiveRow | null {
+    const { form, frame } = this.plan
+    const { table, matches, items } = form
+    frame.moment.beginRow?.()
+    const row = new StoredRow(frame.moment.meter).set(table, place, bytes)
+    if (matches !== null && matches(row, frame) !== true) return null
+    const values = items.map((item) => item(row, frame))
+    if (sizeOfValues(values) <= limits.queryBytes) return values
+    throw new SqlFailure('QUERY_TOO_LARGE', ['A row of a live query', `${limits.queryBytes}`])
+  }
+}

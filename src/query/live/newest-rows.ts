@@ -1,0 +1,70 @@
+/** The newest rows of a table that match, from a pinned state: its changes are gone through from the last one back. */
+
+import type { ByteString } from '../../lib/bytes.ts'
+import type { Slice } from '../../lib/slice.ts'
+import { readChange } from '../../sql/rows/changes.ts'
+import type { TablePlaces } from '../../sql/rows/places.ts'
+import type { VisitPlaced, Walk } from '../../storage/store/types.ts'
+import { lookUp } from '../reads/index-rows.ts'
+import { RangeRows } from '../reads/range-rows.ts'
+import { type ReadState, within } from '../reads/within.ts'
+import type { Work } from '../reads/work.ts'
+
+/** Rows that are looked up together: few at first, for few may be wanted. */
+const LOOKUPS_MIN = 16
+const LOOKUPS_MAX = 1_024
+
+export class NewestRows implements Work {
+  readonly #state: ReadState
+  readonly #ready: () => void
+  readonly #visit: VisitPlaced
+  readonly #changes: RangeRows
+  #found: ByteString[] = []
+  #lookups = LOOKUPS_MIN
+  #rows: Walk | null = null
+  #isRead = false
+  #isEnded = false
+  /** How many it has passed. */
+  tombstones = 0
+
+  /** `visit` gets the rows from the newest one back, and answers false when it wants no more. */
+  constructor(state: ReadState, places: TablePlaces, visit: VisitPlaced, ready: () => void) {
+    this.#state = within(places, state)
+    this.#ready = ready
+    this.#visit = (row) => {
+      this.#isEnded = !visit(row)
+      return !this.#isEnded
+    }
+    const take: VisitPlaced = ({ value }) => {
+      const { isDeletion, key } = readChange(value)
+      if (isDeletion) this.tombstones++
+      else this.#found.push(places.row(key))
+      return true
+    }
+    this.#changes = new RangeRows(this.#state, [{ ...places.changes(0), reverse: true }], take, ready)
+  }
+
+  step(slice: Slice): 'again' | 'waiting' | 'done' | Error {
+    while (!this.#isEnded) {
+      if (this.#rows !== null) {
+        const outcome = this.#rows.step(slice)
+        if (outcome !== 'done') return outcome
+        this.#rows = null
+        this.#lookups = Math.min(2 * this.#lookups, LOOKUPS_MAX)
+        continue
+      }
+      if (!this.#isRead && this.#found.length < this.#lookups) {
+        const isShort = { goesOn: (): boolean => this.#found.length < this.#lookups && slice.goesOn() }
+        const outcome = this.#changes.step(isShort)
+        if (outcome === 'waiting' || outcome instanceof Error) return outcome
+        this.#isRead = outcome === 'done'
+        if (!this.#isRead && this.#found.length < this.#lookups) return 'again'
+      }
+      if (this.#found.length === 0) return 'done'
+      const found = this.#found
+      this.#found = []
+      this.#rows = lookUp({ state: this.#state, ready: this.#ready }, found, this.#visit)
+    }
+    return 'done'
+  }
+}

@@ -1,0 +1,35 @@
+/**
+ * Q13: ALTER TABLE changes what a query shows for existing rows without writing them, so no change event follows. A
+ * client whose copy is affected has to subscribe again.
+ */
+
+import { isSameType } from '../../sql/expression/coerce.ts'
+import { livingColumns, type TableDefinition } from '../../sql/schema/definition.ts'
+import type { QueryHost } from '../host.ts'
+import type { LiveForm } from './live-plan.ts'
+
+/** Whether a copy that was made while the table was `earlier` differs from what the query shows now. */
+export function isStale({ table, usedColumns }: LiveForm, earlier: TableDefinition): boolean {
+  if (earlier.id !== table.id || earlier.name !== table.name || earlier.namespace !== table.namespace)
+    return true
+  const before = new Map(livingColumns(earlier).map((column) => [column.id, column]))
+  for (const { id, name, type, initial } of livingColumns(table)) {
+    const old = before.get(id)
+    before.delete(id)
+    if (usedColumns?.has(id) === false) continue
+    // SELECT * can continue after a column of NULLs is added: a missing field reads as NULL.
+    if (old === undefined && usedColumns === null && initial === null) continue
+    if (old?.name !== name || !isSameType(old.type, type)) return true
+  }
+  return usedColumns === null && before.size > 0
+}
+
+/** Whether a copy from `seq` is still valid: no TRUNCATE or ALTER TABLE since then affects it. */
+export function canResume(form: LiveForm, tables: QueryHost['engine']['tables'], seq: number): boolean {
+  const { id, createdMs } = form.table
+  const versions = tables.catalogue.versionsOf(id).filter((version) => version.id === id)
+  // TRUNCATE takes no `_seq` of its own, so a client at that one may still have the rows from before.
+  if (seq === versions[0]?.floorSeq && seq > tables.seqAt(createdMs + 1)) return false
+  const earlier = versions.findLast(({ floorSeq }) => floorSeq <= seq)
+  return earlier !== undefined && !isStale(form, earlier)
+}

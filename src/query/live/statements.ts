@@ -1,0 +1,51 @@
+/** What SQL shows of live queries, and KILL LIVE QUERY. */
+
+import type { LiveFacts } from '../../api/live.ts'
+import type { Role } from '../../engine/accounts/account.ts'
+import { internalCommands } from '../../engine/commands/command-table.ts'
+import type { Catalogue } from '../../sql/schema/definition.ts'
+import type { QueryHost } from '../host.ts'
+import { errorOf, type Kind, type SchemaRunner, told } from '../schema/runner.ts'
+import { type SystemRow, timestampOf } from '../system/system-row.ts'
+
+/** The name by which a live query is ended: no two of the cluster have the same. */
+export function liveId(node: string, { user, request }: LiveFacts): string {
+  return `${user}-${node}.${request.connection}-${request.id}`
+}
+
+/** Of the node that is asked. Texts have values in them: who asks reads his own, and of others' the table. */
+function* live(host: QueryHost, _catalogue: Catalogue, _role: Role, asking: string): Generator<SystemRow> {
+  const { name: node } = host.status()
+  for (const facts of host.live()) {
+    const { user, request, namespace, table, isCurrent, createdMs, updatedMs, changes } = facts
+    const { from, lastRows, batchRows } = request
+    yield {
+      live_id: liveId(node, facts),
+      connection_id: request.connection,
+      subscription_id: request.id,
+      namespace_id: namespace === '' ? null : namespace,
+      table_name: table === '' ? null : table,
+      user_id: user,
+      query: user === asking ? request.sql : `SELECT … FROM ${namespace}.${table}`,
+      options: JSON.stringify({ from, last_rows: lastRows, batch_size: batchRows }),
+      status: isCurrent ? 'active' : 'loading',
+      created_at: timestampOf(host, createdMs),
+      last_update: updatedMs === 0 ? null : timestampOf(host, updatedMs),
+      changes,
+      node,
+    }
+  }
+}
+
+export const liveTables = { live, live_queries: live } as const
+
+/** The command reaches every node; one of them may have it. */
+const kill: SchemaRunner<'kill live'> = (host, { options }, { query }, done) => {
+  const command = { spec: internalCommands.killLive, database: 0, args: [Buffer.from(query)] }
+  host.execute(command, options, (result) => {
+    const error = errorOf(result)
+    done(error === null ? told(`Live query killed: ${query}`) : { kind: 'error', error })
+  })
+}
+
+export const liveRunners: { readonly [K in Kind]?: SchemaRunner<K> } = { 'kill live': kill }

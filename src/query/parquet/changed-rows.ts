@@ -1,0 +1,128 @@
+/**
+ * Gathers what has changed in a table since a `_seq`, from a pinned state: the newest version of each row and the
+ * deletions, in the order of their changes, as much as one file takes.
+ */
+import type { ByteString } from '../../lib/bytes.ts'
+import type { Clock } from '../../lib/clock.ts'
+import { CountedSlice } from '../../lib/slice.ts'
+import { readChange } from '../../sql/rows/changes.ts'
+import { seqOfChange, type TablePlaces } from '../../sql/rows/places.ts'
+import type { Callback } from '../../storage/disk.ts'
+import type { PinnedState } from '../../storage/store/types.ts'
+import type { RowBatch } from './writer/row-batch.ts'
+
+/** Changes whose rows are looked up together. */
+const STRETCH = 1_000
+/** Deletions that one scan leaves out. */
+const FORGOTTEN_MAX = 10_000
+/** Lookups at one time: each waits for the disk where rows are not in memory. */
+const LOOKUPS = 8
+/** Rows of one turn of a lookup: all of them together look at one stretch in a turn. */
+const SLICE_ROWS = STRETCH / LOOKUPS
+
+/** What a file holds at most; one larger row has a file of its own. */
+export interface FileLimits {
+  readonly rows: number
+  readonly bytes: number
+  /** So many files more than need be are written anew, as fewer. */
+  readonly files: number
+  /** Whose files are written and entered together. */
+  readonly owners: number
+}
+
+export interface ChangedRows {
+  /** Everything up to this one was added, or is in earlier files. */
+  readonly seq: number
+  /** There is nothing behind it. */
+  readonly isAll: boolean
+}
+
+export interface ChangedRowsOptions {
+  readonly clock: Clock
+  readonly pin: PinnedState
+  /** Whose rows. */
+  readonly places: TablePlaces
+  /** They come behind what is in it, and all of it counts for the limits. */
+  readonly batch: RowBatch
+  readonly afterSeq: number
+  /** Deletions up to this one are left out. */
+  readonly forgottenSeq: number
+  readonly limits: FileLimits
+}
+
+export function readChangedRows(options: ChangedRowsOptions, done: Callback<ChangedRows>): void {
+  const { clock, pin, places, batch, afterSeq, forgottenSeq, limits } = options
+  let seq = afterSeq
+  const finish = (error: Error | null, isAll: boolean): void => done(error, { seq, isAll })
+
+  const stretch = (): void => {
+    const keys: ByteString[] = []
+    const seqs: number[] = []
+    let last = seq
+    let forgotten = 0
+    const { from, to } = places.changes(seq)
+    pin.scan(
+      { from, to, reverse: false },
+      ({ key, value }) => {
+        const change = readChange(value)
+        const changeSeq = seqOfChange(key)
+        last = changeSeq
+        if (change.isDeletion && changeSeq <= forgottenSeq) return ++forgotten < FORGOTTEN_MAX
+        keys.push(change.isDeletion ? places.deleted(change.key) : places.row(change.key))
+        seqs.push(changeSeq)
+        return keys.length < STRETCH
+      },
+      (error) => {
+        if (error !== null || last === seq) finish(error, true)
+        else if (keys.length > 0) look(keys, seqs)
+        else {
+          seq = last
+          stretch()
+        }
+      },
+    )
+  }
+
+  const look = (keys: readonly ByteString[], seqs: readonly number[]): void =>
+    lookUp(clock, pin, keys, (error, values) => {
+      if (error !== null) return finish(error, false)
+      for (const [at, value] of values.entries()) {
+        // A deletion may be forgotten already: who reads the files does not miss it, for none of them has the row.
+        if (value !== null) batch.add(keys[at] as ByteString, value)
+        seq = seqs[at] as number
+        if (batch.count >= limits.rows || batch.size >= limits.bytes) return finish(null, false)
+      }
+      stretch()
+    })
+
+  stretch()
+}
+
+/** What is stored at each of the keys. */
+export function lookUp(
+  clock: Clock,
+  pin: PinnedState,
+  keys: readonly ByteString[],
+  done: Callback<readonly (Buffer | null)[]>,
+): void {
+  const values: (Buffer | null)[] = new Array(keys.length).fill(null)
+  const size = Math.ceil(keys.length / LOOKUPS)
+  let left = 0
+  let failure: Error | null = null
+  for (let from = 0; from < keys.length; from += size) {
+    left++
+    const visit = (value: Buffer | null, at: number): boolean => {
+      values[from + at] = value
+      return true
+    }
+    const slice = (): void => {
+      const outcome = walk.step(new CountedSlice(SLICE_ROWS))
+      if (outcome === 'again') clock.defer(slice)
+      if (outcome === 'again' || outcome === 'waiting') return
+      if (outcome !== 'done') failure = outcome
+      if (--left === 0) done(failure, values)
+    }
+    const walk = pin.get(keys.slice(from, from + size), visit, slice)
+    clock.defer(slice)
+  }
+}

@@ -1,0 +1,239 @@
+/**
+ * Brings files of tables to this node, one at a time: one that is here already with the right checksum counts, as in a
+ * folder that nodes share; others are read from a node that has them. A file gets its name when all of it is synced.
+ */
+
+import type { FileFacts } from '../../engine/tables/parquet/job-steps.ts'
+import { must } from '../../lib/assert.ts'
+import type { Clock } from '../../lib/clock.ts'
+import { codedError } from '../../lib/coded-error.ts'
+import { crc32 } from '../../lib/crc32.ts'
+import type { PeerId } from '../../protocol/members.ts'
+import { ChunkPace } from '../../replica/durable/chunk-pace.ts'
+import { answerMs } from '../../replica/timing.ts'
+import { folderOf } from '../../storage/atomic-file.ts'
+import type { Callback, Disk, DiskFile } from '../../storage/disk.ts'
+import { steps } from '../../storage/steps.ts'
+import type { Transport } from '../../transport/types.ts'
+import { type FileMessage, type FilePlace, placeName } from './file-frames.ts'
+import { fileName } from './paths.ts'
+import type { StorageRoot } from './storage-root.ts'
+import { UNFINISHED } from './writer/write-spec.ts'
+
+const STILL_MS = 2_000
+const ATTEMPTS = 3
+/** Of files that are read here, so that no turn takes long. */
+const LOOK_BYTES = 1024 * 1024
+
+export interface FileFetcherOptions {
+  readonly clock: Clock
+  readonly disk: Disk
+  readonly root: StorageRoot
+  readonly transport: Pick<Transport, 'rttMs'>
+  readonly send: (to: PeerId, message: FileMessage) => void
+  /** Nodes that may have a file, the likeliest first. */
+  readonly sources: () => readonly PeerId[]
+}
+
+interface Wanted {
+  readonly place: FilePlace
+  readonly file: FileFacts
+  readonly done: Callback[]
+  sources: PeerId[]
+}
+
+interface Receiving {
+  readonly path: string
+  readonly out: DiskFile
+  offset: number
+  checksum: number
+  askedMs: number
+  attempts: number
+  isWriting: boolean
+}
+
+export class FileFetcher {
+  readonly #options: FileFetcherOptions
+  readonly #pace = new ChunkPace()
+  /** By their places; the first one is under way. */
+  readonly #wanted = new Map<string, Wanted>()
+  #isBusy = false
+  #receiving: Receiving | null = null
+  received = 0
+
+  constructor(options: FileFetcherOptions) {
+    this.#options = options
+  }
+
+  /** `from`: who offers it; 0 = nobody in particular. */
+  fetch(place: FilePlace, file: FileFacts, from: PeerId, done: Callback): void {
+    const name = placeName(place)
+    const wanted = this.#wanted.get(name)
+    if (wanted !== undefined) {
+      wanted.done.push(done)
+      return
+    }
+    const others = this.#options.sources().filter((peer) => peer !== from)
+    this.#wanted.set(name, { place, file, done: [done], sources: from === 0 ? others : [from, ...others] })
+    this.#next()
+  }
+
+  tick(nowMs: number): void {
+    const receiving = this.#receiving
+    if (receiving === null || receiving.isWriting) return
+    const { sources } = this.#first
+    const waitMs = answerMs(STILL_MS, this.#options.transport.rttMs(sources[0] ?? 0))
+    if (nowMs - receiving.askedMs < waitMs) return
+    this.#pace.stalled()
+    if (receiving.attempts < ATTEMPTS) this.#ask(receiving)
+    else this.#nextSource(receiving)
+  }
+
+  chunk(from: PeerId, message: FileMessage & { kind: 'chunk' }, bytes: Buffer): void {
+    const receiving = this.#receiving
+    if (receiving === null || receiving.isWriting) return
+    const { place, file, sources } = this.#first
+    if (placeName(message) !== placeName(place) || from !== sources[0] || message.offset !== receiving.offset)
+      return
+    if (bytes.length === 0 || receiving.offset + bytes.length > file.bytes) return this.#nextSource(receiving)
+    const { clock, transport } = this.#options
+    this.#pace.came(bytes.length, clock.monotonicMs() - receiving.askedMs, transport.rttMs(from))
+    receiving.isWriting = true
+    receiving.out.write(receiving.offset, [bytes], (error) => {
+      receiving.isWriting = false
+      if (error !== null) return this.#close(receiving, error)
+      receiving.offset += bytes.length
+      receiving.checksum = crc32(bytes, receiving.checksum)
+      receiving.attempts = 0
+      if (receiving.offset < file.bytes) this.#ask(receiving)
+      else if (receiving.checksum === file.checksum) this.#complete(receiving)
+      else this.#nextSource(receiving)
+    })
+  }
+
+  get #first(): Wanted {
+    const [first] = this.#wanted.values()
+    return must(first, 'file that is fetched')
+  }
+
+  #next(): void {
+    if (this.#isBusy || this.#wanted.size === 0) return
+    this.#isBusy = true
+    const { root, disk } = this.#options
+    const { place, file } = this.#first
+    root.folder(place.folder, (error, folder) => {
+      if (error !== null) return this.#end(error)
+      const path = `${folder}/${fileName(place.number)}`
+      this.#isHere(path, file, (isHere) => {
+        if (isHere) return this.#end(null)
+        const unfinished = `${path}${UNFINISHED}`
+        steps([(next) => root.room(file.bytes, next), (next) => root.clear(unfinished, next)], (refused) => {
+          if (refused !== null) return this.#end(refused)
+          disk.open(unfinished, 'create', (failure, out) => {
+            if (failure !== null) return this.#end(failure)
+            const receiving = { path, out, offset: 0, checksum: 0, askedMs: 0, attempts: 0, isWriting: true }
+            this.#receiving = receiving
+            this.#restart(receiving)
+          })
+        })
+      })
+    })
+  }
+
+  #isHere(path: string, { bytes, checksum }: FileFacts, done: (isHere: boolean) => void): void {
+    this.#options.disk.open(path, 'read', (error, file) => {
+      if (error !== null) return done(false)
+      const finish = (isHere: boolean): void => file.close(() => done(isHere))
+      const look = (at: number, sum: number): void =>
+        file.read(at, LOOK_BYTES, (failure, chunk) => {
+          if (failure !== null) return finish(false)
+          const now = crc32(chunk, sum)
+          if (at + chunk.length > bytes || chunk.length < LOOK_BYTES) {
+            return finish(at + chunk.length === bytes && now === checksum)
+          }
+          look(at + chunk.length, now)
+        })
+      look(0, 0)
+    })
+  }
+
+  /** From the first byte on, with the first of the sources that are left. */
+  #restart(receiving: Receiving): void {
+    if (this.#first.sources.length === 0) {
+      return this.#close(receiving, codedError('UNAVAILABLE', `no node can provide ${receiving.path}`))
+    }
+    receiving.isWriting = true
+    receiving.out.truncate(0, (error) => {
+      receiving.isWriting = false
+      if (error !== null) return this.#close(receiving, error)
+      receiving.offset = 0
+      receiving.checksum = 0
+      receiving.attempts = 0
+      this.#ask(receiving)
+    })
+  }
+
+  #nextSource(receiving: Receiving): void {
+    this.#first.sources.shift()
+    this.#restart(receiving)
+  }
+
+  #ask(receiving: Receiving): void {
+    const { place, sources, file } = this.#first
+    const bytes = Math.min(this.#pace.bytes, file.bytes - receiving.offset)
+    receiving.attempts++
+    receiving.askedMs = this.#options.clock.monotonicMs()
+    this.#options.send(must(sources[0], 'source'), {
+      kind: 'read',
+      ...place,
+      offset: receiving.offset,
+      bytes,
+    })
+  }
+
+  #complete(receiving: Receiving): void {
+    const { disk } = this.#options
+    const { path, out } = receiving
+    receiving.isWriting = true
+    steps(
+      [
+        (next) => out.sync(next),
+        (next) => disk.rename(`${path}${UNFINISHED}`, path, next),
+        (next) => disk.syncFolder(folderOf(path), next),
+      ],
+      (error) => {
+        if (error === null) this.received++
+        this.#close(receiving, error)
+      },
+    )
+  }
+
+  #close(receiving: Receiving, error: Error | null): void {
+    this.#receiving = null
+    receiving.out.close(() => this.#end(error))
+  }
+
+  #end(error: Error | null): void {
+    const { place, done } = this.#first
+    this.#wanted.delete(placeName(place))
+    this.#isBusy = false
+    for (const each of done) each(error)
+    this.#next()
+  }
+}
+
+/** Serves a chunk of a file that is here; nothing when it cannot be read. */
+export function readChunk(
+  { disk, root }: Pick<FileFetcherOptions, 'disk' | 'root'>,
+  { folder, number, offset, bytes }: FileMessage & { kind: 'read' },
+  most: number,
+  done: (chunk: Buffer) => void,
+): void {
+  const nothing = Buffer.alloc(0)
+  disk.open(`${root.path}/${folder}/${fileName(number)}`, 'read', (error, file) => {
+    if (error !== null) return done(nothing)
+    file.read(offset, Math.min(bytes, most), (failure, chunk) =>
+      file.close(() => done(failure === null ? chunk : nothing)),
+    )
+  })
+}

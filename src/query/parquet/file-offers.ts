@@ -1,0 +1,134 @@
+/**
+ * The leader's side of new files: offers them to the other members until a majority of the voters has each (Q17), and
+ * waits a moment more for the rest, so that a healthy cluster has them everywhere when their job ends.
+ */
+import type { FileFacts } from '../../engine/tables/parquet/job-steps.ts'
+import { must } from '../../lib/assert.ts'
+import { codedError } from '../../lib/coded-error.ts'
+import type { PeerId } from '../../protocol/members.ts'
+import { type FileMessage, placeName } from './file-frames.ts'
+
+const REPEAT_MS = 1_000
+const REST_MS = 1_000
+/** So long nobody came to have one. */
+const GIVE_UP_MS = 60_000
+/** Files that one member is offered and has not taken yet. */
+const AT_ONCE = 64
+
+export interface FileOffersOptions {
+  readonly self: PeerId
+  readonly voters: () => readonly PeerId[]
+  readonly send: (to: PeerId, message: FileMessage) => void
+}
+
+export interface OfferedFile {
+  readonly folder: string
+  readonly file: FileFacts
+}
+
+/** `holders` have all files that a majority has, this node included; `missing` are the places of the others. */
+type Done = (holders: readonly PeerId[], error: Error | null, missing: ReadonlySet<string>) => void
+
+/** What one member does not have yet, by its place. */
+interface Missing {
+  /** When they were offered last. */
+  readonly offered: Map<string, number>
+  /** Those that come next: what nobody took goes behind the others. */
+  readonly waiting: Set<string>
+}
+
+interface Offer {
+  readonly files: ReadonlyMap<string, OfferedFile>
+  readonly members: Map<PeerId, Missing>
+  readonly done: Done
+  grownMs: number
+}
+
+export class FileOffers {
+  readonly #options: FileOffersOptions
+  /** One at a time: flushes are. */
+  #offer: Offer | null = null
+  #hasGrown = false
+
+  constructor(options: FileOffersOptions) {
+    this.#options = options
+  }
+
+  offer(files: readonly OfferedFile[], nowMs: number, done: Done): void {
+    const places = files.map((one): [string, OfferedFile] => [nameOf(one), one])
+    this.#offer = { files: new Map(places), members: new Map(), done, grownMs: nowMs }
+    this.#hasGrown = true
+    this.tick(nowMs)
+  }
+
+  held(from: PeerId, message: FileMessage & { kind: 'held' }, nowMs: number): void {
+    const offer = this.#offer
+    const place = placeName(message)
+    if (offer?.files.get(place)?.file.checksum !== message.checksum) return
+    const missing = offer.members.get(from)
+    if (missing === undefined || !(missing.offered.delete(place) || missing.waiting.delete(place))) return
+    offer.grownMs = nowMs
+    this.#hasGrown = true
+  }
+
+  /** Nobody waits for it any more. */
+  withdraw(): void {
+    this.#offer = null
+  }
+
+  tick(nowMs: number): void {
+    const offer = this.#offer
+    if (offer === null) return
+    const others = this.#options.voters().filter((peer) => peer !== this.#options.self)
+    for (const peer of others) this.#offerTo(peer, offer, nowMs)
+    const sinceMs = nowMs - offer.grownMs
+    if (!this.#hasGrown && sinceMs < REST_MS) return
+    this.#hasGrown = false
+    const isLate = others.some((peer) => missingAt(offer, peer).length > 0)
+    if (isLate && sinceMs < REST_MS) return
+    const missing = withoutMajority(offer, others)
+    if (missing.size > 0 && sinceMs < GIVE_UP_MS) return
+    this.#offer = null
+    const error =
+      missing.size === 0 ? null : codedError('UNAVAILABLE', 'no majority of the nodes could store the file')
+    const hasAll = (peer: PeerId): boolean => missingAt(offer, peer).every((place) => missing.has(place))
+    offer.done([this.#options.self, ...others.filter(hasAll)], error, missing)
+  }
+
+  #offerTo(peer: PeerId, { files, members }: Offer, nowMs: number): void {
+    const missing = members.get(peer) ?? { offered: new Map(), waiting: new Set(files.keys()) }
+    members.set(peer, missing)
+    const { offered, waiting } = missing
+    for (const [place, offeredMs] of offered) {
+      if (nowMs - offeredMs < REPEAT_MS) break
+      offered.delete(place)
+      waiting.add(place)
+    }
+    for (const place of waiting) {
+      if (offered.size === AT_ONCE) return
+      waiting.delete(place)
+      offered.set(place, nowMs)
+      const { folder, file } = must(files.get(place), 'offered file')
+      this.#options.send(peer, { kind: 'offer', folder, number: file.number, file })
+    }
+  }
+}
+
+function missingAt({ members }: Offer, peer: PeerId): readonly string[] {
+  const missing = members.get(peer)
+  return missing === undefined ? [] : [...missing.offered.keys(), ...missing.waiting]
+}
+
+function withoutMajority(offer: Offer, others: readonly PeerId[]): ReadonlySet<string> {
+  const counts = new Map<string, number>()
+  for (const peer of others) {
+    for (const place of missingAt(offer, peer)) counts.set(place, (counts.get(place) ?? 0) + 1)
+  }
+  const voters = others.length + 1
+  const isMissing = ([, without]: readonly [string, number]): boolean => 2 * (voters - without) <= voters
+  return new Set([...counts].filter(isMissing).map(([place]) => place))
+}
+
+function nameOf({ folder, file }: OfferedFile): string {
+  return placeName({ folder, number: file.number })
+}

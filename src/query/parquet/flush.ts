@@ -1,0 +1,248 @@
+/**
+ * One flush on the node that leads (Q17): file by file, each from a state that is pinned for it, written and read back
+ * by a job, brought to a majority, and only then entered. Whatever ends it in between, no file counts that was not
+ * entered, and the rows are in the store as before.
+ */
+
+import { type Archive, type Job, OUTDATED } from '../../engine/tables/parquet/definitions.ts'
+import {
+  ALL_LEFT,
+  type FileFacts,
+  type FilesLeft,
+  type JobStep,
+} from '../../engine/tables/parquet/job-steps.ts'
+import type { Tables } from '../../engine/tables/tables.ts'
+import { must } from '../../lib/assert.ts'
+import type { Clock } from '../../lib/clock.ts'
+import { errorCode } from '../../lib/coded-error.ts'
+import type { Logger } from '../../lib/logger.ts'
+import type { PeerId } from '../../protocol/members.ts'
+import { TablePlaces } from '../../sql/rows/places.ts'
+import type { TableDefinition } from '../../sql/schema/definition.ts'
+import type { JobHandle, Jobs } from '../../storage/jobs.ts'
+import type { PinnedState, Store } from '../../storage/store/types.ts'
+import { type ChangedRows, type FileLimits, readChangedRows } from './changed-rows.ts'
+import type { FileOffers } from './file-offers.ts'
+import { fileName } from './paths.ts'
+import type { StorageRoot } from './storage-root.ts'
+import { RowBatch } from './writer/row-batch.ts'
+import { WRITE_JOB, type WriteSpec, type WrittenFile } from './writer/write-spec.ts'
+
+const LOST_MAX = 5
+
+/** What a flush needs of its node. */
+export interface FlushHost {
+  readonly clock: Clock
+  readonly logger: Logger
+  readonly tables: Tables
+  readonly store: Pick<Store, 'pin'>
+  readonly jobs: Jobs
+  readonly root: StorageRoot
+  readonly offers: FileOffers
+  readonly fileLimits: FileLimits
+  /** R12: log time, in ms. */
+  readonly stampMs: () => number
+  readonly nameOf: (peer: PeerId) => string
+  /** `done` gets false when the job is not what the step was made from, or the command is lost. */
+  readonly submit: (step: JobStep, done: (isDone: boolean) => void) => void
+  /** Calls `done` at the end of an entry; with false when that does not come in time. */
+  readonly atBoundary: (done: (inTime: boolean) => void) => void
+  /** What was written into the folder may belong to nobody. */
+  readonly lookAgain: (folder: string) => void
+}
+
+/** A table at one entry. */
+interface Moment {
+  readonly pin: PinnedState
+  readonly table: TableDefinition
+  readonly archive: Archive
+  readonly file: number
+  readonly seq: number
+  readonly changes: number
+}
+
+/** All living rows go into new files, and the old ones go when these are complete. */
+interface Rewriting extends FilesLeft {
+  /** Up to which `_seq` the new files have them. */
+  seq: number
+  /** Deletions up to this one concern old files alone. */
+  readonly forgottenSeq: number
+  files: number
+  rows: number
+}
+
+export class Flush {
+  readonly #host: FlushHost
+  readonly #number: number
+  readonly #done: () => void
+  /** What the table was when it began: the flush ends there, however much is written meanwhile. */
+  #target: Pick<Moment, 'seq' | 'changes'> | null = null
+  /** Null: only what has changed is written; undefined: not decided yet. */
+  #rewriting: Rewriting | null | undefined = undefined
+  /** Pinned states that ended under it. */
+  #lost = 0
+  #handle: JobHandle | null = null
+  #isStopped = false
+
+  /** The job was taken by this node; `done`: there is nothing more to do here. */
+  constructor(host: FlushHost, number: number, done: () => void) {
+    this.#host = host
+    this.#number = number
+    const folder = host.tables.cold.job(number)?.folder ?? ''
+    this.#done = () => {
+      host.lookAgain(folder)
+      done()
+    }
+    this.#nextFile()
+  }
+
+  get number(): number {
+    return this.#number
+  }
+
+  /** This node leads no more, or the job was ended. */
+  stop(): void {
+    this.#isStopped = true
+    this.#host.offers.withdraw()
+    this.#handle?.cancel()
+  }
+
+  #nextFile(): void {
+    const { atBoundary, store, tables } = this.#host
+    atBoundary((inTime) => {
+      // The leader's loop takes the job again.
+      if (!inTime) return this.#done()
+      const job = this.#job
+      const table = tables.catalogue.tableById(job?.tableId ?? 0)
+      const archive = tables.cold.archiveOf(job?.tableId ?? 0)
+      if (job === null || table === null || archive === null) return this.#done()
+      const moment = {
+        pin: store.pin(),
+        table,
+        archive,
+        file: job.file,
+        seq: tables.lastSeq,
+        changes: tables.changesOf(table.id),
+      }
+      this.#target ??= moment
+      if (this.#rewriting === undefined) this.#rewriting = this.#begin(moment)
+      if (tables.rowsOf(table.id) > 0) this.#read(moment)
+      else this.#writeNothing(moment, true)
+    })
+  }
+
+  /**
+   * Files are written anew when they tell of other columns than the table has; and beyond some, for they grow in number
+   * and hold versions that later ones replaced.
+   */
+  #begin({ table, archive, file }: Moment): Rewriting | null {
+    const { tables, fileLimits: limits } = this.#host
+    const living = tables.rowsOf(table.id)
+    const isSparse = archive.rows > 2 * living + limits.rows
+    const areMany = archive.files >= limits.files + (2 * living) / limits.rows
+    const isAnew = archive.changes === OUTDATED || isSparse || areMany
+    return isAnew ? { first: file, files: 0, rows: 0, seq: 0, forgottenSeq: archive.seq } : null
+  }
+
+  /** The job while it is this flush's; null: somebody ended it, or took it over. */
+  get #job(): Job | null {
+    const job = this.#isStopped ? null : this.#host.tables.cold.job(this.#number)
+    return job?.state === 'running' && job.file >= 0 ? job : null
+  }
+
+  #writeNothing({ pin, file, seq, changes }: Moment, isEmptied: boolean): void {
+    pin.release()
+    const left = isEmptied ? { first: file, files: 0, rows: 0 } : this.#left
+    const step = { kind: 'none', job: this.#number, file, seq, changes, left } as const
+    this.#host.submit(step, () => this.#done())
+  }
+
+  #read(moment: Moment): void {
+    const { clock, fileLimits } = this.#host
+    const { pin, table, archive } = moment
+    const { seq: afterSeq, forgottenSeq } = this.#rewriting ?? { seq: archive.seq, forgottenSeq: 0 }
+    const batch = new RowBatch()
+    const places = TablePlaces.of(table, '')
+    const options = { clock, pin, places, batch, afterSeq, forgottenSeq, limits: fileLimits }
+    readChangedRows(options, (error, rows) => {
+      pin.release()
+      // Writes may have needed the memory that the pin held.
+      if (errorCode(error) === 'GONE' && ++this.#lost < LOST_MAX) return this.#nextFile()
+      if (error !== null) return this.#fail(moment, error)
+      if (batch.count === 0) this.#writeNothing(moment, false)
+      else this.#write(moment, rows, batch)
+    })
+  }
+
+  #write(moment: Moment, rows: ChangedRows, batch: RowBatch): void {
+    const { root, jobs } = this.#host
+    const { archive, table, file } = moment
+    root.folder(archive.folder, (error, folder) => {
+      if (error !== null) return this.#fail(moment, error)
+      root.room(batch.size, (refused) => {
+        if (refused !== null) return this.#fail(moment, refused)
+        if (this.#job === null) return this.#done()
+        const path = `${folder}/${fileName(file)}`
+        const spec: WriteSpec = { kind: WRITE_JOB, path, table, chunks: batch.chunks }
+        this.#handle = jobs.run(spec, (failure, written) => {
+          this.#handle = null
+          if (failure === null) this.#spread(moment, rows, written as WrittenFile)
+          else this.#fail(moment, failure)
+        })
+      })
+    })
+  }
+
+  #spread(moment: Moment, rows: ChangedRows, written: WrittenFile): void {
+    const { clock, offers, stampMs } = this.#host
+    if (this.#job === null) return this.#done()
+    const { archive, table, file: number } = moment
+    const file: FileFacts = {
+      ...written,
+      number,
+      schemaVersion: table.version,
+      createdMs: Math.floor(stampMs()),
+    }
+    offers.offer([{ folder: archive.folder, file }], clock.monotonicMs(), (holders, error) => {
+      if (error === null) this.#enter(moment, rows, file, holders)
+      else this.#fail(moment, error)
+    })
+  }
+
+  #enter(moment: Moment, { seq, isAll }: ChangedRows, file: FileFacts, holders: readonly PeerId[]): void {
+    const { submit, nameOf } = this.#host
+    const target = isAll ? moment : must(this.#target, 'end of the flush')
+    const rewriting = this.#rewriting ?? null
+    // New files stand for the old ones when they have every row, those that were changed meanwhile included.
+    const isDone = isAll || (rewriting === null && seq >= target.seq)
+    const reached = isAll ? moment.seq : seq
+    if (rewriting !== null) {
+      rewriting.seq = reached
+      rewriting.files++
+      rewriting.rows += file.rows
+    }
+    const step: JobStep = {
+      kind: 'enter',
+      job: this.#number,
+      file,
+      seq: Math.max(moment.archive.seq, reached),
+      changes: isDone ? target.changes : -1,
+      holders: holders.map(nameOf).sort(),
+      left: isDone ? this.#left : ALL_LEFT,
+    }
+    submit(step, (isEntered) => (isEntered && !isDone ? this.#nextFile() : this.#done()))
+  }
+
+  /** What the end of this flush leaves of the files. */
+  get #left(): FilesLeft {
+    return this.#rewriting ?? ALL_LEFT
+  }
+
+  #fail({ file, table }: Moment, error: Error): void {
+    if (this.#job === null) return this.#done()
+    const name = `${table.namespace}.${table.name}`
+    this.#host.logger.warn('A table could not be flushed', { table: name, error: error.message })
+    const step = { kind: 'end', job: this.#number, file, state: 'failed', message: error.message } as const
+    this.#host.submit(step, () => this.#done())
+  }
+}

@@ -1,0 +1,86 @@
+/**
+ * Finds the owners in a USER table whose files are to be written, in the order of their names and a stretch at a time:
+ * from lists that writes keep, so that nobody else is looked at.
+ */
+
+import type { Archive } from '../../../engine/tables/parquet/definitions.ts'
+import {
+  type OwnerCounts,
+  type OwnerFolder,
+  OwnerRecords,
+  ownerOfRecord,
+  ownerPart,
+  readCounts,
+  readFolder,
+} from '../../../engine/tables/parquet/owner-records.ts'
+import type { ByteString } from '../../../lib/bytes.ts'
+import type { Clock } from '../../../lib/clock.ts'
+import type { Callback } from '../../../storage/disk.ts'
+import type { PinnedState } from '../../../storage/store/types.ts'
+import { lookUp } from '../changed-rows.ts'
+
+/** `folder`: those whose files tell of other columns than the table has. */
+export type OwnerList = 'folder' | 'unwritten' | 'due'
+
+export interface PendingOwner {
+  readonly name: string
+  /** Where the list goes on with him. */
+  readonly place: ByteString
+  readonly folder: OwnerFolder | null
+  readonly counts: OwnerCounts
+}
+
+export interface NextOwners {
+  readonly owners: readonly PendingOwner[]
+  /** Where the list goes on behind them; null: it ends there. */
+  readonly next: ByteString | null
+}
+
+export interface OwnerSearch {
+  readonly clock: Clock
+  readonly pin: PinnedState
+  readonly archive: Archive
+  readonly list: OwnerList
+  /** '' = the first. */
+  readonly from: ByteString
+  readonly most: number
+}
+
+export function findOwners(search: OwnerSearch, done: Callback<NextOwners>): void {
+  const { clock, pin, archive, list, from, most } = search
+  const records = new OwnerRecords(archive.tableId)
+  const range = records.range(list)
+  const places: ByteString[] = []
+  let next: ByteString | null = null
+  pin.scan(
+    { from: from === '' ? range.from : from, to: range.to, reverse: false },
+    ({ key, value }) => {
+      if (list === 'folder' && (readFolder(value)?.first ?? 0) >= archive.first) return true
+      places.push(key)
+      if (places.length < most) return true
+      next = `${key}\0`
+      return false
+    },
+    (error) => {
+      if (error !== null || places.length === 0) return done(error, { owners: [], next: null })
+      const names = places.map(ownerOfRecord)
+      const parts = names.map(ownerPart)
+      const keys = [
+        ...parts.map((part) => records.folder(part)),
+        ...parts.map((part) => records.counts(part)),
+      ]
+      lookUp(clock, pin, keys, (failure, values) => {
+        const owners = names.map((name, i) => {
+          const folder = readFolder(values[i] ?? null)
+          return {
+            name,
+            place: places[i] as ByteString,
+            folder,
+            counts: readCounts(values[names.length + i] ?? null),
+          }
+        })
+        done(failure, { owners, next })
+      })
+    },
+  )
+}

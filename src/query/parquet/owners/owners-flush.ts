@@ -1,0 +1,219 @@
+/**
+ * One flush of a USER table on the node that leads (Q17): owner after owner, some of them at a time, each with files in
+ * a folder of his own. Theirs count from the command on that enters them, and an owner whose folder is in trouble stops
+ * nobody behind him. Whoever takes the job over finds in the lists who is left.
+ */
+
+import { type Archive, type Job, ONLY_DUE, OUTDATED } from '../../../engine/tables/parquet/definitions.ts'
+import type { OwnerStep } from '../../../engine/tables/parquet/job-steps.ts'
+import type { ByteString } from '../../../lib/bytes.ts'
+import { errorCode } from '../../../lib/coded-error.ts'
+import type { PeerId } from '../../../protocol/members.ts'
+import type { TableDefinition } from '../../../sql/schema/definition.ts'
+import type { JobHandle } from '../../../storage/jobs.ts'
+import type { FlushHost } from '../flush.ts'
+import { ownerFolder } from '../paths.ts'
+import { findOwners, type NextOwners, type OwnerList } from './next-owners.ts'
+import { OwnerReader, type OwnersRead } from './owner-reader.ts'
+import { type WrittenOwner, writeOwners } from './write-owners.ts'
+
+const LOST_MAX = 5
+/** When so many files fail one after the other, and all that were written together, it is not for their owners. */
+const ALL_FAIL = 10
+/** Of one flush in the log of its node; the rest is counted. */
+const TOLD_MAX = 5
+
+/** The table when some owners are read. */
+export interface OwnersMoment {
+  readonly table: TableDefinition
+  readonly archive: Archive
+  /** The number of the files that are written now. */
+  readonly file: number
+  readonly seq: number
+}
+
+export class OwnersFlush {
+  readonly #host: FlushHost
+  readonly #number: number
+  readonly #done: () => void
+  readonly #reader: OwnerReader
+  /** What the table was when it began: the flush ends there, however much is written meanwhile. */
+  #target: { readonly seq: number; readonly changes: number } | null = null
+  /** What is left to be gone through, the first one from `#place` on. */
+  #lists: readonly OwnerList[] = []
+  #place: ByteString = ''
+  #lost = 0
+  #failures = 0
+  /** Since the last file that was written, and why. */
+  #failuresInRow = 0
+  #lastFailure = ''
+  /** Who has all files so far; null: there are none. */
+  #holders: readonly PeerId[] | null = null
+  /** Folders with files that may never count. */
+  #open: readonly string[] = []
+  #handle: JobHandle | null = null
+  #isStopped = false
+
+  /** The job was taken by this node; `done`: there is nothing more to do here. */
+  constructor(host: FlushHost, number: number, done: () => void) {
+    this.#host = host
+    this.#number = number
+    this.#done = () => {
+      this.#leave()
+      done()
+    }
+    this.#reader = new OwnerReader(host)
+    this.#next()
+  }
+
+  get number(): number {
+    return this.#number
+  }
+
+  /** This node leads no more, or the job was ended. */
+  stop(): void {
+    this.#isStopped = true
+    this.#host.offers.withdraw()
+    this.#handle?.cancel()
+    this.#leave()
+  }
+
+  #leave(): void {
+    for (const folder of this.#open) this.#host.lookAgain(folder)
+  }
+
+  /** The job while it is this flush's; null: somebody ended it, or took it over. */
+  get #job(): Job | null {
+    const job = this.#isStopped ? null : this.#host.tables.cold.job(this.#number)
+    return job?.state === 'running' && job.file >= 0 ? job : null
+  }
+
+  #next(): void {
+    const { atBoundary, store, tables, clock, fileLimits } = this.#host
+    atBoundary((inTime) => {
+      // The leader's loop takes the job again.
+      if (!inTime) return this.#done()
+      const job = this.#job
+      const table = tables.catalogue.tableById(job?.tableId ?? 0)
+      const archive = tables.cold.archiveOf(job?.tableId ?? 0)
+      if (job === null || table === null || archive === null) return this.#done()
+      const moment = { table, archive, file: job.file, seq: tables.lastSeq }
+      if (this.#target === null) {
+        this.#target = { seq: moment.seq, changes: tables.changesOf(table.id) }
+        const list = job.changes === ONLY_DUE ? 'due' : 'unwritten'
+        this.#lists = archive.changes === OUTDATED ? ['folder', list] : [list]
+      }
+      const { seq: targetSeq } = this.#target
+      const pin = store.pin()
+      const [list = 'unwritten'] = this.#lists
+      const most = fileLimits.owners
+      findOwners({ clock, pin, archive, list, from: this.#place, most }, (error, found) => {
+        const end = (failure: Error | null, read: OwnersRead): void => {
+          pin.release()
+          // Writes may have needed the memory that the pin held.
+          if (errorCode(failure) === 'GONE' && ++this.#lost < LOST_MAX) this.#next()
+          else if (failure === null) this.#write(moment, found, read)
+          else this.#fail(failure.message)
+        }
+        if (error === null) this.#reader.read({ pin, moment, targetSeq, owners: found.owners }, end)
+        else end(error, { owners: [], size: 0 })
+      })
+    })
+  }
+
+  #write(moment: OwnersMoment, found: NextOwners, read: OwnersRead): void {
+    const isCurrent = (): boolean => this.#job !== null
+    const hold = (handle: JobHandle | null): void => {
+      this.#handle = handle
+    }
+    const written = read.owners.filter(({ count }) => count > 0)
+    this.#open = written.map(({ owner }) => ownerFolder(moment.archive.folder, owner.name))
+    writeOwners(this.#host, { moment, read, isCurrent, hold }, (files, holders, error) => {
+      if (!isCurrent()) this.#done()
+      else if (error !== null) this.#fail(error.message)
+      else this.#enter(moment, found, files, holders)
+    })
+  }
+
+  #enter(
+    moment: OwnersMoment,
+    found: NextOwners,
+    written: readonly WrittenOwner[],
+    holders: readonly PeerId[],
+  ): void {
+    const { submit, nameOf } = this.#host
+    const owners = written.filter((one) => this.#isWhole(moment, one)).map((one) => this.#stepOf(moment, one))
+    if (holders.length > 0) this.#holders = holders.filter((peer) => this.#holders?.includes(peer) ?? true)
+    const last = written.at(-1)
+    const isOver = this.#goOn(
+      found,
+      last?.read.isDone === false && last.failure === null ? written.length - 1 : written.length,
+    )
+    const isDone = isOver && this.#failures === 0
+    const hasNone = written.every(({ file }) => file === null)
+    const step = {
+      kind: 'owners',
+      job: this.#number,
+      file: moment.file,
+      changes: isDone ? (this.#target?.changes ?? 0) : -1,
+      holders: (this.#holders ?? []).map(nameOf).sort(),
+      owners,
+    } as const
+    submit(step, (isEntered) => {
+      if (isEntered) this.#open = []
+      if (!isEntered || isDone) this.#done()
+      else if (isOver) this.#fail('')
+      else if (this.#failuresInRow >= ALL_FAIL && hasNone) this.#fail(this.#lastFailure)
+      else this.#next()
+    })
+  }
+
+  /** Who fails stays in his list: the next flush tries again. */
+  #isWhole({ table, archive }: OwnersMoment, { read, file, failure }: WrittenOwner): boolean {
+    if (file !== null) this.#failuresInRow = 0
+    if (failure === null) return true
+    this.#failuresInRow++
+    this.#lastFailure = failure
+    this.#host.lookAgain(ownerFolder(archive.folder, read.owner.name))
+    if (++this.#failures <= TOLD_MAX) {
+      const fields = { table: `${table.namespace}.${table.name}`, user: read.owner.name, error: failure }
+      this.#host.logger.warn('Files of a user could not be written', fields)
+    }
+    return false
+  }
+
+  #stepOf({ file: number }: OwnersMoment, { read, file }: WrittenOwner): OwnerStep {
+    const { owner, seq, isAll } = read
+    const { name, folder, counts } = owner
+    const left = this.#reader.written(read, file, number)
+    return { owner: name, before: folder?.seq ?? 0, unwritten: counts.unwritten, file, seq, isAll, left }
+  }
+
+  /** Moves on behind the first `count` of them. True: nobody is left. */
+  #goOn({ owners, next }: NextOwners, count: number): boolean {
+    const last = owners[count - 1]
+    if (last !== undefined) this.#place = `${last.place}\0`
+    // Others did not come to their turn, or have more rows than one file takes.
+    if (count < owners.length) return false
+    if (next !== null) {
+      this.#place = next
+      return false
+    }
+    this.#lists = this.#lists.slice(1)
+    this.#place = ''
+    return this.#lists.length === 0
+  }
+
+  /** '' = because of some owners, whom the log names. */
+  #fail(reason: string): void {
+    const job = this.#job
+    if (job === null) return this.#done()
+    const { logger, submit } = this.#host
+    const name = `${job.namespace}.${job.table}`
+    if (reason !== '') logger.warn('A table could not be flushed', { table: name, error: reason })
+    const summary = `Wrote ${job.rows} row(s) to ${job.files} file(s)`
+    const owners = `${summary}; the rows of ${this.#failures} user(s) could not be written: see the log of ${job.node}`
+    const message = reason === '' ? owners : reason
+    submit({ kind: 'end', job: this.#number, file: job.file, state: 'failed', message }, () => this.#done())
+  }
+}

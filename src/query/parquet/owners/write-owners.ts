@@ -1,0 +1,121 @@
+/** Writes the files of some owners, and brings them to a majority of the nodes. What fails of one stops no other. */
+
+import type { FileFacts } from '../../../engine/tables/parquet/job-steps.ts'
+import type { PeerId } from '../../../protocol/members.ts'
+import type { Callback } from '../../../storage/disk.ts'
+import type { JobHandle } from '../../../storage/jobs.ts'
+import { inTurn, steps } from '../../../storage/steps.ts'
+import { placeName } from '../file-frames.ts'
+import type { FlushHost } from '../flush.ts'
+import { fileName, ownerFolder } from '../paths.ts'
+import { type EachWritten, WRITE_EACH_JOB, type WriteEachSpec } from '../writer/write-spec.ts'
+import type { OwnerRead, OwnersRead } from './owner-reader.ts'
+import type { OwnersMoment } from './owners-flush.ts'
+
+/** What a small file takes beside its rows. */
+const FILE_BYTES = 4_096
+
+export interface OwnersWriting {
+  readonly moment: OwnersMoment
+  readonly read: OwnersRead
+  /** False: nobody wants them any more. */
+  readonly isCurrent: () => boolean
+  /** Gets the job that writes, and null when it is over. */
+  readonly hold: (handle: JobHandle | null) => void
+}
+
+export interface WrittenOwner {
+  readonly read: OwnerRead
+  /** Null: he had nothing for a file, or it failed. */
+  readonly file: FileFacts | null
+  /** Why there is no file, though there should be. */
+  readonly failure: string | null
+}
+
+interface Target extends WrittenOwner {
+  readonly folder: string
+  /** On this node. */
+  path: string
+  file: FileFacts | null
+  failure: string | null
+}
+
+/** `holders` have all files; an error is one of the whole, like a full disk. */
+export function writeOwners(
+  host: FlushHost,
+  writing: OwnersWriting,
+  done: (written: readonly WrittenOwner[], holders: readonly PeerId[], error: Error | null) => void,
+): void {
+  const { archive } = writing.moment
+  const targets = writing.read.owners.map((read): Target => {
+    const folder = ownerFolder(archive.folder, read.owner.name)
+    return { read, folder, path: '', file: null, failure: null }
+  })
+  const wanted = targets.filter(({ read }) => read.count > 0)
+  let holders: readonly PeerId[] = []
+  const spread = (next: Callback): void =>
+    offer(host, writing, wanted, (all) => {
+      holders = all
+      next(null)
+    })
+  const all = [makeFolders, writeFiles].map((step) => (next: Callback) => step(host, writing, wanted, next))
+  steps(wanted.length === 0 ? [] : [...all, spread], (error) => done(targets, holders, error))
+}
+
+function makeFolders({ root }: FlushHost, writing: OwnersWriting, targets: Target[], done: Callback): void {
+  const { moment, read, isCurrent } = writing
+  const make = (target: Target, next: Callback): void => {
+    if (!isCurrent()) return next(null)
+    root.folder(target.folder, (error, path) => {
+      target.path = `${path}/${fileName(moment.file)}`
+      target.failure = error?.message ?? null
+      next(null)
+    })
+  }
+  steps(
+    [
+      (next) => root.folder('', (error) => next(error)),
+      (next) => root.room(read.size + targets.length * FILE_BYTES, next),
+      (next) => inTurn(targets, make, next),
+    ],
+    done,
+  )
+}
+
+function writeFiles(host: FlushHost, writing: OwnersWriting, targets: Target[], done: Callback): void {
+  const { table, file: number } = writing.moment
+  const whole = targets.filter(({ failure }) => failure === null)
+  if (!writing.isCurrent() || whole.length === 0) return done(null)
+  const files = whole.map(({ path, read: { chunks } }) => ({ path, chunks }))
+  const spec: WriteEachSpec = { kind: WRITE_EACH_JOB, table, files }
+  const handle = host.jobs.run(spec, (error, outcomes) => {
+    writing.hold(null)
+    if (error !== null) return done(error)
+    const facts = { number, schemaVersion: table.version, createdMs: Math.floor(host.stampMs()) }
+    for (const [i, outcome] of (outcomes as readonly EachWritten[]).entries()) {
+      const target = whole[i] as Target
+      if ('failure' in outcome) target.failure = outcome.failure
+      else target.file = { ...outcome, ...facts }
+    }
+    done(null)
+  })
+  writing.hold(handle)
+}
+
+function offer(
+  { offers, clock }: FlushHost,
+  { moment, isCurrent }: OwnersWriting,
+  targets: Target[],
+  done: (holders: readonly PeerId[]) => void,
+): void {
+  const offered = targets.flatMap(({ folder, file }) => (file === null ? [] : [{ folder, file }]))
+  if (!isCurrent() || offered.length === 0) return done([])
+  offers.offer(offered, clock.monotonicMs(), (holders, error, missing) => {
+    for (const target of targets) {
+      if (!missing.has(placeName({ folder: target.folder, number: moment.file }))) continue
+      target.file = null
+      target.failure = error?.message ?? ''
+    }
+    done(holders)
+  })
+}

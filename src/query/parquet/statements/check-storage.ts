@@ -1,0 +1,63 @@
+/** STORAGE CHECK: what the asked node can do in a storage's folder, found out by doing it. */
+
+import type { ResultColumn } from '../../../api/sql.ts'
+import { SqlFailure } from '../../../sql/errors/failure.ts'
+import type { SqlType } from '../../../sql/types/sql-type.ts'
+import type { Value } from '../../../sql/types/value.ts'
+import type { SchemaRunner } from '../../schema/runner.ts'
+import { filesOf } from './node-files.ts'
+
+const COLUMNS: readonly ResultColumn[] = (
+  [
+    ['storage_id', 'text'],
+    ['status', 'text'],
+    ['readable', 'boolean'],
+    ['writable', 'boolean'],
+    ['listable', 'boolean'],
+    ['deletable', 'boolean'],
+    ['latency_ms', 'bigint'],
+    ['total_bytes', 'bigint'],
+    ['used_bytes', 'bigint'],
+    ['error', 'text'],
+    ['tested_at', 'timestamp'],
+  ] as const
+).map(([name, kind]) => ({
+  name,
+  type: { kind } satisfies SqlType,
+  isKey: false,
+  isRequired: false,
+  isUnique: false,
+}))
+
+export const checkStorage: SchemaRunner<'check storage'> = (host, call, { storage: name, at }, done) => {
+  const storage = host.engine.tables.cold.storage(name)
+  if (storage === null) throw new SqlFailure('STORAGE_NOT_FOUND', [name], at)
+  const { root } = filesOf(host)
+  const { clock } = host
+  const startedMs = clock.monotonicMs()
+  root.tryFolder(storage.folder, ({ can, space, error }) => {
+    const { written, read, listed, removed } = can
+    const all = [written, read, listed, removed]
+    const status = all.every(Boolean) ? 'healthy' : all.some(Boolean) ? 'degraded' : 'unreachable'
+    const latencyMs = Math.round(clock.monotonicMs() - startedMs)
+    const total = space?.totalBytes ?? null
+    const used = space === null ? null : space.totalBytes - space.freeBytes
+    const testedAt = Math.floor(clock.wallMs()) * 1_000
+    const row: readonly Value[] = [
+      storage.name,
+      status,
+      read,
+      written,
+      listed,
+      removed,
+      latencyMs,
+      total,
+      used,
+      error?.message ?? null,
+      testedAt,
+    ]
+    const sink = call.rows(COLUMNS)
+    sink.add(row)
+    done({ kind: 'result', result: { kind: 'rows', columns: COLUMNS, sink, count: 1 } })
+  })
+}

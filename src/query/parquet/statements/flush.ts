@@ -1,0 +1,79 @@
+/** FLUSH TABLE, STORAGE FLUSH TABLE and their ALL: begin jobs, and say which. KILL JOB ends one. */
+import { internalCommands } from '../../../engine/commands/command-table.ts'
+import { isUnfinished, jobId, jobNumber } from '../../../engine/tables/parquet/definitions.ts'
+import { encodeStep } from '../../../engine/tables/parquet/job-steps.ts'
+import { readU64 } from '../../../lib/bytes.ts'
+import { SqlFailure } from '../../../sql/errors/failure.ts'
+import type { StatementSyntax } from '../../../sql/parser/syntax.ts'
+import type { TableDefinition } from '../../../sql/schema/definition.ts'
+import type { StatementCall } from '../../host.ts'
+import { errorOf, type SchemaRunner, submit, told } from '../../schema/runner.ts'
+import { flushCommand } from '../table-files.ts'
+
+type FlushSyntax = Extract<StatementSyntax, { readonly kind: 'flush' }>
+
+export const flush: SchemaRunner<'flush'> = (host, call, statement, done) => {
+  const { table, namespace, isOld } = statement
+  const tables = tablesOf(call, statement)
+  const { args } = flushCommand(tables.map(({ id }) => id))
+  host.execute({ spec: internalCommands.beginFlushes, database: 0, args }, call.options, (result) => {
+    const error = errorOf(result)
+    if (error !== null) return done({ kind: 'error', error })
+    const { catalogue } = host.engine.tables
+    if (tables.some(({ id }) => catalogue.tableById(id) === null)) return done({ kind: 'again' })
+    const jobs = numbersOf(result.reply).filter((number) => number > 0)
+    const ids = jobs.map((number) => jobId({ kind: 'flush', number }))
+    const [only] = tables
+    const isOne = table !== null && only !== undefined
+    const place = isOne
+      ? ` for table '${only.namespace}.${only.name}'`
+      : namespace && ` in namespace '${namespace}'`
+    const started = `${isOld ? 'Flush' : 'Storage flush'} started`
+    if (ids.length === 0) done(told(`Storage flush skipped: no pending writes${place}`))
+    else if (isOne) done(told(`${started}${place}. Job ID: ${ids[0]}`))
+    else done(told(`${started} for ${ids.length} table(s)${place}. Job IDs: [${ids.join(', ')}]`))
+  })
+}
+
+/** The table, or all of a namespace or of all of them. */
+function tablesOf(call: StatementCall, { table, namespace, at }: FlushSyntax): readonly TableDefinition[] {
+  const { catalogue } = call
+  if (table === null) {
+    if (namespace !== '' && catalogue.namespace(namespace) === null)
+      throw new SqlFailure('NAMESPACE_NOT_FOUND', [namespace], at)
+    const all = namespace === '' ? catalogue.tables : catalogue.tablesOf(namespace)
+    return all.filter(({ kind }) => kind !== 'stream')
+  }
+  const wanted = table.namespace === '' ? call.namespace : table.namespace
+  const found = catalogue.table(wanted, table.name)
+  if (found === null) throw new SqlFailure('TABLE_NOT_FOUND', [wanted, table.name], at)
+  if (found.kind === 'system') throw new SqlFailure('CANNOT_FLUSH', [`${found.namespace}.${found.name}`], at)
+  if (found.kind === 'stream') {
+    throw new SqlFailure('NO_FILES', [`${found.namespace}.${found.name}`, found.kind.toUpperCase()], at)
+  }
+  return [found]
+}
+
+/** KILL JOB 'id': what it wrote so far and did not enter is removed. */
+export const killJob: SchemaRunner<'kill job'> = (host, call, { job: id, at }, done) => {
+  const job = host.engine.tables.cold.job(jobNumber(id))
+  if (job === null || jobId(job) !== id) throw new SqlFailure('JOB_NOT_FOUND', [id], at)
+  if (!isUnfinished(job)) throw new SqlFailure('JOB_OVER', [id, job.state], at)
+  if (job.kind === 'cleanup') throw new SqlFailure('CLEANUP_STAYS', [id], at)
+  const step = {
+    kind: 'end',
+    job: job.number,
+    file: -1,
+    state: 'cancelled',
+    message: `Killed by ${call.actor.user}`,
+  } as const
+  const command = { spec: internalCommands.stepJob, database: 0, args: [encodeStep(step)] }
+  submit(host, call, command, told(`Job ${id} killed: cancelled`), done)
+}
+
+/** Of the reply of `beginFlushes`: a string of u64. */
+function numbersOf(reply: Buffer): readonly number[] {
+  const from = reply.indexOf(0x0a) + 1
+  const count = (reply.length - 2 - from) / 8
+  return Array.from({ length: count }, (_, i) => readU64(reply, from + 8 * i))
+}

@@ -1,0 +1,149 @@
+/** CREATE, ALTER and DROP STORAGE. Storages are folders below the storage root of each node. */
+import { internalCommands } from '../../../engine/commands/command-table.ts'
+import { LOCAL_STORAGE, SHARED_TEMPLATE, USER_TEMPLATE } from '../../../engine/tables/parquet/cold-files.ts'
+import { encodeStorageChange, type StorageChange, tablesIn } from '../../../engine/tables/parquet/commands.ts'
+import type { StorageDefinition } from '../../../engine/tables/parquet/definitions.ts'
+import { limits } from '../../../protocol/limits.ts'
+import { SqlFailure } from '../../../sql/errors/failure.ts'
+import type { OptionSyntax, StatementSyntax } from '../../../sql/parser/syntax.ts'
+import type { QueryHost, StatementCall, StatementOutcome } from '../../host.ts'
+import { confirm, type SchemaRunner, submit, told } from '../../schema/runner.ts'
+import { below, folderProblem, templateProblem } from '../paths.ts'
+import { filesOf } from './node-files.ts'
+
+type Done = (outcome: StatementOutcome) => void
+type StorageSyntax = Extract<StatementSyntax, { readonly kind: 'create storage' | 'alter storage' }>
+
+const NAME = /^[A-Za-z0-9_-]{1,64}$/
+const TEXT_MAX = 1_000
+const FOLDERS_ONLY = 'a storage is a folder of the nodes: TYPE filesystem, with a PATH below --storage-root'
+
+export function createStorage(
+  host: QueryHost,
+  call: StatementCall,
+  statement: StorageSyntax,
+  done: Done,
+): void {
+  const { name, ifNotExists, options, at } = statement
+  const { cold } = host.engine.tables
+  const created = told(`Storage '${name.text}' created successfully`)
+  if (cold.storage(name.text) !== null) {
+    if (ifNotExists) return confirm(host, call, () => cold.storage(name.text), created, done)
+    throw new SqlFailure('STORAGE_EXISTS', [name.text], name.at)
+  }
+  if (!NAME.test(name.text)) {
+    throw new SqlFailure(
+      'INVALID_STORAGE',
+      [name.text, 'its name has other characters than A-Z, 0-9, _ and -'],
+      name.at,
+    )
+  }
+  if (cold.storages.length >= limits.storages)
+    throw new SqlFailure('TOO_MANY_STORAGES', [`${limits.storages}`], at)
+  const nothing = { title: name.text, description: '', folder: '', createdMs: 0, updatedMs: 0 }
+  const templates = { sharedTemplate: SHARED_TEMPLATE, userTemplate: USER_TEMPLATE }
+  const first = { ...nothing, ...templates, name: name.text.toLowerCase() }
+  const { root } = filesOf(host)
+  const storage = options.reduce((made, option) => changed(made, option, root.path), first)
+  if (!options.some((option) => isFolder(option.name))) {
+    throw new SqlFailure('INVALID_STORAGE', [name.text, "PATH '…' is missing"], at)
+  }
+  // Tried before it is accepted.
+  root.folder(storage.folder, (error) => {
+    if (error === null) return change(host, call, { storage, isRemoved: false, replacedMs: 0 }, created, done)
+    const failure = new SqlFailure('STORAGE_UNUSABLE', [name.text, error.message], at)
+    done({ kind: 'error', error: { kind: 'sql', failure } })
+  })
+}
+
+export function alterStorage(
+  host: QueryHost,
+  call: StatementCall,
+  { name, options }: StorageSyntax,
+  done: Done,
+): void {
+  const before = host.engine.tables.cold.storage(name.text)
+  if (before === null) throw new SqlFailure('STORAGE_NOT_FOUND', [name.text], name.at)
+  const moved = options.find((option) => isFolder(option.name))
+  if (moved !== undefined) {
+    throw new SqlFailure('INVALID_STORAGE', [name.text, 'its folder cannot be changed'], moved.at)
+  }
+  const storage = options.reduce((made, option) => changed(made, option, ''), before)
+  const altered = told(`Storage '${name.text}' altered successfully`)
+  change(host, call, { storage, isRemoved: false, replacedMs: before.updatedMs }, altered, done)
+}
+
+export const dropStorage: SchemaRunner<'drop storage'> = (host, call, { name, ifExists }, done) => {
+  const storage = host.engine.tables.cold.storage(name.text)
+  if (storage === null) {
+    const missing = told(`Storage '${name.text}' does not exist`)
+    if (ifExists) return confirm(host, call, () => host.engine.tables.cold.storage(name.text), missing, done)
+    throw new SqlFailure('STORAGE_NOT_FOUND', [name.text], name.at)
+  }
+  if (storage.name === LOCAL_STORAGE) {
+    throw new SqlFailure('INVALID_STORAGE', [storage.name, 'it is always there'], name.at)
+  }
+  const tables = tablesIn(host.engine.tables.catalogue, storage.name)
+  if (tables > 0) throw new SqlFailure('STORAGE_IN_USE', [storage.name, `${tables}`], name.at)
+  const dropped = told(`Storage '${name.text}' dropped successfully`)
+  change(host, call, { storage, isRemoved: true, replacedMs: storage.updatedMs }, dropped, done)
+}
+
+function change(
+  host: QueryHost,
+  call: StatementCall,
+  change: StorageChange,
+  outcome: StatementOutcome,
+  done: Done,
+): void {
+  const command = { spec: internalCommands.changeStorage, database: 0, args: [encodeStorageChange(change)] }
+  submit(host, call, command, outcome, done)
+}
+
+function isFolder(option: string): boolean {
+  return option === 'path' || option === 'base_directory'
+}
+
+/** `root`: what absolute paths must begin with. */
+function changed(
+  storage: StorageDefinition,
+  { name, value, at }: OptionSyntax,
+  root: string,
+): StorageDefinition {
+  const fail = (text: string): never => {
+    throw new SqlFailure('INVALID_STORAGE', [storage.name, text], at)
+  }
+  if (value.length > TEXT_MAX) fail(`${name.toUpperCase()} has more than ${TEXT_MAX} characters`)
+  switch (name) {
+    case 'type':
+      if (value.toLowerCase() === 'filesystem') return storage
+      throw new SqlFailure('NOT_SUPPORTED', [`a storage of type '${value}'`, FOLDERS_ONLY], at)
+    case 'path':
+    case 'base_directory': {
+      const folder = below(root, value) ?? fail(`'${value}' does not lie below the storage root, ${root}`)
+      const problem = folderProblem(folder)
+      return problem === null ? { ...storage, folder } : fail(`'${value}' is no path for it: ${problem}`)
+    }
+    case 'name':
+      return { ...storage, title: value }
+    case 'description':
+      return { ...storage, description: value }
+    case 'shared_tables_template': {
+      const problem = templateProblem(value, '{tableName}')
+      return problem === null
+        ? { ...storage, sharedTemplate: value }
+        : fail(`SHARED_TABLES_TEMPLATE: ${problem}`)
+    }
+    case 'user_tables_template': {
+      const problem = templateProblem(value, '{userId}')
+      return problem === null ? { ...storage, userTemplate: value } : fail(`USER_TABLES_TEMPLATE: ${problem}`)
+    }
+    case 'bucket':
+    case 'region':
+    case 'credentials':
+    case 'config':
+      throw new SqlFailure('NOT_SUPPORTED', [`${name.toUpperCase()} of a storage`, FOLDERS_ONLY], at)
+    default:
+      return fail(`there is no option ${name.toUpperCase()}`)
+  }
+}

@@ -1,0 +1,112 @@
+/** Rows of system.storages, jobs, job_nodes and manifest, by the names of their columns; what is left out is NULL. */
+import type { Archive, Job } from '../../engine/tables/parquet/definitions.ts'
+import { isUnfinished, jobId } from '../../engine/tables/parquet/definitions.ts'
+import { isOfOwners } from '../../engine/tables/parquet/folders.ts'
+import type { Value } from '../../sql/types/value.ts'
+import type { QueryHost } from '../host.ts'
+import { type SystemRow, type SystemRows, timestampOf } from '../system/system-row.ts'
+import { MANIFEST } from './paths.ts'
+
+export const fileTables = {
+  storages: (host) => {
+    const root = host.files()?.root.path ?? ''
+    return host.engine.tables.cold.storages.map((storage) => ({
+      storage_id: storage.name,
+      storage_name: storage.title,
+      description: storage.description === '' ? null : storage.description,
+      storage_type: 'filesystem',
+      base_directory: storage.folder === '' ? root : `${root}/${storage.folder}`,
+      shared_tables_template: storage.sharedTemplate,
+      user_tables_template: storage.userTemplate,
+      created_at: shownTime(host, storage.createdMs),
+      updated_at: shownTime(host, storage.updatedMs),
+    }))
+  },
+
+  jobs: (host) => {
+    const leader = host.status().leader
+    return host.engine.tables.cold.jobs.map((job) => ({
+      job_id: jobId(job),
+      job_type: job.kind,
+      status: job.state,
+      leader_status: job.state,
+      parameters: JSON.stringify({ namespace_id: job.namespace, table_name: job.table }),
+      message: shownText(job.message),
+      result: job.state === 'completed' ? shownText(job.message) : null,
+      error_message: job.state === 'failed' ? shownText(job.message) : null,
+      retry_count: 0,
+      max_retries: 0,
+      ...timesOf(host, job),
+      updated_at: shownTime(host, job.updatedMs),
+      completed_at: shownTime(host, job.finishedMs),
+      node_id: shownText(job.node),
+      leader_node_id: isUnfinished(job) ? leader : shownText(job.node),
+    }))
+  },
+
+  /** Of flushes: who had all files when the job ended. */
+  job_nodes: (host) =>
+    host.engine.tables.cold.jobs.flatMap((job) =>
+      job.holders.map((node) => ({
+        job_id: jobId(job),
+        node_id: node,
+        status: job.state,
+        error_message: null,
+        ...timesOf(host, job),
+        updated_at: shownTime(host, job.updatedMs),
+      })),
+    ),
+
+  manifest: (host) => {
+    const files = host.files()
+    const { cold, catalogue } = host.engine.tables
+    const rows: SystemRow[] = []
+    for (const archive of cold.archives) {
+      const table = catalogue.tableById(archive.tableId)
+      if (table === null || files === null) continue
+      const { namespace, name } = table
+      rows.push({
+        cache_key: `${namespace}:${name}`,
+        namespace_id: namespace,
+        table_name: name,
+        // Of users there may be very many, and each has a manifest of his own.
+        scope: isOfOwners(archive.folder) ? 'user' : 'shared',
+        etag: String(archive.version),
+        last_refreshed: shownTime(host, archive.updatedMs),
+        last_accessed: shownTime(host, archive.updatedMs),
+        in_memory: files.keeper.manifestOf(archive.folder) !== '',
+        source_path: `${files.root.path}/${archive.folder}/${MANIFEST}`,
+        sync_state: syncState(host, archive),
+        manifest_json: shownText(files.keeper.manifestOf(archive.folder)),
+      })
+    }
+    return rows.sort((a, b) => (String(a.cache_key) < String(b.cache_key) ? -1 : 1))
+  },
+} as const satisfies Readonly<Record<string, SystemRows>>
+
+/** `stale`: the files that count are not all in this node's folder yet, or manifest.json does not tell of them. */
+function syncState(host: QueryHost, { folder, tableId }: Archive): string {
+  const { tables } = host.engine
+  const files = host.files()
+  if (files?.hasFailed(folder) === true) return 'error'
+  if (tables.cold.flushOf(tableId) !== null) return 'syncing'
+  if (files?.isSettled(folder) === false) return 'stale'
+  return tables.cold.unwritten(tableId, tables.changesOf(tableId)) === 0 ? 'in_sync' : 'pending_write'
+}
+
+function timesOf(host: QueryHost, job: Job): SystemRow {
+  return {
+    created_at: shownTime(host, job.createdMs),
+    started_at: shownTime(host, job.startedMs),
+    finished_at: shownTime(host, job.finishedMs),
+  }
+}
+
+/** 0 = never. */
+function shownTime(host: QueryHost, ms: number): Value {
+  return ms === 0 ? null : timestampOf(host, ms)
+}
+
+function shownText(text: string): Value {
+  return text === '' ? null : text
+}

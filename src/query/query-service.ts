@@ -1,0 +1,89 @@
+/** Takes requests of SQL: waits until the cluster knows it, reads their text, and has their statements run. */
+
+import type { ExecuteOptions } from '../api/execute.ts'
+import type { SqlAnswer, SqlExecutor, SqlRequest, StatementError } from '../api/sql.ts'
+import { stateCommand } from '../engine/kv/kv-command.ts'
+import { SQL_LEVEL } from '../engine/level.ts'
+import { limits } from '../protocol/limits.ts'
+import { SqlFailure } from '../sql/errors/failure.ts'
+import { parse } from '../sql/parser/parse.ts'
+import type { ParsedStatement } from '../sql/parser/syntax.ts'
+import { errorOf } from './effect.ts'
+import type { QueryHost } from './host.ts'
+import { type Done, RequestRun } from './request-run.ts'
+import { makeRunners, type Runners } from './runners.ts'
+
+/** How long a request may wait for a cluster that has just formed, or was upgraded, to know SQL. */
+const LEVEL_MS = 1_000
+const LOOK_MS = 20
+
+export class SqlDesk implements SqlExecutor {
+  readonly #host: QueryHost
+  readonly #runners: Runners
+
+  constructor(host: QueryHost) {
+    this.#host = host
+    this.#runners = makeRunners(host)
+  }
+
+  run(request: SqlRequest, options: ExecuteOptions, done: Done): void {
+    const { clock, engine, execute } = this.#host
+    clock.defer(() => {
+      if (engine.engineLevel >= SQL_LEVEL) return this.#begin(request, options, done)
+      // R7: this node may not have caught up yet; then the level, which every member must know, comes within moments.
+      execute(stateCommand(0), options, ({ error }) => {
+        if (error !== null) return done(refused({ kind: 'cluster', code: error, detail: '' }))
+        this.#whenKnown(clock.monotonicMs() + LEVEL_MS, () => this.#begin(request, options, done))
+      })
+    })
+  }
+
+  #whenKnown(untilMs: number, then: () => void): void {
+    const { clock, engine } = this.#host
+    if (engine.engineLevel >= SQL_LEVEL || clock.monotonicMs() >= untilMs) then()
+    else clock.setTimer(LOOK_MS, () => this.#whenKnown(untilMs, then))
+  }
+
+  #begin(request: SqlRequest, options: ExecuteOptions, done: Done): void {
+    const { clock, engine } = this.#host
+    if (engine.engineLevel < SQL_LEVEL)
+      return done(refused({ kind: 'cluster', code: 'UPGRADING', detail: '' }))
+    const beganMs = clock.monotonicMs()
+    let statements: readonly ParsedStatement[]
+    try {
+      statements = read(request)
+    } catch (error) {
+      return done(refused(errorOf(this.#host, error)))
+    }
+    new RequestRun(this.#host, this.#runners, request, options, statements, done).begin(beganMs)
+  }
+}
+
+function refused(error: StatementError): SqlAnswer {
+  return {
+    results: [],
+    users: [],
+    error,
+    effect: 'none',
+    failed: 0,
+    statements: 0,
+    isReplay: false,
+    workMs: 0,
+  }
+}
+
+/** The statements of a request; throws SqlFailure. */
+function read({ text, parameters }: SqlRequest): readonly ParsedStatement[] {
+  if (Buffer.byteLength(text) > limits.sqlBytes)
+    throw new SqlFailure('STATEMENT_TOO_LONG', [`${limits.sqlBytes}`])
+  if (parameters.length > limits.sqlParameters) {
+    throw new SqlFailure('TOO_MANY_PARAMETERS', [`${limits.sqlParameters}`])
+  }
+  const statements = parse(text)
+  if (statements.length > 1 && parameters.length > 0) throw new SqlFailure('PARAMETERS_WITH_BATCH')
+  for (const { parameters: highest } of statements) {
+    if (highest > parameters.length)
+      throw new SqlFailure('MISSING_PARAMETER', [`${highest}`, `${parameters.length}`])
+  }
+  return statements
+}

@@ -1,0 +1,47 @@
+/** EXPLAIN of queries, and EXPLAIN ANALYZE, which executes the query and tells what it read instead of its rows. */
+
+import { assert } from '../../lib/assert.ts'
+import type { StatementSyntax } from '../../sql/parser/syntax.ts'
+import { explainSelect, rowsText } from '../../sql/planner/explain.ts'
+import type { QueryHost, RunStatement, StatementCall, StatementOutcome } from '../host.ts'
+import { answerOf } from '../system/small-answer.ts'
+import type { Reads } from './reads.ts'
+import { executeSelect, prepare, type SelectPlans } from './select.ts'
+import { SelectRun } from './select-run.ts'
+
+export function explainRunner(host: QueryHost, reads: Reads, plans: SelectPlans): RunStatement {
+  return (call, done) => {
+    const { statement, isAnalyze } = call.parsed.statement as Extract<
+      StatementSyntax,
+      { readonly kind: 'explain' }
+    >
+    assert(statement.kind === 'select', () => `No SELECT, but ${statement.kind}`)
+    const explained = { ...call, parsed: { ...call.parsed, statement } }
+    const { prepared, frame } = prepare(host, reads, plans, explained)
+    const lines = explainSelect(prepared.plan, frame.values)
+    if (!isAnalyze) return done(told(call, lines))
+    let workMs = 0
+    const measured: StatementCall = {
+      ...explained,
+      rows: () => ({ add: () => 0 }),
+      worked: (ms) => {
+        workMs += ms
+        call.worked(ms)
+      },
+    }
+    const run = new SelectRun(measured, prepared, frame, reads.memory.open())
+    executeSelect(host, reads, run, (outcome) => {
+      if (outcome.kind !== 'result') return done(outcome)
+      const summary = `${rowsText(run.answered)} of ${run.read} that were read, in ${workMs.toFixed(3)} ms of work`
+      done(told(call, [...lines, summary]))
+    })
+  }
+}
+
+export function told(call: StatementCall, lines: readonly string[]): StatementOutcome {
+  return answerOf(
+    call,
+    { plan: 'text' },
+    lines.map((line) => [line]),
+  )
+}

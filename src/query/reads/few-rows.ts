@@ -1,0 +1,79 @@
+/**
+ * Queries that surely or probably look at few rows go the way of GET: a read command on the applied state, and no pin.
+ * When there turn out to be more, the query begins anew on a pinned state.
+ */
+
+import type { ExecuteOptions } from '../../api/execute.ts'
+import { internalCommands } from '../../engine/commands/command-table.ts'
+import { decodeRows, keysToRead, rangeToRead } from '../../engine/tables/read-rows.ts'
+import type { Row } from '../../engine/types.ts'
+import { areKeys, keyRanges } from '../../sql/executor/key-ranges.ts'
+import type { Frame } from '../../sql/expression/expression.ts'
+import type { TableSource } from '../../sql/planner/plan.ts'
+import { kinds, TablePlaces } from '../../sql/rows/places.ts'
+import { isOwned } from '../../sql/schema/definition.ts'
+import type { QueryHost } from '../host.ts'
+import { errorOf } from '../schema/runner.ts'
+import { isCurrent, type ReadOutcome } from './reads.ts'
+
+/** Rows that one command reads. */
+const ROWS_MAX = 256
+
+/** The arguments of the command that reads them for `owner`; null: there may be too many rows. */
+export function fewRows(
+  source: TableSource,
+  owner: string,
+  tableRows: number,
+  frame: Frame,
+): Buffer[] | null {
+  const { table, access, isDeleted } = source
+  if (isDeleted || access.index !== null) return null
+  const isWhole = areKeys(table, access)
+  // Of the rows that a table has most have other owners: nobody knows how many this one has.
+  const most = isOwned(table) ? 0 : Math.min(access.rows, tableRows, spanOf(source, frame))
+  if (!isWhole && most > ROWS_MAX) return null
+  const ranges = keyRanges(table, access, frame)
+  const places = TablePlaces.reachedBy(owner, table)
+  if (isWhole) return ranges.length > ROWS_MAX ? null : keysToRead(ranges.map(({ from }) => places.row(from)))
+  const [range] = ranges
+  if (range === undefined) return keysToRead([])
+  if (ranges.length > 1) return null
+  const { from, to } = places.range(kinds.row, range.from, range.to)
+  return rangeToRead(from, to, ROWS_MAX)
+}
+
+/** How many values lie between the bounds of the last column of the key, when that is a whole number. */
+function spanOf({ table, access }: TableSource, frame: Frame): number {
+  const { points, low, high } = access
+  const last = table.columns.find(({ id }) => id === table.primaryKey.at(-1))
+  const isLast = points.length === table.primaryKey.length - 1 && points.every(({ length }) => length === 1)
+  if (!isLast || low === null || high === null || last === undefined) return Number.POSITIVE_INFINITY
+  if (!['smallint', 'int', 'bigint'].includes(last.type.kind)) return Number.POSITIVE_INFINITY
+  const [from, to] = [low, high].map(({ value }) =>
+    value.kind === 'value' ? frame.values[value.index] : null,
+  )
+  return from === null || to === null ? Number.POSITIVE_INFINITY : Number(to) - Number(from) + 1
+}
+
+export type FewOutcome =
+  /** In the order of their keys. */
+  | { readonly kind: 'rows'; readonly rows: readonly Row[] }
+  | { readonly kind: 'many' }
+  | Exclude<ReadOutcome, { readonly kind: 'done' }>
+
+export function readFew(
+  host: QueryHost,
+  { table }: TableSource,
+  args: readonly Buffer[],
+  options: ExecuteOptions,
+  done: (outcome: FewOutcome) => void,
+): void {
+  const command = { spec: internalCommands.readRows, database: 0, args }
+  host.execute(command, options, (result) => {
+    const error = errorOf(result)
+    if (error !== null) return done({ kind: 'error', error })
+    if (!isCurrent(table, host.engine.tables.catalogue)) return done({ kind: 'again' })
+    const rows = decodeRows(result.reply)
+    done(rows === null ? { kind: 'many' } : { kind: 'rows', rows })
+  })
+}

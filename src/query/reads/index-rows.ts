@@ -1,0 +1,183 @@
+/**
+ * Rows found by an index: its own rows give keys, and these the rows. Without a wanted order, or with another one, all
+ * keys are gathered first, so that rows come by the primary key; when they turn out to be so many that the whole table
+ * is read faster, it is.
+ */
+
+import { type ByteString, toByteString } from '../../lib/bytes.ts'
+import type { Slice } from '../../lib/slice.ts'
+import { StepSort } from '../../lib/step-sort.ts'
+import type { Memory } from '../../sql/executor/operator.ts'
+import { decodeIndexColumns } from '../../sql/rows/keys.ts'
+import { columnOf } from '../../sql/rows/layout.ts'
+import type { TablePlaces } from '../../sql/rows/places.ts'
+import type { IndexDefinition, TableDefinition } from '../../sql/schema/definition.ts'
+import type { Row, ScanRange, VisitPlaced, VisitValue, Walk } from '../../storage/store/types.ts'
+import { RangeRows } from './range-rows.ts'
+import type { ReadState } from './within.ts'
+import type { Work } from './work.ts'
+
+/** Keys of index rows that are looked up together, in the index's order: few at first, for LIMIT. */
+const BATCH_MIN = 16
+const BATCH_MAX = 1_024
+/** What an entry of a list of keys takes beside the key. */
+const KEY_BYTES = 40
+
+interface IndexRead {
+  readonly state: ReadState
+  readonly ready: () => void
+  readonly table: TableDefinition
+  readonly places: TablePlaces
+  readonly index: IndexDefinition
+  /** Of the index. */
+  readonly ranges: readonly ScanRange[]
+  /** Rows at lower physical keys are passed over. */
+  readonly lowest: ByteString
+  readonly memory: Memory
+  readonly visit: VisitPlaced
+}
+
+/** Gives the key of the row that an index row is about. */
+function indexedKey({ table, places, index }: IndexRead): (row: Row) => ByteString {
+  const types = index.columns.map((column) => columnOf(table, column).type)
+  const start = places.index(index.id).length
+  // Unique and no column NULL: the key is the value.
+  return ({ key, value }) =>
+    value.length > 0 ? toByteString(value) : key.slice(decodeIndexColumns(types, key, start).end)
+}
+
+/** In the order of the index. */
+export class OrderedIndexRows implements Work {
+  readonly #read: IndexRead
+  readonly #index: RangeRows
+  #keys: ByteString[] = []
+  #batch = BATCH_MIN
+  #rows: Walk | null = null
+  #isEnded = false
+  #isRead = false
+
+  constructor(read: IndexRead) {
+    this.#read = read
+    const keyOf = indexedKey(read)
+    this.#index = new RangeRows(
+      read.state,
+      read.ranges,
+      (row) => {
+        const key = read.places.row(keyOf(row))
+        if (key >= read.lowest) this.#keys.push(key)
+        return true
+      },
+      read.ready,
+    )
+  }
+
+  step(slice: Slice): 'again' | 'waiting' | 'done' | Error {
+    for (;;) {
+      if (this.#rows !== null) {
+        const outcome = this.#rows.step(slice)
+        if (outcome !== 'done') return outcome
+        this.#rows = null
+        this.#batch = Math.min(2 * this.#batch, BATCH_MAX)
+      }
+      if (this.#isEnded || (this.#isRead && this.#keys.length === 0)) return 'done'
+      if (!this.#isRead && this.#keys.length < this.#batch) {
+        const left = this.#batch - this.#keys.length
+        const outcome = this.#index.step(new Part(slice, left))
+        if (outcome === 'waiting' || outcome instanceof Error) return outcome
+        this.#isRead = outcome === 'done'
+        if (!this.#isRead && !slice.goesOn()) return 'again'
+      }
+      const keys = this.#keys
+      this.#keys = []
+      this.#rows = lookUp(this.#read, keys, (row) => {
+        this.#isEnded = !this.#read.visit(row)
+        return !this.#isEnded
+      })
+    }
+  }
+}
+
+/** In the order of the primary key. */
+export class GatheredIndexRows implements Work {
+  readonly #read: IndexRead
+  readonly #index: RangeRows
+  readonly #keys = new StepSort<ByteString>((a, b) => (a < b ? -1 : a > b ? 1 : 0))
+  #count = 0
+  readonly #most: number
+  readonly #all: () => Work
+  /** Once the index is read. */
+  #rows: Work | null = null
+  #isRead = false
+
+  /** From more than `most` keys on, `all` is done instead: it visits every row of the table. */
+  constructor(read: IndexRead, most: number, all: () => Work) {
+    this.#read = read
+    this.#most = most
+    this.#all = all
+    const keyOf = indexedKey(read)
+    this.#index = new RangeRows(
+      read.state,
+      read.ranges,
+      (row) => {
+        if (++this.#count > most) return false
+        const key = read.places.row(keyOf(row))
+        if (key < read.lowest) return true
+        read.memory.take(KEY_BYTES + key.length, 'An index scan')
+        this.#keys.add(key)
+        return true
+      },
+      read.ready,
+    )
+  }
+
+  step(slice: Slice): 'again' | 'waiting' | 'done' | Error {
+    if (!this.#isRead) {
+      const outcome = this.#index.step(slice)
+      if (outcome !== 'done') return outcome
+      this.#isRead = true
+      if (this.#count > this.#most) this.#rows = this.#all()
+    }
+    if (this.#rows === null) {
+      const keys = this.#keys.finish(slice)
+      if (keys === null) return 'again'
+      this.#rows = lookUp(this.#read, keys, this.#read.visit)
+    }
+    return this.#rows.step(slice)
+  }
+}
+
+/** The rows at physical keys, in their order. */
+export function lookUp(
+  { state, ready }: Pick<IndexRead, 'state' | 'ready'>,
+  keys: readonly ByteString[],
+  visit: VisitPlaced,
+): Walk {
+  let slice: Slice | null = null
+  const found: VisitValue = (value, at) => {
+    if (value === null) return true
+    slice?.weigh?.(value.length)
+    return visit({ key: keys[at] as ByteString, value, bytes: value, start: 0, end: value.length })
+  }
+  const walk = state.get(keys, found, ready)
+  return {
+    step: (next) => {
+      slice = next
+      return walk.step(next)
+    },
+  }
+}
+
+/** At most so many steps of a slice. */
+class Part implements Slice {
+  readonly #slice: Slice
+  #left: number
+
+  constructor(slice: Slice, steps: number) {
+    this.#slice = slice
+    this.#left = steps
+  }
+
+  goesOn(): boolean {
+    return this.#left > 0 && this.#left-- > 0 && this.#slice.goesOn()
+  }
+}

@@ -1,0 +1,43 @@
+/** Q11: what operators and answers of queries hold is counted, and refused beyond the limits of a query and a node. */
+
+import { assert } from '../../lib/assert.ts'
+import { limits } from '../../protocol/limits.ts'
+import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { Memory } from '../../sql/executor/operator.ts'
+
+/** All queries of a node. */
+export class NodeMemory {
+  bytes = 0
+
+  /** Of one query, until its release(). */
+  open(): QueryMemory {
+    return new QueryMemory(this)
+  }
+}
+
+export class QueryMemory implements Memory {
+  readonly #node: NodeMemory
+  #bytes = 0
+
+  constructor(node: NodeMemory) {
+    this.#node = node
+  }
+
+  take(bytes: number, operator: string): void {
+    const all = this.#node.bytes + bytes
+    if (bytes > 0) {
+      if (this.#bytes + bytes > limits.queryBytes) {
+        throw new SqlFailure('QUERY_TOO_LARGE', [operator, `${limits.queryBytes}`])
+      }
+      if (all > limits.queriesBytes) throw new SqlFailure('QUERIES_TOO_LARGE', [`${limits.queriesBytes}`])
+    }
+    this.#bytes += bytes
+    this.#node.bytes = all
+    assert(this.#bytes >= 0, 'A query gives back more memory than it took')
+  }
+
+  release(): void {
+    this.#node.bytes -= this.#bytes
+    this.#bytes = 0
+  }
+}

@@ -1,0 +1,45 @@
+/** The rows of some ranges of a pinned state, one range after the other. */
+
+import type { Slice } from '../../lib/slice.ts'
+import type { ScanRange, VisitPlaced, Walk } from '../../storage/store/types.ts'
+import type { ReadState } from './within.ts'
+import type { Work } from './work.ts'
+
+export class RangeRows implements Work {
+  readonly #state: ReadState
+  readonly #ranges: readonly ScanRange[]
+  readonly #visit: VisitPlaced
+  readonly #ready: () => void
+  #walk: Walk | null = null
+  #next = 0
+  #slice: Slice | null = null
+  #isEnded = false
+
+  /** `visit` answers false when it wants no more, whatever ranges are left. */
+  constructor(state: ReadState, ranges: readonly ScanRange[], visit: VisitPlaced, ready: () => void) {
+    this.#state = state
+    this.#ranges = ranges
+    this.#ready = ready
+    this.#visit = (row) => {
+      this.#slice?.weigh?.(row.end - row.start)
+      if (visit(row)) return true
+      this.#isEnded = true
+      return false
+    }
+  }
+
+  step(slice: Slice): 'again' | 'waiting' | 'done' | Error {
+    this.#slice = slice
+    while (!this.#isEnded) {
+      if (this.#walk === null) {
+        const range = this.#ranges[this.#next++]
+        if (range === undefined) break
+        this.#walk = this.#state.walk(range, this.#visit, this.#ready)
+      }
+      const outcome = this.#walk.step(slice)
+      if (outcome !== 'done') return outcome
+      this.#walk = null
+    }
+    return 'done'
+  }
+}

@@ -1,0 +1,256 @@
+/**
+ * Reads of SQL at one node: what they share, and the states that they are served from. A state is pinned behind a read
+ * that is confirmed like any other: it is the one that this read would have seen, or a later one.
+ */
+
+import type { ExecuteOptions } from '../../api/execute.ts'
+import type { StatementError } from '../../api/sql.ts'
+import { stateCommand } from '../../engine/kv/kv-command.ts'
+import { settledCommand } from '../../engine/tables/changed-since.ts'
+import { assert } from '../../lib/assert.ts'
+import type { ByteString } from '../../lib/bytes.ts'
+import { errorCode } from '../../lib/coded-error.ts'
+import { type Slice, WeighedSlice } from '../../lib/slice.ts'
+import type { ErrorCode } from '../../protocol/errors.ts'
+import { SqlFailure } from '../../sql/errors/failure.ts'
+import { compile } from '../../sql/expression/compile.ts'
+import type { Expression, Frame } from '../../sql/expression/expression.ts'
+import { beginningOf } from '../../sql/functions/like.ts'
+import { chooseAccess } from '../../sql/planner/access.ts'
+import { TablePlaces } from '../../sql/rows/places.ts'
+import { StoredRow } from '../../sql/rows/row-codec.ts'
+import type { Catalogue, TableDefinition } from '../../sql/schema/definition.ts'
+import type { PinnedState, VisitPlaced } from '../../storage/store/types.ts'
+import type { Actor } from '../actor.ts'
+import type { QueryHost, StatementCall } from '../host.ts'
+import { NodeIds } from '../writes/node-ids.ts'
+import { NodeMemory } from './query-memory.ts'
+import { accessRows } from './table-rows.ts'
+import { Turns } from './turns.ts'
+import { livingRows } from './unexpired-rows.ts'
+import { type Caller, type Work, WorkTask, weighed } from './work.ts'
+
+/** again: the table is not any more what the statement was planned with. */
+export type ReadOutcome =
+  | { readonly kind: 'done' }
+  | { readonly kind: 'again' }
+  | { readonly kind: 'error'; readonly error: StatementError }
+
+/** Makes the work on a pinned state; `ready` goes on with it after 'waiting'. May throw SqlFailure. */
+export type BeginRead = (state: PinnedState, ready: () => void) => Work
+
+export interface RowSearch {
+  readonly call: StatementCall
+  readonly table: TableDefinition
+  /** Columns by their ids; null: every row. */
+  readonly condition: Expression | null
+  /** Rows with lower primary keys are passed over. */
+  readonly from: ByteString
+  readonly frame: Frame
+  /** Called first, and again when the search begins anew: what `visit` got before does not count. */
+  readonly begin: () => void
+  /** Sees each match in the order of the keys; `row` is used again for the next one. False ends the search. */
+  readonly visit: (place: ByteString, row: StoredRow) => boolean
+}
+
+/** Where a search found what it found. */
+export interface SearchedState {
+  /** The last `_seq` that was given, and how often the table had changed. */
+  readonly seq: number
+  readonly changes: number
+}
+
+export class Reads {
+  readonly memory = new NodeMemory()
+  /** For queries that make some. */
+  readonly ids: NodeIds
+  readonly #host: QueryHost
+  readonly #turns: Turns
+
+  constructor(host: QueryHost) {
+    this.#host = host
+    this.ids = new NodeIds(host)
+    this.#turns = new Turns(host.clock)
+  }
+
+  /**
+   * Works on a pinned state in which `table` is what was planned with; null: nothing was. A state that is gone before
+   * the end is replaced once.
+   */
+  pinned(
+    caller: Reader,
+    table: TableDefinition | null,
+    begin: BeginRead,
+    done: (outcome: ReadOutcome) => void,
+  ): void {
+    this.#attempt({ caller, table, begin, done }, false)
+  }
+
+  /** Works on what is at hand. */
+  run(caller: Caller, begin: () => Work, done: (outcome: ReadOutcome) => void): void {
+    new WorkTask(this.#turns, this.#host.clock, caller, (error) =>
+      done(error === null ? { kind: 'done' } : { kind: 'error', error: this.#errorOf(error) }),
+    ).start(begin)
+  }
+
+  /** Like run(), but begins within this call: most work on a few rows ends there too. */
+  runAtOnce(caller: Caller, begin: () => Work, done: (outcome: ReadOutcome) => void): void {
+    const { clock } = this.#host
+    const beganMs = clock.monotonicMs()
+    let work: Work
+    let outcome: ReturnType<Work['step']>
+    try {
+      work = begin()
+      outcome = work.step(new WeighedSlice(AT_ONCE_BYTES))
+    } catch (error) {
+      outcome = error as Error
+    }
+    caller.worked(clock.monotonicMs() - beganMs)
+    if (outcome === 'done') done({ kind: 'done' })
+    else if (outcome instanceof Error) done({ kind: 'error', error: this.#errorOf(outcome) })
+    else this.run(caller, () => work, done)
+  }
+
+  /** Does what surely takes no longer than a command. */
+  runNow({ worked }: Caller, work: () => Work): ReadOutcome {
+    const { clock } = this.#host
+    const beganMs = clock.monotonicMs()
+    try {
+      const outcome = work().step(ENDLESS)
+      assert(outcome === 'done', 'Work on what is at hand does not wait')
+      return { kind: 'done' }
+    } catch (error) {
+      return { kind: 'error', error: this.#errorOf(error as Error) }
+    } finally {
+      worked(clock.monotonicMs() - beganMs)
+    }
+  }
+
+  /** Confirms, as `options` say, that what this node has applied is new enough to be read. */
+  confirm(options: ExecuteOptions, done: (error: StatementError | null) => void): void {
+    this.#host.execute(stateCommand(0), options, ({ error }) =>
+      done(error === null ? null : { kind: 'cluster', code: error, detail: '' }),
+    )
+  }
+
+  /** The rows of a table that match, all as they were at one moment. */
+  searchRows(
+    { call, table, condition, from, frame, begin, visit }: RowSearch,
+    done: (outcome: ReadOutcome, state: SearchedState) => void,
+  ): void {
+    const { tables } = this.#host.engine
+    const memory = this.memory.open()
+    const matches = condition === null ? null : compile(condition)
+    const row = new StoredRow(frame.moment.meter)
+    const visitPlaced: VisitPlaced = (placed) => {
+      frame.moment.beginRow?.()
+      row.read(table, placed)
+      return (matches !== null && matches(row, frame) !== true) || visit(placed.key, row)
+    }
+    let state: SearchedState = { seq: 0, changes: 0 }
+    this.pinned(
+      call,
+      table,
+      (pinned, ready) => {
+        begin()
+        memory.release()
+        state = { seq: tables.lastSeq, changes: tables.changesOf(table.id) }
+        const tableRows = tables.rowsOf(table.id)
+        const hasBeginning = (pattern: Expression): boolean =>
+          pattern.kind === 'value' && beginningOf(frame.values[pattern.index] ?? null) !== ''
+        const wanted = {
+          tableRows,
+          where: condition,
+          order: [],
+          take: Number.POSITIVE_INFINITY,
+          hasBeginning,
+        }
+        const access = chooseAccess(table, wanted)
+        const places = TablePlaces.reachedBy(call.actor.owner, table)
+        const read = { table, places, access, from, tableRows, frame, memory, visit: visitPlaced }
+        return weighed(accessRows(read, pinned, ready), frame.moment)
+      },
+      (outcome) => {
+        memory.release()
+        done(outcome, state)
+      },
+    )
+  }
+
+  #errorOf(error: Error): StatementError {
+    if (error instanceof SqlFailure) return { kind: 'sql', failure: error }
+    const code = errorCode(error)
+    if (code === 'GONE') return { kind: 'sql', failure: new SqlFailure('STATE_GONE') }
+    if (code === 'CLOSED') return { kind: 'cluster', code: 'SHUTTING_DOWN', detail: '' }
+    if (code === 'CORRUPT') return { kind: 'cluster', code, detail: '' }
+    this.#host.onBug(error)
+    return { kind: 'cluster', code: 'INTERNAL', detail: '' }
+  }
+
+  #attempt(read: PinnedRead, wasGone: boolean): void {
+    const { caller, table, begin, done } = read
+    const { clock, engine } = this.#host
+    this.#atPin(read, (error) => {
+      if (error !== null) return done({ kind: 'error', error })
+      if (table !== null && !isCurrent(table, engine.tables.catalogue)) return done({ kind: 'again' })
+      const state = this.#pin(table, caller.options)
+      new WorkTask(this.#turns, clock, caller, (failure) => {
+        state.release()
+        if (failure === null) done({ kind: 'done' })
+        else if (errorCode(failure) === 'GONE' && !wasGone) this.#attempt(read, true)
+        else done({ kind: 'error', error: this.#errorOf(failure) })
+      }).start((ready) => begin(state, ready))
+    })
+  }
+
+  /** Q15: rows of a stream are there for as long as the applied stamp says, as for all other commands. */
+  #pin(table: TableDefinition | null, { consistency }: ExecuteOptions): PinnedState {
+    const { store, engine, nowMs } = this.#host
+    const state = store.pin()
+    if (table?.kind !== 'stream') return state
+    const { stampMs, tables } = engine
+    const shownMs = consistency === 'stale' ? Math.max(stampMs, Math.floor(nowMs())) : stampMs
+    return livingRows(state, tables.expiredSeq(table, shownMs))
+  }
+
+  /**
+   * Where a state can be pinned that is new enough. Waits while another pin would end an older one: else long queries
+   * would never come to their end.
+   */
+  #atPin({ caller, table }: PinnedRead, done: (error: StatementError | null) => void): void {
+    const { options, actor } = caller
+    const { clock, store, atBoundary } = this.#host
+    const refuse = (code: ErrorCode): void => done({ kind: 'cluster', code, detail: '' })
+    const wait = (): void => {
+      atBoundary(options.deadlineMs, (inTime) => {
+        if (!inTime) refuse('BEHIND')
+        else if (store.hasPinRoom) done(null)
+        else if (options.session.closed || clock.monotonicMs() >= options.deadlineMs) refuse('OVERLOADED')
+        else clock.setTimer(ROOM_MS, wait)
+      })
+    }
+    const command = table?.kind === 'stream' ? settledCommand(table, actor.owner) : stateCommand(0)
+    this.#host.execute(command, options, ({ error }) => (error === null ? wait() : refuse(error)))
+  }
+}
+
+/** How often it is looked whether there is room for another pin. */
+const ROOM_MS = 20
+/** The weight of the work that does not wait for a time slice: about two milliseconds. */
+const AT_ONCE_BYTES = 128 * 1024
+const ENDLESS: Slice = { goesOn: () => true }
+
+/** `actor`: whose rows are read. */
+export type Reader = Caller & { readonly actor: Pick<Actor, 'owner'> }
+
+interface PinnedRead {
+  readonly caller: Reader
+  readonly table: TableDefinition | null
+  readonly begin: BeginRead
+  readonly done: (outcome: ReadOutcome) => void
+}
+
+/** Whether a table is still what a statement was planned with (Q5). */
+export function isCurrent(table: TableDefinition, catalogue: Catalogue): boolean {
+  return catalogue.table(table.namespace, table.name) === table
+}

@@ -1,0 +1,209 @@
+/** One execution of a SELECT: the work on its rows, and where its answer gathers. */
+
+import type { RowSink } from '../../api/sql.ts'
+import type { KeyRange } from '../../engine/keyspace/keys.ts'
+import type { Row } from '../../engine/types.ts'
+import { must } from '../../lib/assert.ts'
+import type { Slice } from '../../lib/slice.ts'
+import { limits } from '../../protocol/limits.ts'
+import { SqlFailure } from '../../sql/errors/failure.ts'
+import { Answer, type TakeRow } from '../../sql/executor/answer.ts'
+import { type Operator, Places } from '../../sql/executor/operator.ts'
+import type { Pipeline } from '../../sql/executor/pipeline.ts'
+import type { Frame } from '../../sql/expression/expression.ts'
+import type { SelectPlan, TableSource } from '../../sql/planner/plan.ts'
+import { DeletedRow } from '../../sql/rows/changes.ts'
+import { TablePlaces } from '../../sql/rows/places.ts'
+import { StoredRow } from '../../sql/rows/row-codec.ts'
+import type { Tuple } from '../../sql/types/value.ts'
+import type { PinnedState, VisitPlaced } from '../../storage/store/types.ts'
+import type { StatementCall, StatementOutcome } from '../host.ts'
+import type { QueryMemory } from './query-memory.ts'
+import { RangeRows } from './range-rows.ts'
+import type { ReadOutcome } from './reads.ts'
+import { accessRows, deletedRows } from './table-rows.ts'
+import type { Work } from './work.ts'
+
+/** A plan, ready to be executed. */
+export interface PreparedSelect {
+  readonly plan: SelectPlan
+  readonly pipeline: Pipeline
+}
+
+/** One execution: where its answer gathers, and what it holds. */
+export class SelectRun {
+  readonly call: StatementCall
+  readonly frame: Frame
+  /** Rows that its source had. */
+  read = 0
+  readonly #prepared: PreparedSelect
+  readonly #memory: QueryMemory
+  #sink: RowSink | null = null
+  /** That of the step that is under way. */
+  #slice: Slice | null = null
+  #answer: Answer | null = null
+
+  constructor(call: StatementCall, prepared: PreparedSelect, frame: Frame, memory: QueryMemory) {
+    this.call = call
+    this.frame = frame
+    this.#prepared = prepared
+    this.#memory = memory
+  }
+
+  get plan(): SelectPlan {
+    return this.#prepared.plan
+  }
+
+  /** Rows of the answer. */
+  get answered(): number {
+    return this.#answer?.count ?? 0
+  }
+
+  /** The operators that take the rows; anew for each attempt, for nothing is shown of one that failed. */
+  #begin(comes: 'as groups' | 'by access' | 'by key'): Operator {
+    const { plan, pipeline } = this.#prepared
+    const memory = this.#memory
+    memory.release()
+    this.read = 0
+    const sink = this.call.rows(plan.columns)
+    if (sink.isOver === true) throw new SqlFailure('QUERY_TOO_LARGE', ['The answer', `${limits.queryBytes}`])
+    const weighed: TakeRow = {
+      add: (row) => {
+        const bytes = sink.add(row)
+        this.#slice?.weigh?.(bytes)
+        return bytes
+      },
+    }
+    this.#sink = sink
+    this.#answer = new Answer(weighed, plan.columns.length, memory)
+    const context = { frame: this.frame, memory }
+    if (comes === 'as groups') return pipeline.openGroups(context, this.#answer)
+    return pipeline.open(context, this.#answer, comes === 'by access')
+  }
+
+  #beginRow(): void {
+    this.read++
+    this.frame.moment.beginRow?.()
+  }
+
+  /** Goes on with the counter of a table that nothing else is asked of. */
+  overCount(rows: number): Work {
+    const groups = this.#begin('as groups')
+    const counts = new Places(this.plan.grouping?.aggregates.map(() => rows))
+    return this.#work(new GivenRows([counts], (row) => groups.add(row)), groups)
+  }
+
+  /** What gives `tuples` through the operators; `isByAccess`: they come as the plan's access says. */
+  over(tuples: Iterable<Tuple>, isByAccess = false): Work {
+    const rows = this.#begin(isByAccess ? 'by access' : 'by key')
+    const visit = (row: Tuple): boolean => {
+      this.#beginRow()
+      return rows.add(row)
+    }
+    return this.#work(new GivenRows(tuples, visit), rows)
+  }
+
+  /** The same of a table's rows in a pinned state; `tableRows` by its counter. */
+  overTable(source: TableSource, tableRows: number, state: PinnedState, ready: () => void): Work {
+    const { table, access, isDeleted } = source
+    const rows = this.#begin('by access')
+    const places = TablePlaces.reachedBy(this.call.actor.owner, table)
+    const read = { table, places, access, tableRows, frame: this.frame, memory: this.#memory }
+    if (isDeleted) {
+      const row = new DeletedRow()
+      const visit: VisitPlaced = ({ key, value }) => {
+        this.#beginRow()
+        return rows.add(row.set(table, key, value))
+      }
+      return this.#work(deletedRows({ ...read, visit }, state, ready), rows)
+    }
+    const row = new StoredRow(this.frame.moment.meter)
+    const visit: VisitPlaced = (placed) => {
+      this.#beginRow()
+      return rows.add(row.read(table, placed))
+    }
+    return this.#work(accessRows({ ...read, visit }, state, ready), rows)
+  }
+
+  /** Goes on with the rows of a table of the system: `first`, then those in a range of a pinned state. */
+  overStored(
+    first: Iterable<Tuple>,
+    range: KeyRange,
+    tupleOf: (row: Row) => Tuple,
+    state: PinnedState,
+    ready: () => void,
+  ): Work {
+    const rows = this.#begin('by key')
+    const visit = (row: Tuple): boolean => {
+      this.#beginRow()
+      return rows.add(row)
+    }
+    const sources = [
+      new GivenRows(first, visit),
+      new RangeRows(state, [{ ...range, reverse: false }], (row) => visit(tupleOf(row)), ready),
+    ]
+    return this.#work(new InTurn(sources), rows)
+  }
+
+  /** Rows that are read, and then what operators still have to give. */
+  #work(source: Work, rows: Operator): Work {
+    let isRead = false
+    return {
+      step: (slice) => {
+        this.#slice = slice
+        this.frame.moment.beginSlice?.(slice)
+        if (!isRead) {
+          const outcome = source.step(slice)
+          if (outcome !== 'done') return outcome
+          isRead = true
+        }
+        return rows.finish(slice) ? 'done' : 'again'
+      },
+    }
+  }
+
+  end(outcome: ReadOutcome): StatementOutcome {
+    this.#memory.release()
+    if (outcome.kind !== 'done') return outcome
+    const { columns } = this.#prepared.plan
+    const sink = must(this.#sink, 'sink of an answer')
+    return { kind: 'result', result: { kind: 'rows', columns, sink, count: this.answered } }
+  }
+}
+
+/** One after the other. */
+class InTurn implements Work {
+  readonly #parts: Work[]
+
+  constructor(parts: readonly Work[]) {
+    this.#parts = [...parts]
+  }
+
+  step(slice: Slice): ReturnType<Work['step']> {
+    for (;;) {
+      const outcome = this.#parts[0]?.step(slice) ?? 'done'
+      if (outcome !== 'done') return outcome
+      this.#parts.shift()
+      if (this.#parts.length === 0) return 'done'
+    }
+  }
+}
+
+/** Rows that are at hand. */
+class GivenRows implements Work {
+  readonly #tuples: Iterator<Tuple>
+  readonly #visit: (row: Tuple) => boolean
+
+  constructor(tuples: Iterable<Tuple>, visit: (row: Tuple) => boolean) {
+    this.#tuples = tuples[Symbol.iterator]()
+    this.#visit = visit
+  }
+
+  step(slice: Slice): 'again' | 'done' {
+    while (slice.goesOn()) {
+      const { done, value } = this.#tuples.next()
+      if (done === true || !this.#visit(value)) return 'done'
+    }
+    return 'again'
+  }
+}

@@ -1,0 +1,145 @@
+/** SELECT and VALUES. */
+
+import type { Row } from '../../engine/types.ts'
+import { assert } from '../../lib/assert.ts'
+import { Places } from '../../sql/executor/operator.ts'
+import { Pipeline } from '../../sql/executor/pipeline.ts'
+import { evaluateOnce } from '../../sql/expression/compile.ts'
+import type { Expression, Frame } from '../../sql/expression/expression.ts'
+import { valuesOf } from '../../sql/expression/hoist.ts'
+import { isForSize } from '../../sql/planner/access.ts'
+import type { TableSource } from '../../sql/planner/plan.ts'
+import { planSelect } from '../../sql/planner/select.ts'
+import { StoredRow } from '../../sql/rows/row-codec.ts'
+import type { Tuple } from '../../sql/types/value.ts'
+import { storedTables } from '../accounts/stored-tables.ts'
+import type { QueryHost, RunStatement, StatementCall, StatementOutcome } from '../host.ts'
+import { PlanCache } from '../plan-cache.ts'
+import { systemTuples, tupleOf } from '../system/rows.ts'
+import { OriginMoment } from '../writes/gateway-context.ts'
+import { fewRows, readFew } from './few-rows.ts'
+import { isCurrent, type ReadOutcome, type Reads } from './reads.ts'
+import { type PreparedSelect, SelectRun } from './select-run.ts'
+
+export type SelectPlans = PlanCache<PreparedSelect>
+
+/** Of statements that are a SELECT. */
+export function selectPlans(host: QueryHost): SelectPlans {
+  const rowsOf = (table: number): number => host.engine.tables.rowsOf(table)
+  return new PlanCache(
+    ({ parsed: { statement }, catalogue, namespace }, inputs) => {
+      assert(statement.kind === 'select', () => `No SELECT, but ${statement.kind}`)
+      const plan = planSelect(statement.query, { catalogue, namespace, inputs, rowsOf })
+      return { plan, pipeline: new Pipeline(plan) }
+    },
+    ({ plan: { source } }) => source.kind !== 'table' || isForSize(source.access, rowsOf(source.table.id)),
+  )
+}
+
+/** The plan of a call, and the values of this execution. Throws SqlFailure. */
+export function prepare(
+  host: QueryHost,
+  reads: Reads,
+  plans: SelectPlans,
+  call: StatementCall,
+): { readonly prepared: PreparedSelect; readonly frame: Frame } {
+  const moment = new OriginMoment(host, call.actor.user, reads.ids)
+  const { plan: prepared, inputs } = plans.get(call, moment.meter)
+  const values = valuesOf(prepared.plan.taken, { values: inputs.values, moment })
+  return { prepared, frame: { values, moment } }
+}
+
+export function selectRunner(host: QueryHost, reads: Reads, plans: SelectPlans): RunStatement {
+  return (call, done) => {
+    const { prepared, frame } = prepare(host, reads, plans, call)
+    runSelect(host, reads, call, prepared, frame, done)
+  }
+}
+
+/** Executes a plan with the values of `frame`. */
+export function runSelect(
+  host: QueryHost,
+  reads: Reads,
+  call: StatementCall,
+  prepared: PreparedSelect,
+  frame: Frame,
+  done: (outcome: StatementOutcome) => void,
+): void {
+  executeSelect(host, reads, new SelectRun(call, prepared, frame, reads.memory.open()), done)
+}
+
+export function executeSelect(
+  host: QueryHost,
+  reads: Reads,
+  run: SelectRun,
+  done: (outcome: StatementOutcome) => void,
+): void {
+  if (!run.plan.isVolatile) return readSource(host, reads, run, done)
+  reads.ids.prepare(run.call.options, (error) => {
+    if (error === null) readSource(host, reads, run, done)
+    else done({ kind: 'error', error })
+  })
+}
+
+function readSource(
+  host: QueryHost,
+  reads: Reads,
+  run: SelectRun,
+  done: (outcome: StatementOutcome) => void,
+): void {
+  const { call, frame } = run
+  const { source } = run.plan
+  const end = (outcome: ReadOutcome): void => done(run.end(outcome))
+  if (source.kind === 'none') return reads.run(call, () => run.over([NO_COLUMNS]), end)
+  if (source.kind === 'values') return reads.run(call, () => run.over(valuesRows(source.rows, frame)), end)
+  const { table } = source
+  const stored = source.kind === 'system' ? storedTables[table.name as keyof typeof storedTables] : undefined
+  if (stored !== undefined) {
+    const first = stored.first(host).map((row) => tupleOf(table, row))
+    const tuple = (row: Row): Tuple => tupleOf(table, stored.rowOf(host, row))
+    return reads.pinned(
+      call,
+      null,
+      (state, ready) => run.overStored(first, stored.range, tuple, state, ready),
+      end,
+    )
+  }
+  if (source.kind === 'system') {
+    return reads.confirm(call.options, (error) => {
+      if (error !== null) end({ kind: 'error', error })
+      else reads.run(call, () => run.over(systemTuples(table, host, call.actor)), end)
+    })
+  }
+  const { tables } = host.engine
+  if (source.isCounted) {
+    return reads.confirm(call.options, (error) => {
+      if (error !== null) end({ kind: 'error', error })
+      else if (!isCurrent(table, tables.catalogue)) end({ kind: 'again' })
+      else reads.runAtOnce(call, () => run.overCount(tables.rowsOf(table.id)), end)
+    })
+  }
+  const tableRows = tables.rowsOf(table.id)
+  const readAll = (): void =>
+    reads.pinned(call, table, (state, ready) => run.overTable(source, tableRows, state, ready), end)
+  const few = fewRows(source, call.actor.owner, tableRows, frame)
+  if (few === null) return readAll()
+  readFew(host, source, few, call.options, (outcome) => {
+    if (outcome.kind === 'many') readAll()
+    else if (outcome.kind === 'rows') {
+      reads.runAtOnce(call, () => run.over(storedRows(source, outcome.rows, frame), true), end)
+    } else end(outcome)
+  })
+}
+
+const NO_COLUMNS = new Places()
+
+function* valuesRows(rows: readonly (readonly Expression[])[], frame: Frame): Iterable<Tuple> {
+  for (const row of rows) yield new Places(row.map((item) => evaluateOnce(item, frame)))
+}
+
+function* storedRows({ table, access }: TableSource, rows: readonly Row[], frame: Frame): Iterable<Tuple> {
+  const stored = new StoredRow(frame.moment.meter)
+  for (const { key, value } of access.isReverse ? rows.toReversed() : rows) {
+    yield stored.set(table, key, value)
+  }
+}

@@ -1,0 +1,30 @@
+/**
+ * Q15: a pinned state in which a stream has no rows whose time is over, whatever leads to them: walks, keys or indexes.
+ * Nor does it show what is remembered of deleted ones.
+ */
+
+import { kindAt, kinds } from '../../sql/rows/places.ts'
+import { seqOf } from '../../sql/rows/row-codec.ts'
+import type { PinnedState, VisitValue, Walk } from '../../storage/store/types.ts'
+
+const NOTHING: Walk = { step: () => 'done' }
+
+/** Rows up to `expiredSeq` are not there any more. */
+export function livingRows(state: PinnedState, expiredSeq: number): PinnedState {
+  const isLiving = (bytes: Buffer, start: number): boolean => seqOf(bytes, start) > expiredSeq
+  const living = (visit: VisitValue): VisitValue => {
+    return (value, at) => visit(value === null || isLiving(value, 0) ? value : null, at)
+  }
+  return {
+    walk: (range, visit, ready) => {
+      const kind = kindAt(range.from)
+      if (kind === kinds.deleted) return NOTHING
+      if (kind !== kinds.row) return state.walk(range, visit, ready)
+      return state.walk(range, (row) => !isLiving(row.bytes, row.start) || visit(row), ready)
+    },
+    get: (keys, visit, ready) => state.get(keys, living(visit), ready),
+    scan: (range, visit, done) => state.scan(range, visit, done),
+    lookUp: (keys, visit, done) => state.lookUp(keys, living(visit), done),
+    release: () => state.release(),
+  }
+}

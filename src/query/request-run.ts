@@ -1,0 +1,374 @@
+/**
+ * Executes the statements of one request in their order, up to the first that fails. BEGIN … COMMIT goes as one step.
+ * What cannot be planned is planned once more behind a read round, so that a node that lags never denies what its
+ * neighbour has just made.
+ */
+
+import type { ExecuteOptions } from '../api/execute.ts'
+import type { Effect, SqlAnswer, SqlRequest, StatementError, StatementResult } from '../api/sql.ts'
+import { encodeNote } from '../engine/accounts/audit.ts'
+import { stateCommand } from '../engine/kv/kv-command.ts'
+import { assert } from '../lib/assert.ts'
+import type { ErrorCode } from '../protocol/errors.ts'
+import { SqlFailure } from '../sql/errors/failure.ts'
+import type { ParsedStatement } from '../sql/parser/syntax.ts'
+import { noteOf } from './accounts/notes.ts'
+import { type Actor, actorOf } from './actor.ts'
+import { checkOwned, checkRights, toldTo } from './authorization.ts'
+import { effectOfError, effectOfRequest, errorOf, hasChanged, isDdl, mayChange, writeOf } from './effect.ts'
+import { type Acted, actedBy, denialOf, findTargets, nameIn, type Targets } from './execute-as.ts'
+import type { QueryHost, SessionSettings, StatementCall, StepOutcome, TransactionOutcome } from './host.ts'
+import type { Runners } from './runners.ts'
+import { StepLoop } from './step-loop.ts'
+import { StepRecord } from './step-record.ts'
+
+/** A schema that changes under one statement so often is being changed in a loop. */
+const PLANS_MAX = 32
+const ENDS: ReadonlySet<string> = new Set(['commit', 'rollback'])
+/** Statements that change nothing: what they read is not told when the account may have lost its right to it. */
+const READS: ReadonlySet<string> = new Set(['select', 'show', 'describe', 'explain'])
+
+export type Done = (answer: SqlAnswer) => void
+
+type Take = (outcome: StepOutcome) => void
+
+export class RequestRun {
+  readonly #host: QueryHost
+  readonly #runners: Runners
+  readonly #request: SqlRequest
+  readonly #options: ExecuteOptions
+  readonly #statements: readonly ParsedStatement[]
+  readonly #done: Done
+  readonly #results: StatementResult[] = []
+  /** Whom each of them acted as. */
+  readonly #users: string[] = []
+  readonly #settings: SessionSettings = { wideStatements: 'refuse' }
+  #namespace: string
+  /** With the rights that the account has now: they may change while the request runs. */
+  #actor: Actor | null
+  /** Whom its statements want to act as. */
+  #targets: Targets = new Map()
+  #at = 0
+  #workMs = 0
+  #isReplay = false
+  /** Null without a key, and for a request that only reads. */
+  readonly #idempotency: SqlRequest['idempotency']
+  /** The step that is under way: a statement, or a transaction from BEGIN to its end. Empty before the first. */
+  #current: readonly ParsedStatement[] = []
+  #record: StepRecord | null = null
+  /** Whether the finished steps have changed anything. */
+  #hasChanged = false
+  /** The first statement whose answer a repeat could not get; -1: none. */
+  #lostAt = -1
+  /** Statements and transactions, in their order. */
+  readonly #steps = new StepLoop(() => this.#step())
+
+  constructor(
+    host: QueryHost,
+    runners: Runners,
+    request: SqlRequest,
+    options: ExecuteOptions,
+    statements: readonly ParsedStatement[],
+    done: Done,
+  ) {
+    this.#host = host
+    this.#runners = runners
+    this.#request = request
+    this.#options = options
+    this.#statements = statements
+    this.#done = done
+    this.#namespace = request.namespace
+    this.#actor = actorOf(options.principal)
+    const usesKey = (parsed: ParsedStatement): boolean =>
+      writeOf(parsed) !== null || parsed.statement.kind === 'begin' || isDdl(parsed)
+    this.#idempotency = request.idempotency !== null && statements.some(usesKey) ? request.idempotency : null
+  }
+
+  /** The first statement; `beganMs`: when its text began to be read. */
+  begin(beganMs: number): void {
+    this.#workMs = this.#host.clock.monotonicMs() - beganMs
+    // What is never executed is refused before anything is done.
+    const refused = this.#statements.findIndex(({ statement }) => statement.kind === 'unsupported')
+    this.#at = Math.max(0, refused)
+    if (refused >= 0)
+      return this.#run(this.#statements[refused] as ParsedStatement, (outcome) => this.#refuse(outcome))
+    const begin = (outcome: StepOutcome): void =>
+      outcome.kind === 'error' ? this.#refuseUnlessBegun(outcome) : this.#steps.next()
+    this.#findTargets(this.#statements, begin, () =>
+      this.#statements.length === 1 ? this.#steps.next() : this.#judge(begin),
+    )
+  }
+
+  /** An earlier copy of the request may have passed the checks, and then changed what they depend on. */
+  #refuseUnlessBegun(refusal: StepOutcome): void {
+    const record = this.#recordOf(this.#stepAt(0))
+    if (record === null || refusal.kind !== 'error' || refusal.error.kind !== 'sql')
+      return this.#refuse(refusal)
+    record.lookUp((stored) => {
+      if (Buffer.isBuffer(stored)) this.#steps.next()
+      else this.#refuse(stored === null ? refusal : { kind: 'error', error: stored })
+    })
+  }
+
+  #refuse(outcome: StepOutcome): void {
+    assert(outcome.kind === 'error', 'A refused request has no results')
+    this.#end(outcome.error)
+  }
+
+  #findTargets(statements: readonly ParsedStatement[], fail: Take, then: () => void): void {
+    if (statements.every(({ statement }) => statement.kind !== 'execute as')) return then()
+    findTargets(this.#host.accounts, statements, this.#actor, this.#options, (targets, error) => {
+      this.#targets = new Map([...this.#targets, ...targets])
+      if (error === null) then()
+      else fail({ kind: 'error', error })
+    })
+  }
+
+  /** Authorizes all statements against the current schema. Each is authorized again when it runs. */
+  #judge(take: Take): void {
+    this.#attempt((actor, done) => {
+      let namespace = this.#namespace
+      let isTransaction = false
+      for (const parsed of this.#statements) {
+        const { statement } = parsed
+        const { note } = this.#checked(parsed, actor, namespace)
+        // One program reaches the rows of one owner.
+        if (isTransaction && note !== null) {
+          throw new SqlFailure('NOT_IN_TRANSACTION', ['EXECUTE AS USER'], statement.at)
+        }
+        if (statement.kind === 'use namespace') namespace = statement.name.text
+        isTransaction = statement.kind === 'begin' || (isTransaction && !ENDS.has(statement.kind))
+      }
+      done({ kind: 'results', results: [] })
+    }, take)
+  }
+
+  /** A transaction without an end is its BEGIN alone. */
+  #stepAt(at: number): readonly ParsedStatement[] {
+    const statements = this.#statements
+    let end = at
+    if (statements[at]?.statement.kind === 'begin') {
+      while (end < statements.length && !ENDS.has(statements[end]?.statement.kind ?? '')) end++
+    }
+    return statements.slice(at, (end < statements.length ? end : at) + 1)
+  }
+
+  #recordOf(step: readonly ParsedStatement[]): StepRecord | null {
+    const idempotency = this.#idempotency
+    if (idempotency === null) return null
+    const key =
+      this.#at === 0 ? idempotency.key : Buffer.concat([idempotency.key, Buffer.from(`#${this.#at}`)])
+    return new StepRecord(this.#host, this.#options, { ...idempotency, key }, step, this.#request.rows)
+  }
+
+  #step(): void {
+    const step = this.#stepAt(this.#at)
+    this.#current = step
+    if (step.length === 0) return this.#end(null)
+    const record = this.#recordOf(step)
+    this.#record = record
+    if (record === null) return this.#execute(step, this.#finish)
+    record.begin((earlier) => {
+      if (earlier !== null) this.#finish(earlier)
+      else this.#execute(step, (outcome) => record.end(outcome, this.#at === 0, this.#finish))
+    })
+  }
+
+  #execute(step: readonly ParsedStatement[], take: Take): void {
+    const parsed = step[0] as ParsedStatement
+    const { statement } = parsed
+    switch (statement.kind) {
+      case 'begin':
+        return step.length === 1
+          ? take(failed(new SqlFailure('OPEN_TRANSACTION')))
+          : this.#runTransaction(step, take)
+      case 'commit':
+      case 'rollback':
+        return take(failed(new SqlFailure('NO_TRANSACTION', [statement.kind.toUpperCase()], statement.at)))
+      case 'use namespace':
+        return this.#use(statement.name.text, take)
+      default:
+        return this.#run(parsed, take)
+    }
+  }
+
+  readonly #finish = (outcome: StepOutcome): void => {
+    const step = this.#current
+    const { isReplay = false, isLost = false } = this.#record ?? {}
+    this.#isReplay ||= isReplay
+    if (isLost) {
+      // The later steps still have to run, in case the earlier request did not get to them.
+      if (this.#lostAt < 0) this.#lostAt = this.#at
+      this.#hasChanged ||= mayChange(step)
+    } else if (outcome.kind === 'error') return this.#end(outcome.error, outcome.statement)
+    else {
+      const user = nameIn(step[0] as ParsedStatement) || (this.#actor?.user ?? '')
+      for (const result of outcome.results) {
+        this.#results.push(result)
+        this.#users.push(user)
+      }
+      this.#hasChanged ||= hasChanged(step, outcome.results)
+    }
+    const { statement } = step[0] as ParsedStatement
+    if (statement.kind === 'use namespace') {
+      const { text } = statement.name
+      this.#namespace = this.#host.engine.tables.catalogue.namespace(text)?.name ?? text
+    }
+    this.#at += step.length
+    this.#steps.next()
+  }
+
+  #run(parsed: ParsedStatement, take: Take): void {
+    const { statement } = parsed
+    this.#attempt((actor, done) => {
+      const acted = this.#checked(parsed, actor, this.#namespace)
+      const { kind } = acted.parsed.statement
+      const run = this.#runners.statements.get(kind)
+      if (run === undefined) {
+        throw new SqlFailure('NOT_SUPPORTED', [kind.toUpperCase(), ''], statement.at)
+      }
+      run(this.#call(acted), (outcome) => {
+        if (outcome.kind !== 'result') return done(outcome)
+        const results = { kind: 'results', results: [outcome.result] } as const
+        if (!READS.has(kind)) return done(results)
+        if (!this.#isStill(actor)) return done({ kind: 'again' })
+        if (acted.note === null) return done(results)
+        // Somebody who was dropped meanwhile may have had some of his rows erased before they were read.
+        const told = (code: ErrorCode | null): void => done(code === null ? results : refusedWith(code))
+        this.#host.accounts.audit(acted.note, this.#options, told, acted.subject)
+      })
+    }, take)
+  }
+
+  #runTransaction(step: readonly ParsedStatement[], take: Take): void {
+    const inner = step.slice(1, -1)
+    const isKept = step.at(-1)?.statement.kind === 'commit'
+    this.#attempt((actor, done) => {
+      const calls = inner.map((parsed) => this.#call(this.#checked(parsed, actor, this.#namespace)))
+      this.#runners.transaction(calls, isKept, done)
+    }, take)
+  }
+
+  /** Plans and runs, again while the schema changes under it; a failure to plan counts behind a read round only. */
+  #attempt(run: (actor: Actor, done: (outcome: TransactionOutcome) => void) => void, end: Take): void {
+    let plans = 0
+    let isConfirmed = this.#options.consistency === 'stale'
+    const take = (outcome: TransactionOutcome): void => {
+      if (outcome.kind === 'again') return plan()
+      const error = outcome.kind === 'error' ? outcome.error : null
+      // It was given under rights that the account does not have any more, or has otherwise: nothing was done.
+      if (error?.kind !== 'cluster' || error.code !== 'ACCOUNT_CHANGED' || effectOfError(error) !== 'none')
+        return end(outcome)
+      this.#confirm(end, () => this.#findTargets(this.#statements.slice(this.#at, this.#at + 1), end, plan))
+    }
+    const plan = (): void => {
+      if (this.#record !== null) this.#record.isChecked = false
+      if (++plans > PLANS_MAX) return end(failed(new SqlFailure('SCHEMA_CHANGES')))
+      const actor = actorOf(this.#options.principal)
+      this.#actor = actor
+      if (actor === null) return end(refusedWith('UNAUTHENTICATED'))
+      const beganMs = this.#host.clock.monotonicMs()
+      try {
+        run(actor, take)
+        this.#workMs += this.#host.clock.monotonicMs() - beganMs
+      } catch (error) {
+        const failure = errorOf(this.#host, error)
+        if (isConfirmed) return end({ kind: 'error', error: failure })
+        isConfirmed = true
+        this.#confirm(end, plan)
+      }
+    }
+    plan()
+  }
+
+  #isStill({ revision }: Actor): boolean {
+    return actorOf(this.#options.principal)?.revision === revision
+  }
+
+  #confirm(fail: Take, then: () => void): void {
+    this.#host.execute(stateCommand(0), this.#options, ({ error }) => {
+      if (error === null) then()
+      else fail(refusedWith(error))
+    })
+  }
+
+  #use(name: string, take: Take): void {
+    this.#attempt((_actor, done) => {
+      const namespace = this.#host.engine.tables.catalogue.namespace(name)
+      if (namespace === null) throw new SqlFailure('NAMESPACE_NOT_FOUND', [name])
+      const message = `Namespace switched to '${namespace.name}'`
+      done({ kind: 'results', results: [{ kind: 'done', message, count: 0 }] })
+    }, take)
+  }
+
+  /** What a statement is, and whom it acts as. Throws SqlFailure when that may not be. */
+  #checked(given: ParsedStatement, asking: Actor, namespace: string): Acted {
+    const { catalogue } = this.#host.engine.tables
+    const acted = actedBy(given, asking, this.#targets, this.#request.address ?? '')
+    const { statement } = acted.parsed
+    if (acted.note !== null) checkOwned(statement, { catalogue, namespace })
+    checkRights(acted.actor, statement, { catalogue, namespace })
+    return acted
+  }
+
+  #call({ parsed, actor, note: acting }: Acted): StatementCall {
+    const { catalogue } = this.#host.engine.tables
+    const { address = '', isRootOpen = false, isSecure = false } = this.#request
+    const about = { actor: actor.user, namespace: this.#namespace, address }
+    const note = acting === null ? noteOf(parsed.statement, about) : encodeNote(acting)
+    return {
+      parsed,
+      parameters: this.#request.parameters,
+      catalogue,
+      namespace: this.#namespace,
+      actor,
+      settings: this.#settings,
+      options: note === null ? this.#options : { ...this.#options, note },
+      isRootOpen,
+      isSecure,
+      record: this.#record,
+      worked: (ms) => {
+        this.#workMs += ms
+      },
+      rows: this.#record?.rows ?? this.#request.rows,
+    }
+  }
+
+  /** `inner`: which statement of a transaction failed; where that is not said, the place of the mistake tells. */
+  #end(ended: StatementError | null, inner?: number): void {
+    const role = this.#actor?.role ?? 'user'
+    const lost = this.#lostAt < 0 ? null : refusedWith('REPLY_NOT_KEPT').error
+    const error = ended?.kind === 'sql' ? { ...ended, failure: toldTo(role, ended.failure) } : (ended ?? lost)
+    const place = error?.kind === 'sql' ? error.failure.at : -1
+    const before = this.#statements.findLastIndex(({ statement }) => statement.at <= place)
+    const at = ended === null && lost !== null ? this.#lostAt : this.#at
+    const failed = inner === undefined ? Math.max(at, before) : at + 1 + inner
+    const answer = {
+      results: this.#results,
+      users: this.#users,
+      error,
+      effect: this.#effect(ended),
+      failed,
+      statements: this.#statements.length,
+      isReplay: this.#isReplay,
+      workMs: this.#workMs,
+    }
+    const denial = denialOf(error, this.#options, this.#request.address ?? '')
+    if (denial === null) this.#done(answer)
+    else this.#host.accounts.audit(denial, this.#options, () => this.#done(answer))
+  }
+
+  #effect(error: StatementError | null): Effect {
+    if (error === null) return this.#hasChanged || this.#lostAt >= 0 ? 'applied' : 'none'
+    const own = mayChange(this.#current) ? effectOfError(error) : 'none'
+    return effectOfRequest(own, this.#hasChanged, this.#at + this.#current.length === this.#statements.length)
+  }
+}
+
+function failed(failure: SqlFailure): StepOutcome {
+  return { kind: 'error', error: { kind: 'sql', failure } }
+}
+
+function refusedWith(code: ErrorCode): StepOutcome & { readonly kind: 'error' } {
+  return { kind: 'error', error: { kind: 'cluster', code, detail: '' } }
+}

@@ -1,0 +1,201 @@
+/** How the statements of the schema are executed: what they share. */
+
+import type { Result } from '../../api/execute.ts'
+import type { StatementError, StatementResult } from '../../api/sql.ts'
+import { internalCommands } from '../../engine/commands/command-table.ts'
+import { stateCommand } from '../../engine/kv/kv-command.ts'
+import type { Command } from '../../protocol/commands.ts'
+import { errorCodeOf } from '../../protocol/kv-reply.ts'
+import { limits } from '../../protocol/limits.ts'
+import { decodeOnceReply, encodeIdempotency } from '../../protocol/once.ts'
+import { integerReply, isErrorReply } from '../../protocol/reply.ts'
+import { SqlFailure } from '../../sql/errors/failure.ts'
+import { inputsOf } from '../../sql/expression/inputs.ts'
+import type { QualifiedName } from '../../sql/parser/query-syntax.ts'
+import type { StatementSyntax } from '../../sql/parser/syntax.ts'
+import type { Making } from '../../sql/schema/constraints.ts'
+import type { Catalogue, TableDefinition } from '../../sql/schema/definition.ts'
+import { findTable } from '../../sql/schema/find-table.ts'
+import {
+  encodeSchemaChange,
+  SCHEMA_LIMITS,
+  type SchemaChange,
+  type SchemaLimit,
+  type TableReplacement,
+} from '../../sql/schema/schema-change.ts'
+import type { QueryHost, RunStatement, StatementCall, StatementOutcome } from '../host.ts'
+import { OriginMoment } from '../writes/gateway-context.ts'
+
+export type Kind = StatementSyntax['kind']
+export type Done = (outcome: StatementOutcome) => void
+export type Failed = Extract<StatementOutcome, { readonly kind: 'error' }>
+
+/** Executes one kind of statement; throws SqlFailure, at once, when it cannot be planned. */
+export type SchemaRunner<K extends Kind> = (
+  host: QueryHost,
+  call: StatementCall,
+  statement: Extract<StatementSyntax, { readonly kind: K }>,
+  done: Done,
+) => void
+
+const ZERO = 0x30
+const BULK = 0x24
+const ARRAY = 0x2a
+const LIMIT_NAMES: Readonly<Record<SchemaLimit, string>> = {
+  sqlNamespaces: 'namespaces of a cluster',
+  sqlTables: 'tables of a cluster',
+  sqlSchemaBytes: 'bytes of all definitions',
+}
+
+/** Runners as the desk calls them, each by the kind of its statements. */
+export function bindRunners(
+  host: QueryHost,
+  runners: { readonly [K in Kind]?: SchemaRunner<K> },
+): [Kind, RunStatement][] {
+  return Object.entries(runners).map(([kind, run]) => [
+    kind as Kind,
+    (call, done) => (run as SchemaRunner<Kind>)(host, call, call.parsed.statement, done),
+  ])
+}
+
+/** Proposes a schema change. `then` runs once it is applied, with the id of its job if it is pending, else ''. */
+export function changeSchema(
+  host: QueryHost,
+  call: StatementCall,
+  change: Partial<SchemaChange>,
+  done: Done,
+  then: (job: string) => void,
+): void {
+  const args = [encodeSchemaChange({ namespaces: [], tables: [], ...change })]
+  const record = call.record?.isStoredBySchemaChange ? call.record : null
+  if (record !== null) args.push(encodeIdempotency(record.idempotency))
+  host.execute({ spec: internalCommands.changeSchema, database: 0, args }, call.options, (result) => {
+    const error = errorOf(result)
+    if (error !== null) return done({ kind: 'error', error })
+    const { reply } = result
+    if (record !== null && reply[0] === ARRAY) {
+      return record.follow(decodeOnceReply(reply).reply, (earlier) =>
+        done(
+          earlier.kind === 'error'
+            ? earlier
+            : { kind: 'result', result: earlier.results[0] as StatementResult },
+        ),
+      )
+    }
+    const job = jobOf(reply)
+    if (job !== null) {
+      if (record !== null) record.isChecked = true
+      return then(job)
+    }
+    const limit = SCHEMA_LIMITS[(reply[1] as number) - ZERO - 2]
+    if (limit === undefined) done({ kind: 'again' })
+    else done(failed(new SqlFailure('SCHEMA_LIMIT', [LIMIT_NAMES[limit], `${limits[limit]}`, limit])))
+  })
+}
+
+/** The job that the reply to a schema change names; '' if the change is complete; null for any other reply. */
+export function jobOf(reply: Buffer): string | null {
+  if (reply[0] === BULK) return reply.toString('latin1').split('\r\n')[1] as string
+  return reply.equals(integerReply(1)) ? '' : null
+}
+
+/** Puts a command through the log whose reply is 1, or 0 when somebody else was quicker: it is planned again. */
+export function submit(
+  host: QueryHost,
+  { options }: StatementCall,
+  command: Command,
+  outcome: StatementOutcome,
+  done: Done,
+): void {
+  host.execute(command, options, (result) => {
+    const error = errorOf(result)
+    if (error !== null) done({ kind: 'error', error })
+    else done(result.reply[1] === ZERO + 1 ? outcome : { kind: 'again' })
+  })
+}
+
+/**
+ * For answers that rest on the catalogue alone: gives `outcome` if the cluster's newest schema has the same in
+ * `look`, else the statement is planned again.
+ */
+export function confirm(
+  host: QueryHost,
+  { catalogue, options }: StatementCall,
+  look: (catalogue: Catalogue) => unknown,
+  outcome: StatementOutcome,
+  done: Done,
+): void {
+  const planned = look(catalogue)
+  host.execute(stateCommand(0), options, (result) => {
+    const error = errorOf(result)
+    if (error !== null) return done({ kind: 'error', error })
+    done(look(host.engine.tables.catalogue) === planned ? outcome : { kind: 'again' })
+  })
+}
+
+/** Rows have the version in two bytes. Looking at older rows takes a few more. */
+const VERSION_MAX = 65_000
+
+/** A definition to be changed, as the next version. */
+export function nextVersion(table: TableDefinition): TableDefinition {
+  if (table.version < VERSION_MAX) return { ...table, version: table.version + 1 }
+  throw new SqlFailure('SCHEMA_LIMIT', ['changes of one table', `${VERSION_MAX}`, 'of its format'])
+}
+
+/** A new definition in the place of `table`, or null in the place of all of it. */
+export function replaced(table: TableDefinition, after: TableDefinition | null): TableReplacement {
+  return { id: table.id, before: table.version, after, isEmptied: false, isEmpty: false }
+}
+
+export function checkStorage({ engine }: QueryHost, { options }: TableDefinition, at: number): void {
+  if (engine.tables.cold.storage(options.storage) !== null) return
+  throw new SqlFailure('UNKNOWN_STORAGE', [options.storage], at)
+}
+
+/** The table that a statement changes. */
+export function tableOf({ catalogue, namespace }: StatementCall, name: QualifiedName): TableDefinition {
+  const table = findTable(catalogue, namespace, name)
+  if (table.kind !== 'system') return table
+  throw new SqlFailure('MANAGED_TABLE', [`${table.namespace}.${table.name}`], name.at)
+}
+
+export function making(
+  host: QueryHost,
+  { parsed, parameters, catalogue, actor }: StatementCall,
+  hasRows: boolean,
+): Making {
+  const moment = new OriginMoment(host, actor.user)
+  return { catalogue, inputs: inputsOf(parsed.literals, parameters), moment, hasRows }
+}
+
+export function failed(failure: SqlFailure): Failed {
+  return { kind: 'error', error: { kind: 'sql', failure } }
+}
+
+/** The deadline has passed while rows are validated. `where` tells the user where the outcome will appear. */
+export function stillValidating(
+  { namespace, name }: Pick<TableDefinition, 'namespace' | 'name'>,
+  where: string,
+): Failed {
+  const failure = new SqlFailure('ROWS_NOT_SEEN', [`${namespace}.${name}`, where])
+  return { kind: 'error', error: { kind: 'sql', failure, effect: 'unknown' } }
+}
+
+export function unknownOutcome(detail: string): Failed {
+  return { kind: 'error', error: { kind: 'cluster', code: 'UNKNOWN_OUTCOME', detail } }
+}
+
+/** What a statement without rows answers. */
+export function told(message: string): StatementOutcome {
+  return { kind: 'result', result: { kind: 'done', message, count: 0 } }
+}
+
+/** Why the cluster or the command refused, or null. */
+export function errorOf({ reply, error }: Result): StatementError | null {
+  if (error !== null) return { kind: 'cluster', code: error, detail: '' }
+  if (!isErrorReply(reply)) return null
+  const text = reply.toString('utf8', 1, reply.length - 2)
+  const refusal = { kind: 'cluster', code: errorCodeOf(text) ?? 'INTERNAL', detail: text } as const
+  // The lost reply may have been a refusal, or have named a job that can still fail.
+  return refusal.code === 'REPLY_NOT_KEPT' ? { ...refusal, effect: 'unknown' } : refusal
+}

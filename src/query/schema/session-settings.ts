@@ -1,0 +1,52 @@
+/** What clients of other databases set and ask for at the start of a session. Each request is a session of its own. */
+
+import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { QueryHost, StatementCall } from '../host.ts'
+import { type SchemaRunner, told } from './runner.ts'
+
+export const WIDE_STATEMENTS = 'wide_statements'
+
+/** One value each, with other words for it. */
+const FIXED: Readonly<Record<string, readonly string[]>> = {
+  timezone: ['UTC', 'Etc/UTC', 'GMT', '+00:00', '0'],
+  client_encoding: ['UTF8', 'utf-8', 'unicode'],
+  names: ['UTF8', 'utf-8', 'utf8mb4', 'unicode'],
+  standard_conforming_strings: ['on', 'true', '1'],
+  transaction_isolation: ['serializable'],
+  transaction: ['serializable'],
+}
+
+export function shownSetting(
+  host: QueryHost,
+  { namespace, settings }: StatementCall,
+  name: string,
+  at: number,
+): string {
+  if (name === 'search_path') return namespace
+  if (name === WIDE_STATEMENTS) return settings.wideStatements
+  if (name === 'server_version') return host.status().version
+  return allowedFor(name, at)[0] ?? ''
+}
+
+/** Takes what holds anyway, and refuses what would not; but for what a request may choose. */
+export const set: SchemaRunner<'set'> = (_host, { settings }, { name, value, at }, done) => {
+  if (name === WIDE_STATEMENTS) {
+    const wanted = value.toLowerCase() === 'default' ? 'refuse' : value.toLowerCase()
+    if (wanted !== 'refuse' && wanted !== 'batches') {
+      throw new SqlFailure('INVALID_OPTION', [`${name} is 'refuse' or 'batches'`], at)
+    }
+    settings.wideStatements = wanted
+    return done(told('SET'))
+  }
+  const values = allowedFor(name, at)
+  if (value !== 'default' && !values.some((each) => each.toLowerCase() === value.toLowerCase())) {
+    throw new SqlFailure('INVALID_OPTION', [`${name} is always ${values[0]}`], at)
+  }
+  done(told('SET'))
+}
+
+function allowedFor(name: string, at: number): readonly string[] {
+  const values = Object.hasOwn(FIXED, name) ? FIXED[name] : undefined
+  if (values !== undefined) return values
+  throw new SqlFailure('SETTING_NOT_FOUND', [name], at)
+}

@@ -1,0 +1,148 @@
+/** DESCRIBE and SHOW: what there is, as rows. */
+
+import { stateCommand } from '../../engine/kv/kv-command.ts'
+import { must } from '../../lib/assert.ts'
+import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { QualifiedName } from '../../sql/parser/query-syntax.ts'
+import { livingColumns, type TableDefinition } from '../../sql/schema/definition.ts'
+import { columnTypeText, defaultText } from '../../sql/schema/describe.ts'
+import { findTable } from '../../sql/schema/find-table.ts'
+import { isUnvalidated } from '../../sql/schema/pending-change.ts'
+import type { Value } from '../../sql/types/value.ts'
+import type { QueryHost, StatementCall, StatementOutcome } from '../host.ts'
+import { systemRows } from '../system/rows.ts'
+import { answerOf, answerRows, type Columns, resultColumn } from '../system/small-answer.ts'
+import { type Done, errorOf, type SchemaRunner } from './runner.ts'
+import { shownSetting } from './session-settings.ts'
+
+const DESCRIBED: Columns = {
+  column_name: 'text',
+  ordinal_position: 'int',
+  column_id: 'int',
+  data_type: 'text',
+  is_nullable: 'boolean',
+  is_primary_key: 'boolean',
+  column_default: 'text?',
+  column_comment: 'text?',
+  schema_version: 'int',
+}
+const STATS: Columns = {
+  table_name: 'text',
+  namespace: 'text',
+  schema_version: 'int',
+  logical_rows: 'bigint',
+  flushed_segments: 'int',
+  active_streams: 'int',
+  memory_bytes: 'bigint?',
+}
+const INDEXES: Columns = {
+  index_name: 'text',
+  columns: 'text',
+  is_unique: 'boolean',
+  state: 'text',
+  problem: 'text?',
+}
+
+/** What SHOW lists, and where. */
+const LISTS: ReadonlyMap<string, string> = new Map([
+  ['tables', 'tables'],
+  ['namespaces', 'namespaces'],
+  ['storages', 'storages'],
+  ['manifest', 'manifest'],
+  ['stats', 'stats'],
+  ['all', 'settings'],
+])
+
+export const describe: SchemaRunner<'describe'> = (host, call, { table: name, isHistory }, done) =>
+  answer(host, call, done, () => {
+    const table = tableNow(host, call, name)
+    const versions =
+      isHistory && table.kind !== 'system' ? host.engine.tables.catalogue.versionsOf(table.id) : [table]
+    return answerOf(call, DESCRIBED, versions.flatMap(describedColumns))
+  })
+
+export const show: SchemaRunner<'show'> = (host, call, { what, table: name, namespace, at }, done) =>
+  answer(host, call, done, () => {
+    if (name !== null) return showTable(host, call, what, tableNow(host, call, name))
+    const list = LISTS.get(what)
+    if (list === undefined) return answerOf(call, { [what]: 'text' }, [[shownSetting(host, call, what, at)]])
+    const { catalogue } = host.engine.tables
+    const table = must(catalogue.table('system', list), 'system table')
+    const place = table.columns.findIndex((column) => column.name === 'namespace_id')
+    const wanted = namespace === '' ? null : catalogue.namespace(namespace)
+    if (namespace !== '' && wanted === null) throw new SqlFailure('NAMESPACE_NOT_FOUND', [namespace], at)
+    const columns = table.columns.map(({ name: title, type, isNullable }) =>
+      resultColumn(title, type, !isNullable),
+    )
+    const rows = [...systemRows(table, host, call.actor)]
+    return answerRows(
+      call,
+      columns,
+      wanted === null ? rows : rows.filter((row) => row[place] === wanted.name),
+    )
+  })
+
+function showTable(
+  host: QueryHost,
+  call: StatementCall,
+  what: string,
+  table: TableDefinition,
+): StatementOutcome {
+  if (what === 'columns') return answerOf(call, DESCRIBED, describedColumns(table))
+  if (what === 'indexes') return answerOf(call, INDEXES, describedIndexes(table))
+  const { tables } = host.engine
+  const archive = tables.cold.archiveOf(table.id)
+  const files = archive?.files ?? 0
+  const { name, namespace, version, id } = table
+  return answerOf(call, STATS, [[name, namespace, version, tables.rowsOf(id), files, 0, null]])
+}
+
+function describedColumns(table: TableDefinition): Value[][] {
+  return livingColumns(table).map((column, place) => [
+    column.name,
+    place + 1,
+    column.id,
+    columnTypeText(column),
+    column.isNullable,
+    table.primaryKey.includes(column.id),
+    defaultText(column, table),
+    null,
+    table.version,
+  ])
+}
+
+/** The indexes of a pending change are listed as `filling`. */
+function describedIndexes(table: TableDefinition): Value[][] {
+  const { columns } = table.pending ?? table
+  const indexes = [...table.indexes, ...(table.pending?.indexes.filter(isUnvalidated) ?? [])]
+  const nameOf = (id: number): string => columns.find((column) => column.id === id)?.name ?? ''
+  return indexes
+    .filter(({ state }) => state !== 'dropped')
+    .map((index) => {
+      const names = index.columns.map(nameOf).join(', ')
+      return [index.name, names, index.isUnique, index.state, index.problem === '' ? null : index.problem]
+    })
+}
+
+/** Runs `make` on the newest schema. */
+export function answer(host: QueryHost, call: StatementCall, done: Done, make: () => StatementOutcome): void {
+  host.execute(stateCommand(0), call.options, (result) => {
+    const error = errorOf(result)
+    if (error !== null) return done({ kind: 'error', error })
+    let outcome: StatementOutcome
+    try {
+      outcome = make()
+    } catch (failure) {
+      if (failure instanceof SqlFailure) outcome = { kind: 'error', error: { kind: 'sql', failure } }
+      else {
+        host.onBug(failure as Error)
+        outcome = { kind: 'error', error: { kind: 'cluster', code: 'INTERNAL', detail: '' } }
+      }
+    }
+    done(outcome)
+  })
+}
+
+function tableNow(host: QueryHost, { namespace }: StatementCall, name: QualifiedName): TableDefinition {
+  return findTable(host.engine.tables.catalogue, namespace, name)
+}

@@ -1,0 +1,37 @@
+/** SUBSCRIBE TO: where the live query that it asks for is to be had, and how. It opens nothing. */
+
+import { crc32 } from '../../lib/crc32.ts'
+import { SqlFailure } from '../../sql/errors/failure.ts'
+import { LiveFailure } from '../live/live-failure.ts'
+import { LivePlans } from '../live/live-plan.ts'
+import { answerOf, type Columns } from '../system/small-answer.ts'
+import { OriginMoment } from '../writes/gateway-context.ts'
+import type { SchemaRunner } from './runner.ts'
+import { answer } from './show.ts'
+
+const COLUMNS: Columns = { status: 'text', ws_url: 'text', subscription: 'json', message: 'text' }
+const OPTIONS = ['last_rows', 'batch_size', 'from']
+const HOW = 'Log in at ws_url, and send {"type":"subscribe","subscription":…}'
+
+export const subscribe: SchemaRunner<'subscribe'> = (host, call, { sql, options: given, at }, done) => {
+  const options: Record<string, number> = {}
+  for (const { name, value, at: place } of given) {
+    const count = Number(value)
+    if (!OPTIONS.includes(name) || !Number.isSafeInteger(count) || count < 0) {
+      throw new SqlFailure('INVALID_OPTION', [`OPTIONS are numbers: ${OPTIONS.join(', ')}`], place)
+    }
+    options[name] = count
+  }
+  answer(host, call, done, () => {
+    try {
+      new LivePlans(host).get({ sql }, new OriginMoment(host, call.actor.user), call.actor)
+    } catch (error) {
+      if (error instanceof LiveFailure) throw new SqlFailure('INVALID_OPTION', [error.message], at)
+      throw error
+    }
+    const { httpAddress: address } = host.status()
+    const id = `sub-${crc32(Buffer.from(sql)).toString(16).padStart(8, '0')}`
+    const url = address === '' ? null : `${call.isSecure ? 'wss' : 'ws'}://${address}/v1/ws`
+    return answerOf(call, COLUMNS, [['active', url, JSON.stringify({ id, sql, options }), HOW]])
+  })
+}

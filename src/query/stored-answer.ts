@@ -1,0 +1,110 @@
+/** Converts the results of a step to the form that is stored for repeats (memo.ts), and back. */
+
+import type { RowSink, SqlRequest, StatementResult } from '../api/sql.ts'
+import { limits } from '../protocol/limits.ts'
+import { kept } from '../sql/executor/kept-values.ts'
+import type { ParsedStatement } from '../sql/parser/syntax.ts'
+import type { Value } from '../sql/types/value.ts'
+import { readOutcome } from '../sql/write-plan/outcome.ts'
+import {
+  decodeResultsReply,
+  leastBytes,
+  NO_MEMO,
+  type ResultRows,
+  type ResultsReply,
+} from '../sql/write-plan/results-reply.ts'
+import { isDdl, writeOf } from './effect.ts'
+import type { StepOutcome } from './host.ts'
+import { decodeMemo, type MemoEntry } from './memo.ts'
+
+/** For messages that were not stored, as below cluster version 10. */
+const REPLAYED: MemoEntry = {
+  kind: 'done',
+  message: 'Done by an earlier request with this idempotency key',
+  count: 0,
+}
+
+/** Passes rows on, and keeps a copy while they are small enough to be stored. */
+export class RecordingSink implements RowSink {
+  readonly inner: RowSink
+  rows: (readonly Value[])[] | null = []
+  #bytes = 0
+
+  constructor(inner: RowSink) {
+    this.inner = inner
+  }
+
+  add(row: readonly Value[]): number {
+    this.#bytes += leastBytes([row])
+    if (this.#bytes > limits.keptReplyBytes) this.rows = null
+    this.rows?.push(row.map(kept))
+    return this.inner.add(row)
+  }
+}
+
+/** The result with the sink that the frontend opened. */
+export function unwrapped(result: StatementResult): StatementResult {
+  if (result.kind === 'rows') return { ...result, sink: (result.sink as RecordingSink).inner }
+  if (result.kind === 'done' || result.returned === null) return result
+  return { ...result, returned: { ...result.returned, sink: (result.returned.sink as RecordingSink).inner } }
+}
+
+/** The memo for results that the gateway computed. Null: they are too large. */
+export function memoOf(results: readonly StatementResult[]): MemoEntry[] | null {
+  const entries = results.map(memoEntryOf)
+  return entries.every((entry) => entry !== null) ? entries : null
+}
+
+export function memoEntryOf(result: StatementResult): MemoEntry | null {
+  if (result.kind !== 'rows') return result.kind === 'done' ? result : null
+  const { rows } = result.sink as RecordingSink
+  return rows === null ? null : { kind: 'rows', columns: result.columns, rows }
+}
+
+/** The outcome that `reply` stores for a step. Null: the step succeeded, but its rows were not stored. */
+export function replayed(
+  step: readonly ParsedStatement[],
+  reply: Buffer,
+  open: SqlRequest['rows'],
+): StepOutcome | null {
+  const stored = decodeResultsReply(reply) ?? countsIn(step, reply)
+  if (stored === null) return null
+  const entries = decodeMemo(stored.memo)
+  if (entries[0]?.kind === 'error') return entries[0]
+  const [memo, counts, computed] = [entries.values(), stored.counts.values(), (stored.results ?? []).values()]
+  const isKept = step.at(-1)?.statement.kind !== 'rollback'
+  const results: StatementResult[] = []
+  for (const parsed of step) {
+    const write = isKept ? writeOf(parsed) : null
+    if (write?.returning.length === 0) {
+      results.push({ kind: 'changed', verb: write.kind, count: counts.next().value ?? 0, returned: null })
+      continue
+    }
+    const entry = memo.next().value ?? (hasMessage(parsed) ? REPLAYED : null)
+    if (entry === null || entry.kind === 'error') return null
+    if (entry.kind === 'done') {
+      results.push(entry)
+      continue
+    }
+    const count = entry.rows === null ? (counts.next().value ?? 0) : 0
+    const rows = entry.rows ?? (computed.next().value as ResultRows)
+    const returned = { columns: entry.columns, sink: open(entry.columns), count: rows.length }
+    for (const row of rows) returned.sink.add(row)
+    results.push(
+      write === null ? { kind: 'rows', ...returned } : { kind: 'changed', verb: write.kind, count, returned },
+    )
+  }
+  return { kind: 'results', results }
+}
+
+function hasMessage(parsed: ParsedStatement): boolean {
+  return isDdl(parsed) || parsed.statement.kind === 'begin' || parsed.statement.kind === 'commit'
+}
+
+/** A reply without a memo: the counts of a write plan, or the mark of a finished DDL statement. */
+function countsIn(step: readonly ParsedStatement[], reply: Buffer): ResultsReply | null {
+  if (step.some(isDdl)) return { counts: [], memo: NO_MEMO, results: null }
+  const outcome = readOutcome(reply)
+  if (outcome?.kind !== 'done') return null
+  return { counts: outcome.statements.map(({ count }) => count), memo: NO_MEMO, results: null }
+}

@@ -1,0 +1,46 @@
+/** Rows of the tables of the system, from who knows them. */
+
+import { must } from '../../lib/assert.ts'
+import type { TableDefinition } from '../../sql/schema/definition.ts'
+import type { SystemNamespaceName, SystemTableName } from '../../sql/schema/system-tables.ts'
+import type { Tuple, Value } from '../../sql/types/value.ts'
+import type { Actor } from '../actor.ts'
+import type { QueryHost } from '../host.ts'
+import { liveTables } from '../live/statements.ts'
+import { fileTables } from '../parquet/system-rows.ts'
+import { nodeTables } from './node-tables.ts'
+import { schemaTables } from './schema-tables.ts'
+import { standardTables } from './standard-tables.ts'
+import type { SystemRow, SystemRows } from './system-row.ts'
+
+type Stored = 'users' | 'audit_log'
+
+/** But for those of accounts/stored-tables.ts. */
+const sources: {
+  readonly [N in SystemNamespaceName]: Readonly<Record<Exclude<SystemTableName<N>, Stored>, SystemRows>>
+} = {
+  system: { ...schemaTables, ...nodeTables, ...fileTables, ...liveTables },
+  information_schema: standardTables,
+}
+
+/** Values in the order of the table's columns, of the schema that there is when the first is asked for. */
+export function* systemRows(
+  { namespace, name, columns }: TableDefinition,
+  host: QueryHost,
+  { role, user }: Actor,
+): Generator<readonly Value[]> {
+  const known: Readonly<Record<string, SystemRows>> = sources[namespace as SystemNamespaceName]
+  const rows = must(known[name], 'source of a system table')
+  for (const row of rows(host, host.engine.tables.catalogue, role, user)) {
+    yield columns.map((column) => row[column.name] ?? null)
+  }
+}
+
+export function tupleOf({ columns }: TableDefinition, row: SystemRow): Tuple {
+  return { at: (column) => row[columns[column - 1]?.name ?? ''] ?? null }
+}
+
+/** The same as expressions see them: by the ids of columns, which are 1, 2, 3 … */
+export function* systemTuples(table: TableDefinition, host: QueryHost, actor: Actor): Generator<Tuple> {
+  for (const row of systemRows(table, host, actor)) yield { at: (column) => row[column - 1] ?? null }
+}

@@ -1,0 +1,39 @@
+/** Answers of a few rows that a statement has made, not read. */
+
+import type { ResultColumn } from '../../api/sql.ts'
+import type { SqlType } from '../../sql/types/sql-type.ts'
+import type { Value } from '../../sql/types/value.ts'
+import type { StatementCall, StatementOutcome } from '../host.ts'
+
+/** Names with their types, in order; '?' behind a type: it may be NULL. */
+export type Columns = Readonly<Record<string, SqlType['kind'] | `${SqlType['kind']}?`>>
+
+export function answerOf(
+  call: StatementCall,
+  columns: Columns,
+  rows: Iterable<readonly Value[]>,
+): StatementOutcome {
+  const described = Object.entries(columns).map(([name, type]) => {
+    const kind = type.replace('?', '') as 'text'
+    return resultColumn(name, { kind }, kind === type)
+  })
+  return answerRows(call, described, rows)
+}
+
+export function resultColumn(name: string, type: SqlType, isRequired: boolean): ResultColumn {
+  return { name, type, isKey: false, isRequired, isUnique: false }
+}
+
+export function answerRows(
+  call: StatementCall,
+  columns: readonly ResultColumn[],
+  rows: Iterable<readonly Value[]>,
+): StatementOutcome {
+  const sink = call.rows(columns)
+  let count = 0
+  for (const row of rows) {
+    sink.add(row)
+    count++
+  }
+  return { kind: 'result', result: { kind: 'rows', columns, sink, count } }
+}

@@ -1,0 +1,91 @@
+/** EXPLAIN of INSERT, UPDATE and DELETE. */
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { SqlNode } from '../../testing/queries/sql-node.ts'
+
+const ROWS = "(1, 'tea', 3.5, 1), (2, 'cup', 12, 1), (3, 'pot', 30, 2)"
+const SEARCHED =
+  'In the log: one program, with the keys that a search has found before; rows changed since are judged again'
+const BY_KEYS = 'In the log: one program, which finds the rows by their keys'
+
+async function items(): Promise<SqlNode> {
+  const node = new SqlNode()
+  await node.rows(
+    `CREATE TABLE items (id BIGINT PRIMARY KEY DEFAULT SNOWFLAKE_ID(), name TEXT NOT NULL UNIQUE,
+       price DECIMAL(10, 2) CHECK (price >= 0), kind INT)`,
+  )
+  await node.rows('CREATE INDEX by_kind ON items (kind)')
+  await node.rows(`INSERT INTO items VALUES ${ROWS}`)
+  return node
+}
+
+test('EXPLAIN tells how a change finds its rows, what it computes, and what it touches', async () => {
+  const node = await items()
+  const cases: Readonly<Record<string, readonly string[]>> = {
+    'UPDATE items SET price = price * 2 WHERE id IN (1, 2) AND kind = 1': [
+      'Update "default".items: price = CAST((price * 2) AS DECIMAL(10, 2))',
+      '  -> Filter ((id IN (1, 2)) AND (kind = 1))',
+      '    -> Read "default".items where id IN (1, 2), about 1 row',
+      'Constraints: items_price_check CHECK (price >= 0.00)',
+      BY_KEYS,
+    ],
+    "UPDATE items SET name = 'all' WHERE id > 1": [
+      `Update "default".items: name = 'all'`,
+      '  -> Filter (id > 1)',
+      '    -> Read "default".items where id > 1, about 1 row',
+      'Constraints: name NOT NULL, items_price_check CHECK (price >= 0.00)',
+      'Indexes: items_name_key UNIQUE (name)',
+      SEARCHED,
+    ],
+    'DELETE FROM items WHERE id = 2': [
+      'Delete from "default".items',
+      '  -> Read "default".items where id = 2, about 1 row',
+      'Indexes: items_name_key UNIQUE (name), by_kind (kind)',
+      BY_KEYS,
+    ],
+    'DELETE FROM items': [
+      'Delete from "default".items',
+      '  -> Scan "default".items, about 3 rows',
+      'Indexes: items_name_key UNIQUE (name), by_kind (kind)',
+      SEARCHED,
+    ],
+  }
+  for (const [text, expected] of Object.entries(cases)) {
+    assert.deepEqual((await node.rows(`EXPLAIN ${text}`)).flat(), expected, text)
+  }
+})
+
+test('EXPLAIN of INSERT tells of defaults, conflicts, and where the rows come from', async () => {
+  const node = await items()
+  const explain = async (text: string): Promise<string> => (await node.rows(`EXPLAIN ${text}`)).join('\n')
+  const upsert = await explain(
+    "INSERT INTO items (name) VALUES ('a'), ('b') ON CONFLICT (name) DO UPDATE SET kind = items.kind + 1",
+  )
+  assert.match(upsert, /^Insert into "default"\.items \(name\)\n {2}-> Values: 2 rows\n/)
+  assert.match(upsert, /^On conflict with items_name_key UNIQUE \(name\): update kind = \(kind \+ 1\)$/m)
+  assert.match(upsert, /^Defaults: id = SNOWFLAKE_ID\(\)$/m)
+  assert.match(upsert, /^Constraints: PRIMARY KEY \(id\), id NOT NULL, name NOT NULL, /m)
+  assert.match(upsert, /^In the log: one program, with the rows$/m)
+  const copy = await explain(
+    "INSERT INTO items (id, name) SELECT id + 9, name || '2' FROM items WHERE id = 1",
+  )
+  assert.match(copy, /-> Compute \(id \+ 9\), \(name \|\| '2'\)\n {4}-> Read "default"\.items where id = 1, /)
+  const computed = await explain(
+    'INSERT INTO items (id, name) SELECT kind, MAX(name) FROM items GROUP BY kind',
+  )
+  assert.match(computed, /\n {2}-> Group by kind\n {4}-> Scan "default"\.items, about 3 rows\n/)
+  assert.match(computed, /the query gave before; begun anew if its table has changed since$/)
+})
+
+test('EXPLAIN changes nothing, and EXPLAIN ANALYZE of a change is refused', async () => {
+  const node = await items()
+  for (const text of [
+    'DELETE FROM items',
+    "INSERT INTO items (name) VALUES ('x')",
+    'UPDATE items SET kind = 9',
+  ]) {
+    await node.rows(`EXPLAIN ${text}`)
+    await assert.rejects(node.rows(`EXPLAIN ANALYZE ${text}`), /EXPLAIN ANALYZE [A-Z]+ is not supported/)
+  }
+  assert.deepEqual(await node.rows('SELECT COUNT(*), MAX(kind) FROM items'), [[3, 2]])
+})

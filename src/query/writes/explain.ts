@@ -1,0 +1,55 @@
+/** EXPLAIN of INSERT, UPDATE and DELETE, which plans the statement and does nothing of it. */
+
+import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { StatementSyntax } from '../../sql/parser/syntax.ts'
+import { explainSelect } from '../../sql/planner/explain.ts'
+import { explainWrite } from '../../sql/write-plan/explain.ts'
+import { evaluateAll, type WritePlan } from '../../sql/write-plan/plan.ts'
+import type { RunStatement, StatementCall } from '../host.ts'
+import type { PlanCache } from '../plan-cache.ts'
+import { told } from '../reads/explain.ts'
+import { prepare } from '../reads/select.ts'
+import { OriginMoment } from './gateway-context.ts'
+import type { Tools } from './part.ts'
+
+/** `others` explains queries. */
+export function explainRunner(tools: Tools, plans: PlanCache<WritePlan>, others: RunStatement): RunStatement {
+  return (call, done) => {
+    const { statement, isAnalyze } = call.parsed.statement as Extract<
+      StatementSyntax,
+      { readonly kind: 'explain' }
+    >
+    if (statement.kind === 'select') return others(call, done)
+    if (isAnalyze) {
+      const hint = 'EXPLAIN alone changes nothing; BEGIN; …; ROLLBACK tries a statement'
+      throw new SqlFailure(
+        'NOT_SUPPORTED',
+        [`EXPLAIN ANALYZE ${statement.kind.toUpperCase()}`, hint],
+        call.parsed.statement.at,
+      )
+    }
+    done(told(call, linesOf(tools, plans, { ...call, parsed: { ...call.parsed, statement } })))
+  }
+}
+
+function linesOf(
+  { host, reads, selects }: Tools,
+  plans: PlanCache<WritePlan>,
+  call: StatementCall,
+): readonly string[] {
+  const { plan, inputs } = plans.get(call)
+  const moment = new OriginMoment(host, call.actor.user)
+  const { computed } = plan
+  let query: readonly string[] = []
+  if (computed !== null) {
+    const parsed = { ...call.parsed, statement: computed.select }
+    const { prepared, frame } = prepare(host, reads, selects, { ...call, parsed })
+    query = explainSelect(prepared.plan, frame.values)
+  }
+  return explainWrite({
+    plan,
+    values: evaluateAll(plan.values, { values: inputs.values, moment }),
+    query,
+    rowsOf: (table) => host.engine.tables.rowsOf(table),
+  })
+}

@@ -1,0 +1,62 @@
+/** Q7: time and ids of what a statement has computed at the node that was asked. */
+
+import type { Slice } from '../../lib/slice.ts'
+import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { Moment } from '../../sql/expression/expression.ts'
+import { QueryMeter } from '../../sql/expression/query-meter.ts'
+import { STEP_COST } from '../../sql/functions/costs.ts'
+import type { Integer } from '../../sql/types/value.ts'
+import type { QueryHost } from '../host.ts'
+import type { NodeIds } from './node-ids.ts'
+
+export class OriginMoment implements Moment {
+  readonly nowMs: number
+  readonly user: string
+  readonly meter = new QueryMeter()
+
+  readonly #host: QueryHost
+  readonly #ids: NodeIds | null
+
+  /** `ids`: prepared; null where none are made. */
+  constructor(host: QueryHost, user: string, ids: NodeIds | null = null) {
+    const { engine, nowMs } = host
+    this.#host = host
+    this.#ids = ids
+    this.nowMs = engine.wallTime.toWall(Math.floor(nowMs()))
+    this.user = user
+  }
+
+  get nowMicros(): number {
+    return this.nowMs * 1000
+  }
+
+  get version(): string {
+    return this.#host.status().version
+  }
+
+  snowflakeId(): Integer {
+    return this.#madeIds().take()
+  }
+
+  uniqueBytes(): Buffer {
+    return this.#madeIds().uniqueBytes()
+  }
+
+  spend(steps: number): void {
+    this.meter.charge(STEP_COST * steps)
+  }
+
+  beginRow(): void {
+    this.meter.begin()
+  }
+
+  beginSlice(slice: Slice): void {
+    this.meter.slice = slice
+    this.meter.begin()
+  }
+
+  #madeIds(): NodeIds {
+    if (this.#ids !== null) return this.#ids
+    throw new SqlFailure('NOT_SUPPORTED', ['An id made in RETURNING', 'return the column that has it'])
+  }
+}

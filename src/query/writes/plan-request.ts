@@ -1,0 +1,132 @@
+/**
+ * Brings statements through the log as one program: has found what they do not have with them, sends all of it, and has
+ * that found again when too much had changed by the time it was applied.
+ */
+
+import type { StatementError } from '../../api/sql.ts'
+import { limits } from '../../protocol/limits.ts'
+import { SqlFailure } from '../../sql/errors/failure.ts'
+import { extentOf, type Value } from '../../sql/types/value.ts'
+import type { ResultsSection } from '../../sql/write-plan/codec.ts'
+import type { Inputs, Program } from '../../sql/write-plan/program.ts'
+import type { StatementCall } from '../host.ts'
+import type { OriginMoment } from './gateway-context.ts'
+import { type Finder, type FinderDone, failed, isFinder, type Step, type Tools } from './part.ts'
+import { type AppliedPrograms, type Replayed, sendPrograms } from './send.ts'
+
+export type RequestOutcome =
+  | AppliedPrograms
+  | Replayed
+  /** The schema is another one by now. */
+  | { readonly kind: 'again' }
+  /** `statement`: of which step, where that is known. */
+  | { readonly kind: 'error'; readonly error: StatementError; readonly statement?: number }
+
+export interface RequestOptions {
+  readonly tools: Tools
+  readonly call: StatementCall
+  readonly moment: OriginMoment
+  /** Its changes stay; else it is executed and leaves nothing, as ROLLBACK wants it. */
+  readonly isKept: boolean
+  readonly results: ResultsSection | undefined
+}
+
+type Look = (finder: Finder, done: FinderDone) => void
+
+export class ProgramRequest {
+  readonly #options: RequestOptions
+  readonly #steps: readonly Step[]
+  readonly #done: (outcome: RequestOutcome) => void
+  /** Null until it is found. */
+  readonly #inputs: (Omit<Inputs, 'values'> | null)[]
+  /** The size of each step as far as it is known, and their sum. */
+  readonly #sizes: number[] = []
+  #size = 0
+
+  constructor(options: RequestOptions, steps: readonly Step[], done: (outcome: RequestOutcome) => void) {
+    this.#options = options
+    this.#steps = steps
+    this.#done = done
+    this.#inputs = steps.map(({ inputs }) => (isFinder(inputs) ? null : inputs))
+  }
+
+  begin(): void {
+    if (!this.#steps.every((_step, at) => this.#fits(at))) return
+    this.#find(0, (finder, done) => finder.begin(done))
+  }
+
+  /** What the statements from `at` on miss, one after the other; then the program goes. */
+  #find(at: number, look: Look): void {
+    const next = this.#steps.findIndex(({ inputs }, i) => i >= at && isFinder(inputs))
+    if (next < 0) return this.#send()
+    let isTaken = false
+    const take: FinderDone = (outcome) => {
+      isTaken = true
+      if (outcome.kind === 'error') return this.#done({ ...outcome, statement: next })
+      if (outcome.kind === 'again') return this.#done(outcome)
+      this.#inputs[next] = outcome.inputs
+      if (this.#fits(next)) this.#find(next + 1, look)
+    }
+    try {
+      look((this.#steps[next] as Step).inputs as Finder, take)
+    } catch (error) {
+      // Whoever began the request may have returned long ago: nobody else would catch it.
+      // What failed behind it is no error of the search, and was answered.
+      if (isTaken || !(error instanceof SqlFailure)) throw error
+      take(failed(error))
+    }
+  }
+
+  /** Counts step `at`, and ends the request if the log entry would be too large: a parameter can be used many times. */
+  #fits(at: number): boolean {
+    const size = sizeOf((this.#steps[at] as Step).values, this.#inputs[at] ?? null)
+    this.#size += size - (this.#sizes[at] ?? 0)
+    this.#sizes[at] = size
+    if (this.#size <= limits.requestBytes) return true
+    const failure = new SqlFailure('WRITE_TOO_LARGE', [`${limits.requestBytes}`])
+    this.#done({ kind: 'error', error: { kind: 'sql', failure }, statement: at })
+    return false
+  }
+
+  #send(): void {
+    const { tools, call, moment, isKept, results } = this.#options
+    const programs = this.#steps.map(
+      ({ template, values }, i): Program => ({
+        template,
+        inputs: { values, ...(this.#inputs[i] as Omit<Inputs, 'values'>) },
+      }),
+    )
+    const sent = {
+      programs,
+      wantsRows: this.#steps.some(({ output }) => output !== null),
+      results,
+      // Q7: what was found has the time of its search.
+      nowMs: this.#steps.some(({ inputs }) => isFinder(inputs)) ? moment.nowMs : 0,
+      isKept,
+    }
+    sendPrograms(tools.host, call, sent, (outcome) => {
+      if (outcome.kind === 'plan') this.#done({ kind: 'again' })
+      else if (outcome.kind !== 'search') this.#done(outcome)
+      else this.#find(0, (finder, done) => finder.follow(done))
+    })
+  }
+}
+
+/** The memory of a key, or of a value, beside its bytes. */
+const KEY_OVERHEAD = 64
+const VALUE_OVERHEAD = 8
+
+function sizeOf(values: readonly Value[], inputs: Omit<Inputs, 'values'> | null): number {
+  let size = sizeOfValues(values)
+  for (const row of inputs?.rows ?? []) size += sizeOfValues(row.values)
+  for (const key of inputs?.keys ?? []) size += KEY_OVERHEAD + key.length
+  return size
+}
+
+function sizeOfValues(values: readonly Value[]): number {
+  let size = 0
+  for (const value of values) {
+    size += VALUE_OVERHEAD + (typeof value === 'string' ? Buffer.byteLength(value) : extentOf(value))
+  }
+  return size
+}

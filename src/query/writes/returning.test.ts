@@ -1,0 +1,50 @@
+/** What RETURNING computes of many rows. */
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { decodeHead } from '../../sql/write-plan/codec.ts'
+import { SqlNode } from '../../testing/queries/sql-node.ts'
+
+test('RETURNING that the gateway computes at cluster version 9 lets other work run', async () => {
+  const node = new SqlNode({ engineLevel: 9 })
+  await node.rows('CREATE TABLE t (id INT PRIMARY KEY)')
+  const values = Array.from({ length: 2000 }, (_none, id) => `(${id})`).join()
+  await node.rows(`INSERT INTO t VALUES ${values}`)
+  let turns = 0
+  let isDone = false
+  const count = (): void => {
+    turns++
+    if (!isDone) setImmediate(count)
+  }
+  setImmediate(count)
+  const { results } = await node.answer("DELETE FROM t RETURNING LENGTH(MD5(REPEAT('x', 10000 + id)))")
+  isDone = true
+  const [result] = results
+  assert.ok(result?.kind === 'changed' && result.returned?.count === 2000)
+  assert.ok(turns > 10, `${turns} turns`)
+})
+
+test('what a node writes to the log does not depend on other nodes of the process', async () => {
+  const logged: string[][] = []
+  for (let i = 0; i < 2; i++) {
+    const node = new SqlNode()
+    await node.rows('CREATE TABLE t (id INT PRIMARY KEY)')
+    node.executor.isRecording = true
+    await node.rows('INSERT INTO t VALUES (1), (2) RETURNING id')
+    await node.rows('BEGIN; DELETE FROM t WHERE id = 1; SELECT COUNT(*) FROM t; COMMIT')
+    const writes = node.executor.seen.filter(({ command }) => command.spec.kind === 'write')
+    logged.push(writes.flatMap(({ command }) => command.args.map((arg) => arg.toString('hex'))))
+  }
+  assert.ok((logged[0]?.length ?? 0) > 4)
+  assert.deepEqual(logged[0], logged[1])
+})
+
+test('a point statement sends its RETURNING to the replicas only if that can fail', async () => {
+  const node = new SqlNode()
+  await node.rows("CREATE TABLE t (id INT PRIMARY KEY, n INT, s TEXT); INSERT INTO t VALUES (1, 1, 'a')")
+  node.executor.isRecording = true
+  for (const [list, isSent] of Object.entries({ 'id, n': false, s: true, '1 / n': true })) {
+    const { error } = await node.answer(`UPDATE t SET n = n + 1 WHERE id = 1 RETURNING ${list}`)
+    const head = decodeHead(node.executor.seen.at(-1)?.command.args[0] as Buffer)
+    assert.deepEqual([error, head.results !== undefined], [null, isSent], list)
+  }
+})

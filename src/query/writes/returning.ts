@@ -1,0 +1,66 @@
+/**
+ * Evaluates RETURNING on the gateway, in time slices, after the write has been committed. This is needed only below
+ * cluster version 10, and it is the cheaper way for a result that cannot fail.
+ */
+
+import type { ResultColumn, RowSink } from '../../api/sql.ts'
+import type { ReturnedRow } from '../../engine/write-plans/returned-rows.ts'
+import type { Slice } from '../../lib/slice.ts'
+import { compileOutput } from '../../sql/expression/compile.ts'
+import type { Evaluate, Frame } from '../../sql/expression/expression.ts'
+import { TablePlaces } from '../../sql/rows/places.ts'
+import { StoredRow } from '../../sql/rows/row-codec.ts'
+import type { TableDefinition } from '../../sql/schema/definition.ts'
+import type { Value } from '../../sql/types/value.ts'
+import type { WritePlan } from '../../sql/write-plan/plan.ts'
+import type { StatementCall } from '../host.ts'
+import type { Work } from '../reads/work.ts'
+
+export class Returning implements Work {
+  /** Whole once the work is done. */
+  readonly result: {
+    readonly columns: readonly ResultColumn[]
+    readonly sink: RowSink
+    readonly count: number
+  }
+  readonly #table: TableDefinition
+  readonly #places: TablePlaces
+  readonly #evaluates: readonly Evaluate[]
+  readonly #frame: Frame
+  readonly #rows: readonly ReturnedRow[]
+  readonly #row: StoredRow
+  readonly #cells: Value[] = []
+  #at = 0
+
+  constructor(
+    { table, returning }: WritePlan,
+    call: StatementCall,
+    frame: Frame,
+    rows: readonly ReturnedRow[],
+  ) {
+    const columns = returning.map(({ shown }) => shown)
+    this.result = { columns, sink: call.rows(columns), count: rows.length }
+    this.#table = table
+    this.#places = TablePlaces.reachedBy(call.actor.owner, table)
+    this.#evaluates = returning.map(({ expression }) => compileOutput(expression))
+    this.#frame = frame
+    this.#row = new StoredRow(frame.moment.meter)
+    this.#rows = rows
+  }
+
+  step(slice: Slice): 'again' | 'done' {
+    this.#frame.moment.beginSlice?.(slice)
+    while (slice.goesOn()) {
+      const next = this.#rows[this.#at++]
+      if (next === undefined) return 'done'
+      this.#frame.moment.beginRow?.()
+      this.#row.set(this.#table, this.#places.row(next.key), next.bytes)
+      this.#evaluates.forEach((evaluate, i) => {
+        this.#cells[i] = evaluate(this.#row, this.#frame)
+      })
+      const bytes = this.result.sink.add(this.#cells)
+      slice.weigh?.(bytes)
+    }
+    return 'again'
+  }
+}

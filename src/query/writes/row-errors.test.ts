@@ -1,0 +1,88 @@
+/** What errors of rows and of transactions say about where they come from. */
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { placeOf } from '../../sql/parser/place.ts'
+import { SqlNode } from '../../testing/queries/sql-node.ts'
+
+const ITEMS = `CREATE TABLE items (id BIGINT PRIMARY KEY, name TEXT NOT NULL UNIQUE,
+  price DECIMAL(6, 2) CHECK (price >= 0))`
+
+async function items(): Promise<SqlNode> {
+  const node = new SqlNode()
+  await node.rows(ITEMS)
+  await node.rows("INSERT INTO items VALUES (1, 'tea', 3.5)")
+  return node
+}
+
+/** The message, the text at its place, and which statement it is, from 1. */
+async function failure(node: SqlNode, text: string): Promise<[string, string, number]> {
+  const { error, failed } = await node.answer(text)
+  assert.ok(error?.kind === 'sql', text)
+  const { message, at } = error.failure
+  const place = at === -1 ? '' : text.slice(placeOf(text, at).offset).split(/[\s,);]/, 1)[0]
+  return [message, place ?? '', failed + 1]
+}
+
+test('an error of one row among several names the row and its place', async () => {
+  const node = await items()
+  const cases: readonly (readonly [row: string, error: string | RegExp, place: string])[] = [
+    ['(22, NULL, 1)', "NOT NULL constraint violation: column 'name' cannot be NULL (row 2)", '22'],
+    ["(22, 'b', -1)", /^CHECK constraint violation: .* \(row 2\)$/, '22'],
+    [
+      "(22, 'tea', 1)",
+      "Unique constraint violation: value 'tea' already exists in column 'name' (row 2)",
+      '22',
+    ],
+    ["(1, 'b', 1)", "Primary key violation: value '1' already exists in column 'id' (row 2)", '1'],
+    ["(22, 'b', 'cheap')", /^invalid input syntax for type DECIMAL\(6, 2\): "cheap" \(row 2\)$/, "'cheap'"],
+    ["(22, 'b', 12345.5)", 'numeric field overflow (row 2)', '12345.5'],
+    ["(22, 'b', true)", 'cannot cast type BOOLEAN to DECIMAL(6, 2) (row 2)', 'true'],
+  ]
+  for (const [row, error, place] of cases) {
+    const [message, shown, statement] = await failure(node, `INSERT INTO items VALUES (20, 'a', 1), ${row}`)
+    if (typeof error === 'string') assert.equal(message, error)
+    else assert.match(message, error)
+    assert.deepEqual([shown, statement], [place, 1], row)
+  }
+  // There is but one: its number would say nothing.
+  const alone = await failure(node, 'INSERT INTO items VALUES (30, NULL, 1)')
+  assert.deepEqual(alone, ["NOT NULL constraint violation: column 'name' cannot be NULL", '30', 1])
+  // These rows are not in the statement.
+  const copied = await failure(node, 'INSERT INTO items SELECT id + 1, name, price FROM items')
+  assert.deepEqual(copied.slice(0, 2), [
+    "Unique constraint violation: value 'tea' already exists in column 'name'",
+    '',
+  ])
+  assert.deepEqual(await node.rows('SELECT id FROM items'), [[1]])
+})
+
+test('a statement that is never executed is refused before those in front of it are', async () => {
+  const node = await items()
+  const insert = "INSERT INTO items VALUES (9, 'x', 1)"
+  const view = await failure(node, `${insert}; CREATE VIEW v AS SELECT 1`)
+  assert.deepEqual(view, ['CREATE VIEW is not supported', 'CREATE', 2])
+  const savepoint = await failure(node, `BEGIN; ${insert}; SAVEPOINT s; COMMIT`)
+  assert.deepEqual(savepoint, ['SAVEPOINT is not supported', 'SAVEPOINT', 3])
+  assert.deepEqual(await node.rows('SELECT id FROM items'), [[1]])
+})
+
+test('an error between BEGIN and COMMIT names the statement that failed', async () => {
+  const node = await items()
+  const first = "UPDATE items SET price = 1; INSERT INTO items VALUES (2, 'cup', 1)"
+  for (const [statement, error] of [
+    ['UPDATE items SET price = 1 / 0 WHERE id = 1', 'division by zero'],
+    ['UPDATE items SET price = 1 / (price - 1)', 'division by zero'],
+    ["INSERT INTO items VALUES (3, 'pot', 1), (4, 'tea', 1)", /'tea' already exists .* \(row 2\)$/],
+    ['DELETE FROM nothing', /^Table 'nothing' not found/],
+    ['SELECT * FROM items WHERE _deleted = true', /^SELECT of deleted rows cannot run inside/],
+    ['CREATE TABLE t (id INT PRIMARY KEY)', /^CREATE TABLE cannot run inside/],
+  ] as const) {
+    const [message, , number] = await failure(node, `SELECT 1; BEGIN; ${first}; ${statement}; COMMIT`)
+    if (typeof error === 'string') assert.equal(message, error)
+    else assert.match(message, error)
+    assert.equal(number, 5, statement)
+  }
+  assert.deepEqual(await node.rows('SELECT id, price FROM items WHERE price > 3'), [
+    [1, { units: 350n, scale: 2 }],
+  ])
+})

@@ -1,0 +1,125 @@
+/** Sends programs through the log and reads what the replica made of them. */
+
+import type { StatementError } from '../../api/sql.ts'
+import { onceCommand } from '../../engine/kv/once-command.ts'
+import { programCommands } from '../../engine/write-plans/commands.ts'
+import type { Returned } from '../../engine/write-plans/returned-rows.ts'
+import { errorCodeOf } from '../../protocol/kv-reply.ts'
+import { decodeOnceReply } from '../../protocol/once.ts'
+import { errorCodeReply } from '../../protocol/reply.ts'
+import { SqlFailure } from '../../sql/errors/failure.ts'
+import { type Catalogue, isOwned } from '../../sql/schema/definition.ts'
+import { encodeHead, encodeProgram, type ResultsSection } from '../../sql/write-plan/codec.ts'
+import { readOutcome } from '../../sql/write-plan/outcome.ts'
+import type { Program, Template } from '../../sql/write-plan/program.ts'
+import { decodeResultsReply } from '../../sql/write-plan/results-reply.ts'
+import { actorOf } from '../actor.ts'
+import type { QueryHost, StatementCall, StepOutcome } from '../host.ts'
+
+const NOT_KEPT = errorCodeReply('REPLY_NOT_KEPT')
+/** The dedupe table may also have dropped an error. Only a stored answer proves that the write succeeded. */
+const REPLY_LOST: StatementError = { kind: 'cluster', code: 'REPLY_NOT_KEPT', detail: '', effect: 'unknown' }
+
+export interface SentPrograms {
+  readonly programs: readonly Program[]
+  readonly wantsRows: boolean
+  readonly results: ResultsSection | undefined
+  /** Wall time of NOW(); 0 = that of the entry. */
+  readonly nowMs: number
+  readonly isKept: boolean
+}
+
+export interface AppliedPrograms {
+  readonly kind: 'done'
+  /** The number of rows that each statement changed. */
+  readonly counts: readonly number[]
+  /** Null when nobody wants rows, or they are gone. */
+  readonly returned: Returned | null
+}
+
+/** An earlier request with the same idempotency key has stored this answer. */
+export interface Replayed {
+  readonly kind: 'replayed'
+  readonly outcome: StepOutcome
+}
+
+export type ProgramsOutcome =
+  | AppliedPrograms
+  | Replayed
+  | { readonly kind: 'plan' }
+  | { readonly kind: 'search' }
+  | { readonly kind: 'error'; readonly error: StatementError; readonly statement: number }
+
+/** Does it reach rows that have owners? */
+function reachesOwned(template: Template, catalogue: Catalogue): boolean {
+  const isOwnedOne = (part: { readonly table: number } | null): boolean => {
+    const table = part === null ? null : catalogue.tableById(part.table)
+    return table !== null && isOwned(table)
+  }
+  if (template.kind !== 'insert') return isOwnedOne(template.target)
+  return isOwnedOne(template) || isOwnedOne(template.source) || isOwnedOne(template.basis)
+}
+
+export function sendPrograms(
+  { engine, execute }: QueryHost,
+  { actor, catalogue, options, record }: StatementCall,
+  { programs, wantsRows, results, nowMs, isKept }: SentPrograms,
+  done: (outcome: ProgramsOutcome) => void,
+): void {
+  // What it changes was found under rights that the account may not have any more. From here on its warrant tells.
+  if (actorOf(options.principal)?.revision !== actor.revision) return done({ kind: 'plan' })
+  const rowsFor = wantsRows ? engine.returned.nextNumber() : 0
+  const isOwners = programs.some(({ template }) => reachesOwned(template, catalogue))
+  const owner = isOwners ? actor.owner : ''
+  const args = [encodeHead({ isKept, rowsFor, nowMs, user: actor.user, owner, results })]
+  for (const [statement, program] of programs.entries()) {
+    try {
+      args.push(...encodeProgram(program))
+    } catch (error) {
+      // Whoever began the statement may have returned long ago: nobody else would catch it.
+      if (!(error instanceof SqlFailure)) throw error
+      return done({ kind: 'error', error: { kind: 'sql', failure: error }, statement })
+    }
+  }
+  const grows = programs.some(({ template }) => template.kind === 'insert' || template.kind === 'update')
+  const command = {
+    spec: grows ? programCommands.changeRows : programCommands.deleteRows,
+    database: 0,
+    args,
+  }
+  // What is rolled back can be done again.
+  const once = isKept ? record : null
+  execute(once === null ? command : onceCommand(once.idempotency, command), options, ({ error, reply }) => {
+    if (reply.equals(NOT_KEPT)) return done({ kind: 'error', error: REPLY_LOST, statement: 0 })
+    if (error !== null) {
+      return done({ kind: 'error', error: { kind: 'cluster', code: error, detail: '' }, statement: 0 })
+    }
+    const returned = wantsRows ? engine.returned.take(rowsFor) : null
+    if (once === null) return done(outcomeOf(reply, returned))
+    once.isChecked = true
+    const inner = decodeOnceReply(reply)
+    if (inner.isReplay) done({ kind: 'replayed', outcome: once.replay(inner.reply) })
+    else done(outcomeOf(inner.reply, returned))
+  })
+}
+
+function outcomeOf(reply: Buffer, returned: Returned | null): ProgramsOutcome {
+  const computed = decodeResultsReply(reply)
+  if (computed !== null) {
+    const { counts, results } = computed
+    return { kind: 'done', counts, returned: returned ?? (results && { kind: 'computed', results }) }
+  }
+  const outcome = readOutcome(reply)
+  if (outcome === null) return { kind: 'error', error: refusalOf(reply), statement: 0 }
+  if (outcome.kind === 'failed') {
+    return { kind: 'error', error: { kind: 'sql', failure: outcome.failure }, statement: outcome.statement }
+  }
+  if (outcome.kind !== 'done') return outcome
+  return { kind: 'done', counts: outcome.statements.map(({ count }) => count), returned }
+}
+
+/** The cluster's own answers to a command, as that disks are full. */
+function refusalOf(reply: Buffer): StatementError {
+  const detail = reply.toString('utf8', 1, reply.length - 2)
+  return { kind: 'cluster', code: errorCodeOf(detail) ?? 'BAD_REQUEST', detail }
+}

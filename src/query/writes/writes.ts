@@ -1,0 +1,248 @@
+/** Runs INSERT, UPDATE, DELETE and transactions for clients of this node. */
+
+import type { StatementError, StatementResult } from '../../api/sql.ts'
+import { RESULTS_LEVEL } from '../../engine/level.ts'
+import { must } from '../../lib/assert.ts'
+import { limits } from '../../protocol/limits.ts'
+import { SqlFailure } from '../../sql/errors/failure.ts'
+import { LONG_KINDS } from '../../sql/types/sql-type.ts'
+import type { ResultsSection } from '../../sql/write-plan/codec.ts'
+import { failureOfRow, type WritePlan } from '../../sql/write-plan/plan.ts'
+import { encodeResultQuery } from '../../sql/write-plan/result-query.ts'
+import { NO_MEMO } from '../../sql/write-plan/results-reply.ts'
+import { errorOf } from '../effect.ts'
+import type { QueryHost, RunStatement, RunTransaction, StatementCall, TransactionOutcome } from '../host.ts'
+import { encodeMemo, type MemoEntry } from '../memo.ts'
+import type { PlanCache } from '../plan-cache.ts'
+import type { Reads } from '../reads/reads.ts'
+import type { SelectPlans } from '../reads/select.ts'
+import { memoEntryOf } from '../stored-answer.ts'
+import { type MakeResult, makeResults } from './answers.ts'
+import { deliverResult } from './computed-result.ts'
+import { explainRunner } from './explain.ts'
+import { OriginMoment } from './gateway-context.ts'
+import { isFinder, type Output, type Part, type Step, type Tools } from './part.ts'
+import { ProgramRequest } from './plan-request.ts'
+import { selectPart } from './select-part.ts'
+import type { AppliedPrograms } from './send.ts'
+import { changeInSteps } from './steps.ts'
+import { writePart, writePlans } from './write-part.ts'
+
+type Planned = Part | StatementResult
+
+interface Execution {
+  readonly call: StatementCall
+  readonly moment: OriginMoment
+  /** False: it ends with ROLLBACK. */
+  readonly isKept: boolean
+  /** The results of BEGIN and of the transaction's end; null for a single statement. */
+  readonly messages: readonly [StatementResult, StatementResult] | null
+}
+
+export class Writes {
+  readonly #tools: Tools
+  readonly #plans: PlanCache<WritePlan>
+  /** The memos of single statements, by the result columns of their cached plans. */
+  readonly #memos = new WeakMap<Output['columns'], Buffer>()
+  #bootId = ''
+  /** Tells the transactions of this node apart for those who read logs. */
+  #transactions = 0
+
+  constructor(host: QueryHost, reads: Reads, selects: SelectPlans) {
+    this.#tools = { host, reads, selects }
+    this.#plans = writePlans(host)
+  }
+
+  readonly run: RunStatement = (call, done) => {
+    const moment = new OriginMoment(this.#tools.host, call.actor.user)
+    const planned = this.#plans.get(call, moment.meter)
+    const part = writePart(this.#tools, planned, call, moment)
+    this.#execute([part], { call, moment, isKept: true, messages: null }, (outcome) => {
+      if (outcome.kind === 'error') {
+        const step = must(part.step, 'step of a change')
+        return changeInSteps(this.#tools, call, planned.plan, step, moment, outcome.error, done)
+      }
+      if (outcome.kind !== 'results') return done(outcome)
+      done({ kind: 'result', result: outcome.results[0] as StatementResult })
+    })
+  }
+
+  /** EXPLAIN; `others` explains queries. */
+  explain(others: RunStatement): RunStatement {
+    return explainRunner(this.#tools, this.#plans, others)
+  }
+
+  readonly transaction: RunTransaction = (calls, isKept, done) => {
+    // Asked once: a status is made of all that a node knows.
+    this.#bootId ||= this.#tools.host.status().bootId
+    const id = `${this.#bootId}-${++this.#transactions}`
+    const messages = [
+      told(`Transaction started (${id})`),
+      told(`Transaction ${isKept ? 'committed' : 'rolled back'} (${id})`),
+    ] as const
+    const [first] = calls
+    if (first === undefined) return done({ kind: 'results', results: messages })
+    const moment = new OriginMoment(this.#tools.host, first.actor.user)
+    const written = new Set<number>()
+    const parts = calls.map((call) => {
+      try {
+        return this.#partOf(call, moment, written)
+      } catch (error) {
+        // Its place tells which of them it was.
+        throw error instanceof SqlFailure ? error.placedAt(call.parsed.statement.at) : error
+      }
+    })
+    // A SELECT that reads no table runs first, so that its failure prevents the commit.
+    const early = parts.filter(({ step }) => step === null)
+    const makers = early.map(
+      (part): MakeResult =>
+        (take) =>
+          part.answer(null, take),
+    )
+    makeResults(makers, 0, (outcome) => {
+      if (outcome.kind === 'again') return done(outcome)
+      if (outcome.kind === 'error')
+        return done({ ...outcome, statement: parts.indexOf(early[outcome.statement ?? 0] as Part) })
+      const results = outcome.results.values()
+      const planned = parts.map((part) =>
+        part.step === null ? (results.next().value as StatementResult) : part,
+      )
+      this.#execute(planned, { call: first, moment, isKept, messages }, done)
+    })
+  }
+
+  /** `written`: tables that the statements before it change. */
+  #partOf(call: StatementCall, moment: OriginMoment, written: Set<number>): Part {
+    if (call.parsed.statement.kind !== 'select') {
+      const planned = this.#plans.get(call, moment.meter)
+      const { table, computed } = planned.plan
+      if (computed !== null && computed.table !== null && written.has(computed.table.id)) {
+        // It is computed before the transaction, which would not see itself.
+        throw new SqlFailure(
+          'NOT_IN_TRANSACTION',
+          ['Computing rows of a table that was changed'],
+          call.parsed.statement.at,
+        )
+      }
+      written.add(table.id)
+      return writePart(this.#tools, planned, call, moment)
+    }
+    const { plan, inputs } = this.#tools.selects.get(call, moment.meter)
+    return selectPart(this.#tools, plan, call, { values: inputs.values, moment })
+  }
+
+  /** `parts`: for each statement what is to be sent, or the result that it has already. */
+  #execute(
+    parts: readonly Planned[],
+    execution: Execution,
+    done: (outcome: TransactionOutcome) => void,
+  ): void {
+    const { call, moment, isKept, messages } = execution
+    const steps = parts.flatMap((part) => ('step' in part && part.step !== null ? [part.step] : []))
+    const answer = (applied: AppliedPrograms): void => {
+      const changed = isKept ? applied.counts.reduce((sum, count) => sum + count, 0) : 0
+      makeResults(this.#makers(parts, call, applied), changed, (outcome) => {
+        if (outcome.kind !== 'results' || messages === null) return done(outcome)
+        const inner = isKept ? outcome.results : outcome.results.map(takenBack)
+        done({ kind: 'results', results: [messages[0], ...inner, messages[1]] })
+      })
+    }
+    if (steps.length === 0) return answer({ kind: 'done', counts: [], returned: null })
+    let results: ResultsSection | undefined
+    try {
+      results = this.#resultsSection(parts, steps, execution)
+    } catch (error) {
+      return done({ kind: 'error', error: errorOf(this.#tools.host, error) })
+    }
+    new ProgramRequest({ tools: this.#tools, call, moment, isKept, results }, steps, (outcome) => {
+      if (outcome.kind === 'error') {
+        const step = steps[outcome.statement ?? 0]
+        const statement = parts.findIndex((part) => 'step' in part && part.step === step)
+        done({ kind: 'error', error: errorOfRow(outcome.error, step), statement })
+      } else if (outcome.kind === 'done') answer(outcome)
+      else done(outcome.kind === 'replayed' ? outcome.outcome : outcome)
+    }).begin()
+  }
+
+  /** Undefined: the replicas only count the rows, and the gateway computes any results. Throws SqlFailure. */
+  #resultsSection(
+    parts: readonly Planned[],
+    steps: readonly Step[],
+    { call, isKept, messages }: Execution,
+  ): ResultsSection | undefined {
+    const first = steps[0] as Step
+    if (messages === null && (first.output === null || (call.record === null && cannotFail(first))))
+      return undefined
+    if (this.#tools.host.engine.engineLevel < RESULTS_LEVEL) return undefined
+    const queries = steps.map(
+      ({ output }) => output && encodeResultQuery(output.plan, output.columns.length, output.frame),
+    )
+    if (call.record === null || !isKept) return { queries, memo: NO_MEMO }
+    if (messages !== null) return { queries, memo: memoFor([messages[0], ...parts, messages[1]]) }
+    const { columns } = first.output as Output
+    if (!this.#memos.has(columns)) this.#memos.set(columns, Buffer.from(memoFor(parts)))
+    return { queries, memo: this.#memos.get(columns) as Buffer }
+  }
+
+  #makers(
+    parts: readonly Planned[],
+    call: StatementCall,
+    { counts, returned }: AppliedPrograms,
+  ): MakeResult[] {
+    const computed = returned?.kind === 'computed' ? returned.results.values() : null
+    let at = 0
+    return parts.map((part): MakeResult => {
+      if (!('step' in part)) return (take) => take({ kind: 'result', result: part })
+      const { template, output } = must(part.step, 'step of a statement')
+      const stored = returned?.kind === 'stored' ? returned.rows[at] : null
+      const count = counts[at++] as number
+      if (output === null || computed === null)
+        return (take) => part.answer({ count, rows: stored ?? null }, take)
+      const rows = must(computed.next().value ?? null, 'result of a statement')
+      const result = { kind: template.kind, columns: output.columns, count, rows }
+      return (take) => deliverResult(this.#tools.reads, call, result, take)
+    })
+  }
+}
+
+/** A result of one row of fixed-size columns, such as RETURNING id, gives the replicas nothing to check. */
+function cannotFail({ inputs, output }: Step): boolean {
+  if (isFinder(inputs) || inputs.rows.length + inputs.keys.length !== 1) return false
+  return (output as Output).plan.items.every(
+    ({ kind, type }) => kind === 'column' && !LONG_KINDS.has(type.kind),
+  )
+}
+
+/** Empty when it is too large to be stored. */
+function memoFor(parts: readonly Planned[]): Buffer {
+  const entries: MemoEntry[] = []
+  for (const part of parts) {
+    if ('step' in part) {
+      if (part.step?.output != null)
+        entries.push({ kind: 'rows', columns: part.step.output.columns, rows: null })
+      continue
+    }
+    const entry = memoEntryOf(part)
+    if (entry === null) return NO_MEMO
+    entries.push(entry)
+  }
+  const memo = encodeMemo(entries)
+  return memo.length > limits.keptReplyBytes ? NO_MEMO : memo
+}
+
+/** What ROLLBACK leaves of a result: nobody is to count its rows as changed. */
+function takenBack(result: StatementResult): StatementResult {
+  if (result.kind !== 'changed') return result
+  const { verb, count, returned } = result
+  if (returned !== null) return { kind: 'rows', ...returned }
+  return told(`${verb.toUpperCase()} of ${count} row(s), rolled back`)
+}
+
+function errorOfRow(error: StatementError, step: Step | undefined): StatementError {
+  if (error.kind !== 'sql' || step === undefined) return error
+  return { ...error, failure: failureOfRow(error.failure, step.rows) }
+}
+
+function told(message: string): StatementResult {
+  return { kind: 'done', message, count: 0 }
+}

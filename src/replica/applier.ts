@@ -1,0 +1,373 @@
+/**
+ * The applier: runs committed, locally durable entries through the engine in log order, in slices that leave the loop
+ * to others. A command that misses is fetched for and run again, and nothing behind it starts (R2). Right before a
+ * write of this node's own clients it serves the reads that were ahead of it (R3); right behind it the reply is given.
+ *
+ * Invariants: `index` is the last fully applied entry; the store is sealed at entry boundaries only (R1).
+ */
+
+import type { Session } from '../api/execute.ts'
+import { isTooNew } from '../engine/too-new.ts'
+import type { Engine } from '../engine/types.ts'
+import { assert, must } from '../lib/assert.ts'
+import type { ByteString } from '../lib/bytes.ts'
+import { errorCode } from '../lib/coded-error.ts'
+import { type DecodedCommand, decodeCommand, skipCommand } from '../protocol/commands.ts'
+import { type Entry, EntryKind, entryPayload } from '../protocol/entry.ts'
+import { decodeStamp, type RunHeader } from '../protocol/runs.ts'
+import { decodeTick } from '../protocol/tick.ts'
+import type { LogGroup } from '../storage/log/types.ts'
+import { MISS, type Pin, type Store } from '../storage/store/types.ts'
+import type { ApplyTrace, LogPosition } from './apply-trace.ts'
+import type { PendingRead } from './clients/pending.ts'
+import { CommandCursor } from './command-cursor.ts'
+import type { EffectsHub } from './effects-hub.ts'
+import { decodeLevel } from './leader/cluster-version.ts'
+import { TimeSlice, type TimeSliceOptions } from './time-slice.ts'
+
+/** Keys fetched ahead when a command of an entry misses. */
+const PREFETCH_KEYS = 1_024
+const READ_BYTES = 4 * 1024 * 1024
+
+export interface ApplierOptions extends TimeSliceOptions {
+  readonly engine: Engine
+  readonly store: Store
+  readonly log: Pick<LogGroup, 'entries' | 'read'>
+  /** The replicated session of this process, 0 when none. */
+  readonly ownSession: () => number
+  readonly effects: Pick<EffectsHub, 'isOn' | 'setAuthor'>
+  /** The client session that gave this process's write with `sequence`; null when it is gone. */
+  readonly authorOf: (sequence: number) => Session | null
+  readonly readsBefore: (sequence: number) => readonly PendingRead[] | null
+  /** Serves a read on the present state; false when `resume` will be called once it is answered. */
+  readonly serveRead: (read: PendingRead, resume: () => void) => boolean
+  readonly resolve: (sequence: number, reply: Buffer, index: number) => void
+  /** Session, config and level entries; runs before the entry counts as applied. */
+  readonly applyOther: (entry: Entry) => void
+  /** `index` is applied: tell the core, serve reads, seal when due. Runs after each entry. */
+  readonly onApplied: (index: number, term: number) => void
+  /** True when the memtable must be sealed and cannot be: applying waits for resume(). */
+  readonly mustWait: () => boolean
+  readonly onFatal: (error: Error) => void
+  readonly trace: Pick<ApplyTrace, 'enter' | 'leave' | 'fail'>
+  /** R21: applying threw an exception. The state is undefined, and nothing more is applied. */
+  readonly onCrash: (error: Error, position: LogPosition) => void
+  /** R21: what to execute instead of the command at the cursor; null for the command itself. */
+  readonly substitute?: (cursor: CommandCursor) => DecodedCommand | null
+}
+
+export class Applier {
+  readonly #options: ApplierOptions
+  readonly #slice: TimeSlice
+  #index = 0
+  #target = 0
+  #entries: readonly Entry[] = []
+  #next = 0
+  #cursor: CommandCursor | null = null
+  #pin: Pin | null = null
+  /** True while something outside will call back: a fetch, a log read, a deferred slice. */
+  #blocked = false
+  #running = false
+  #stopped = false
+  #isStuck = false
+  #generation = 0
+  /** Counters for status and tests. */
+  commandsApplied = 0
+  misses = 0
+  /** Times that applying had to wait for the store (its memtables) or an install. */
+  stalls = 0
+  #isStalled = false
+
+  constructor(options: ApplierOptions) {
+    this.#options = options
+    this.#slice = new TimeSlice(options, () => this.resume())
+  }
+
+  /** The time spent applying entries. */
+  get busyMs(): number {
+    return this.#slice.totalMs
+  }
+
+  get index(): number {
+    return this.#index
+  }
+
+  /** True between entries. */
+  get atBoundary(): boolean {
+    return this.#cursor === null
+  }
+
+  /** Starts over at `index` (start of the process, or an installed snapshot): what was under way is dropped. */
+  reset(index: number): void {
+    assert(index >= this.#index, () => `The applied index would fall from ${this.#index} to ${index}`)
+    this.#options.trace.leave(index)
+    this.#generation++
+    this.#index = index
+    this.#target = index
+    this.#entries = []
+    this.#next = 0
+    this.#cursor = null
+    this.#releasePin()
+    this.#blocked = false
+    this.#isStuck = false
+  }
+
+  /** A committed entry needs data that is damaged here: nothing more is applied until another state is installed. */
+  get isStuck(): boolean {
+    return this.#isStuck
+  }
+
+  /** Nothing is applied any more; what is under way is dropped. */
+  stop(): void {
+    this.reset(this.#index)
+    this.#stopped = true
+    this.#blocked = true
+  }
+
+  get stopped(): boolean {
+    return this.#stopped
+  }
+
+  /** Entries up to `index` may be applied. */
+  advance(index: number): void {
+    if (index <= this.#target) return
+    this.#target = index
+    this.resume()
+  }
+
+  /** Goes on after mustWait() turned false, or after anything else that may have changed. */
+  resume(): void {
+    if (this.#running || this.#blocked || this.#slice.isPaused) return
+    this.#running = true
+    this.#slice.begin()
+    try {
+      this.#run()
+      if (this.atBoundary) this.#options.trace.leave(this.#index)
+    } catch (error) {
+      const position = this.#options.trace.fail()
+      if (position === null) throw error
+      this.#block()
+      this.#options.onCrash(error as Error, position)
+    } finally {
+      this.#running = false
+    }
+    this.#slice.end()
+  }
+
+  #run(): void {
+    while (this.#index < this.#target && !this.#blocked) {
+      if (this.#cursor === null && this.#mustWait()) return
+      const entry = this.#current()
+      if (entry === null) return
+      if (this.atBoundary) this.#options.trace.enter(entry.index, 0)
+      if (!this.#apply(entry)) return
+      this.#finishEntry(entry)
+      if (this.#index < this.#target && this.#yieldIfDue()) return
+    }
+  }
+
+  #mustWait(): boolean {
+    const mustWait = this.#options.mustWait()
+    if (mustWait && !this.#isStalled) this.stalls++
+    this.#isStalled = mustWait
+    return mustWait
+  }
+
+  #finishEntry(entry: Entry): void {
+    assert(entry.index === this.#index + 1, () => `Entry ${entry.index} is applied behind ${this.#index}`)
+    this.#cursor = null
+    this.#releasePin()
+    this.#next++
+    this.#index = entry.index
+    this.#options.store.endEntry(entry.index, entry.term)
+    this.#options.onApplied(entry.index, entry.term)
+  }
+
+  /** The entry to apply next, or null when it is being read. */
+  #current(): Entry | null {
+    const entry = this.#entries[this.#next]
+    if (entry !== undefined) return entry
+    const low = this.#index + 1
+    const found = this.#options.log.entries(low, this.#target + 1, READ_BYTES)
+    assert(found !== 'compacted', () => `Entry ${low} was compacted before it was applied`)
+    if (found !== 'pending') {
+      this.#entries = found
+      this.#next = 0
+      return found[0] ?? null
+    }
+    const resume = this.#block()
+    const generation = this.#generation
+    this.#options.log.read(low, this.#target + 1, READ_BYTES, (error, entries) => {
+      // A snapshot that is being installed has replaced the log: mustWait() holds until the reset.
+      if (errorCode(error) === 'COMPACTED') return resume(() => {})
+      if (error !== null) return this.#failed(error, generation)
+      resume(() => {
+        this.#entries = entries
+        this.#next = 0
+      })
+    })
+    return null
+  }
+
+  /** False when it has to go on later. */
+  #apply(entry: Entry): boolean {
+    switch (entry.kind) {
+      case EntryKind.commands:
+        return this.#applyCommands(entry)
+      case EntryKind.tick:
+        this.#applyTick(entry)
+        return true
+      case EntryKind.session:
+      case EntryKind.config:
+        this.#options.applyOther(entry)
+        return true
+      case EntryKind.level:
+        return this.#applyLevel(entry)
+      case EntryKind.empty:
+        return true
+    }
+  }
+
+  #applyTick(entry: Entry): void {
+    const { engine } = this.#options
+    const { stampMs, wallMs } = decodeTick(entryPayload(entry))
+    engine.beginEntry(stampMs)
+    if (wallMs !== null) engine.setWallTime(stampMs, wallMs)
+  }
+
+  /** False when this program does not know the level: it was started as an older one meanwhile. */
+  #applyLevel(entry: Entry): boolean {
+    try {
+      const { level, salt } = decodeLevel(entryPayload(entry))
+      this.#options.engine.raiseLevel(level, salt)
+    } catch (error) {
+      return this.#refused(error)
+    }
+    this.#options.applyOther(entry)
+    return true
+  }
+
+  #applyCommands(entry: Entry): boolean {
+    if (this.#cursor === null) {
+      this.#cursor = new CommandCursor(entry, this.#onRun)
+      this.#options.engine.beginEntry(decodeStamp(this.#cursor.payload))
+    }
+    const cursor = this.#cursor
+    while (cursor.hasCommand()) {
+      if (!this.#applyOne(cursor)) return false
+      if (cursor.hasCommand() && this.#yieldIfDue()) return false
+    }
+    return true
+  }
+
+  readonly #onRun = (run: RunHeader): void => this.#options.engine.advanceFloor(run.session, run.floor)
+
+  /** One command; false when it waits for a fetch or a read ahead of it. */
+  #applyOne(cursor: CommandCursor): boolean {
+    const { engine, effects } = this.#options
+    const { session, sequence } = cursor
+    const own = session === this.#options.ownSession()
+    if (own && !this.#serveReadsBefore(sequence)) return false
+    if (effects.isOn) effects.setAuthor(own ? this.#options.authorOf(sequence) : null)
+    this.#options.trace.enter(cursor.index, cursor.number)
+    const command = this.#options.substitute?.(cursor) ?? cursor.decode()
+    let reply: Buffer
+    try {
+      reply = engine.executeWrite(command, session, sequence, own)
+    } catch (error) {
+      if (error !== MISS) return this.#refused(error)
+      this.#fetchMissed()
+      return false
+    }
+    this.commandsApplied++
+    cursor.next()
+    if (own) this.#options.resolve(sequence, reply, cursor.index)
+    return true
+  }
+
+  #serveReadsBefore(sequence: number): boolean {
+    const reads = this.#options.readsBefore(sequence)
+    if (reads === null) return true
+    for (const read of reads) {
+      if (read.done === null) continue
+      const resume = this.#block()
+      if (!this.#options.serveRead(read, () => resume(() => {}))) return false
+      this.#blocked = false
+      if (read.done === null && this.#yieldIfDue()) return false
+    }
+    return true
+  }
+
+  #fetchMissed(): void {
+    this.misses++
+    const resume = this.#block()
+    const generation = this.#generation
+    const { engine, store } = this.#options
+    const missed = engine.missedKeys.length + engine.missedRanges.length
+    assert(missed > 0, 'A command would miss the same for ever: it does not say what')
+    const fetched = (error: Error | null, pin: Pin): void => {
+      if (error !== null) return this.#failed(error, generation)
+      if (generation !== this.#generation) return pin.release()
+      resume(() => {
+        this.#releasePin()
+        this.#pin = pin
+      })
+    }
+    store.fetch(this.#keysAhead(), engine.missedRanges, fetched, engine.missedPlan)
+  }
+
+  /** What the command that missed wants, and what the rest of its entry declares: one fetch for all of them. */
+  #keysAhead(): ByteString[] {
+    const { engine } = this.#options
+    const keys = [...engine.missedKeys]
+    const cursor = must(this.#cursor, 'command that missed')
+    let at = skipCommand(cursor.payload, cursor.at)
+    for (let left = cursor.left - 1; left > 0 && keys.length < PREFETCH_KEYS; left--) {
+      for (const key of engine.declaredKeys(decodeCommand(cursor.payload, at))) keys.push(key)
+      at = skipCommand(cursor.payload, at)
+    }
+    return keys
+  }
+
+  /** The entry was written by a later version (R7): nothing behind it can be applied here. Anything else is a bug. */
+  #refused(error: unknown): false {
+    if (!isTooNew(error)) throw error
+    this.#options.trace.leave(this.#index)
+    this.#block()
+    this.#options.onFatal(error)
+    return false
+  }
+
+  /** What was dropped meanwhile may fail: its entries went, or the files are closed. */
+  #failed(error: Error, generation: number): void {
+    if (generation !== this.#generation) return
+    // The disk is at fault, not the entry.
+    this.#options.trace.leave(this.#index)
+    if (errorCode(error) === 'CORRUPT') this.#isStuck = true
+    else this.#options.onFatal(error)
+  }
+
+  #releasePin(): void {
+    this.#pin?.release()
+    this.#pin = null
+  }
+
+  #yieldIfDue(): boolean {
+    if (!this.#slice.isOver) return false
+    const resume = this.#block()
+    this.#options.clock.defer(() => resume(() => {}))
+    return true
+  }
+
+  /** Blocks until the returned function is called; a reset in between makes that call void. */
+  #block(): (change: () => void) => void {
+    this.#blocked = true
+    const generation = this.#generation
+    return (change) => {
+      if (generation !== this.#generation) return
+      this.#blocked = false
+      change()
+      this.resume()
+    }
+  }
+}

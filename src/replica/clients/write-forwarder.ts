@@ -1,0 +1,388 @@
+/**
+ * The origin: this node's ordered stream of writes to the leader (R13, R14, R15), whoever that is (this node too).
+ * A write gets its sequence in the node's replicated session when it is first forwarded and keeps it through every
+ * resend; it is resolved when this node applies the entry that carries it. Held writes have no sequence yet.
+ *
+ * Writes are sent again only when something says that they were lost: the leader refused a frame, the connection to it
+ * is another one, or the leader or its term changed. That a reply takes long says nothing: the leader is asked, by an
+ * empty frame, whether it still has the stream, and refuses it if not. So slowness never makes more work.
+ *
+ * Invariants: floor <= nextSequence; every unresolved forwarded write is in the window at sequence % size; after a
+ * refusal or a lost frame nothing is forwarded before everything unresolved was sent again, in order; so what is
+ * numbered and was in no frame that left is surely not applied.
+ */
+import { assert } from '../../lib/assert.ts'
+import type { ErrorCode } from '../../protocol/errors.ts'
+import { limits } from '../../protocol/limits.ts'
+import type { PeerId } from '../../protocol/members.ts'
+import { errorCodeReply } from '../../protocol/reply.ts'
+import { encodeRun } from '../../protocol/runs.ts'
+import { Gathering } from '../batching.ts'
+import { encodeForwardHeader } from '../frames.ts'
+import { HeldWrites } from './held-writes.ts'
+import { answerWrite, type OrderedSession, type PendingRead, type PendingWrite } from './pending.ts'
+import { SendWindow } from './send-window.ts'
+
+const WINDOW = limits.sessionWindow
+/** A run is small enough that the leader can cut entries between runs (R1). */
+const RUN_COMMANDS = 256
+const RUN_BYTES = 256 * 1024
+/** Without progress for this long the leader is asked whether it still has the stream. */
+const ASK_MS = 500
+
+export interface OriginOptions {
+  /** Sends one forward frame to the leader; false when it surely did not leave. */
+  readonly send: (leader: PeerId, chunks: readonly Buffer[]) => boolean
+  /** The leader is another node. */
+  readonly isFar: (leader: PeerId) => boolean
+  /** The connection to the leader has so much to send that more would only wait in it. */
+  readonly isCrowded: (leader: PeerId) => boolean
+  /** R15: a majority was reachable within the last second. */
+  readonly hasQuorum: () => boolean
+  /** Reads whose only remaining condition was a write that is resolved now (R3): serve them. */
+  readonly unblocked: (reads: readonly PendingRead[]) => void
+}
+
+export class Origin {
+  readonly #options: OriginOptions
+  readonly #window: (PendingWrite | null)[] = new Array(WINDOW).fill(null)
+  readonly #held = new HeldWrites()
+  #gathering = new Gathering()
+  #windowBytes = 0
+  #session = 0
+  #nextSequence = 1
+  /** Every sequence below was in a frame that may have left; none from here on was (frames go in order). */
+  #sentBelow = 1
+  /** The same as it was when the present stream began. */
+  #sentBefore = 1
+  /** The next sequence to send in the present stream. */
+  #unsentFrom = 1
+  #onTheWay = new SendWindow()
+  #floor = 1
+  #leader: PeerId = 0
+  #stream = 0
+  #nextFrame = 0
+  #streamOpen = false
+  /** Refused since the last tick: sent again at once, it would be refused again, as fast as the wire allows. */
+  #refused = false
+  /** When a write was resolved last, or the leader was asked for the stream. */
+  #progressMs = 0
+  #closing = false
+  /** Counters for status: writes resolved, streams restarted. */
+  resolved = 0
+  restarts = 0
+
+  constructor(options: OriginOptions) {
+    this.#options = options
+  }
+
+  /** The replicated session of this process, 0 until its opening entry is applied. */
+  get session(): number {
+    return this.#session
+  }
+
+  get pendingBytes(): number {
+    return this.#held.bytes + this.#windowBytes
+  }
+
+  get heldCount(): number {
+    return this.#held.count
+  }
+
+  get unresolvedCount(): number {
+    return this.#nextSequence - this.#floor
+  }
+
+  /** Takes a write: it is answered exactly once, at the latest at its deadline plus the grace of tick(). */
+  submit(write: PendingWrite): void {
+    if (this.#closing) return this.#refuse(write, 'SHUTTING_DOWN')
+    if (!this.#options.hasQuorum()) return this.#refuse(write, 'NO_QUORUM')
+    if (this.pendingBytes + write.encoded.length > limits.originBytes)
+      return this.#refuse(write, 'OVERLOADED')
+    this.#held.push(write)
+  }
+
+  /** The leader of the group as this node knows it now; 0 = none. Any change restarts the stream. */
+  setLeader(leader: PeerId): void {
+    this.#leader = leader
+    this.#refused = false
+    this.#onTheWay = new SendWindow()
+    this.#breakStream()
+  }
+
+  sessionOpened(session: number): void {
+    if (this.#session === session) return
+    assert(session > this.#session, () => `Session ${session} was opened before ${this.#session}`)
+    if (this.#session !== 0) this.#sessionLost()
+    this.#session = session
+    this.#breakStream()
+  }
+
+  /** The leader refused `stream` from `frame` on: nothing in it or behind it was proposed. */
+  refused(stream: number, frame: number): void {
+    if (stream !== this.#stream || !this.#streamOpen) return
+    const first = this.#onTheWay.firstOf(frame)
+    if (first !== null) this.#sentBelow = Math.max(this.#sentBefore, first)
+    this.#refused = true
+    this.#breakStream()
+  }
+
+  /** Another connection leads to the leader: frames on the old one may be lost. */
+  reconnected(): void {
+    this.#refused = false
+    this.#breakStream()
+  }
+
+  /**
+   * Forwards what may be forwarded. Called once per turn. Returns the milliseconds after which it wants to be called
+   * again although nothing happened, or 0.
+   */
+  flush(nowMs: number): number {
+    if (this.#leader === 0 || this.#session === 0 || this.#refused) return 0
+    if (!this.#streamOpen) this.#openStream(nowMs)
+    this.#gathering.onTurn(nowMs)
+    if (this.#unsentFrom === this.#nextSequence && this.heldCount > 0 && this.#options.isFar(this.#leader)) {
+      const waitMs = this.#held.waitMs(this.#gathering, nowMs)
+      if (waitMs > 0) return waitMs
+    }
+    // Time that is short counts against a write only where others wait for its place.
+    const delayMs = this.#onTheWay.isFull ? this.#onTheWay.delayMs : 0
+    while (this.#unsentFrom < this.#nextSequence || this.heldCount > 0) {
+      const room = this.#onTheWay.room()
+      if (room === 0 || this.#options.isCrowded(this.#leader)) return 0
+      if (this.#unsentFrom === this.#nextSequence && !this.#numberHeld(room, nowMs, delayMs)) return 0
+      if (!this.#sendFrame(room, nowMs)) return 0
+    }
+    this.#onTheWay.allSent()
+    return 0
+  }
+
+  /** Reads to be served right before the write at `sequence` applies. */
+  readsBefore(sequence: number): readonly PendingRead[] | null {
+    return this.#at(sequence)?.readsBefore ?? null
+  }
+
+  /** The client session that gave the unresolved write at `sequence`; null when there is none. */
+  authorOf(sequence: number): OrderedSession | null {
+    return this.#at(sequence)?.session ?? null
+  }
+
+  /** The command with `sequence` was just applied here, in the entry at `logIndex`. */
+  resolve(sequence: number, reply: Buffer, logIndex: number, nowMs: number): void {
+    this.#progressMs = nowMs
+    this.#onTheWay.settled(sequence, nowMs)
+    this.#gathering.applied(sequence, this.heldCount, nowMs)
+    const write = this.#at(sequence)
+    if (write === null) return
+    this.#removeAt(sequence, write)
+    this.resolved++
+    if (write.session !== null) write.session.lastWrite = logIndex
+    this.#finish(write, reply, null)
+  }
+
+  /** The lowest sequence that may still be asked for. */
+  get floor(): number {
+    return this.#floor
+  }
+
+  get nextSequence(): number {
+    return this.#nextSequence
+  }
+
+  /** Deadlines, lost majority, gone clients, and the question when nothing moves. */
+  tick(nowMs: number, graceMs = 0): void {
+    this.#refused = false
+    const quorum = this.#options.hasQuorum()
+    this.#sweepHeld(nowMs, quorum)
+    for (let sequence = this.#floor; sequence < this.#nextSequence; sequence++) {
+      const write = this.#at(sequence)
+      if (write === null) continue
+      // C14: whatever it takes may be for somebody.
+      const isAwaited = write.awaitsOutcome && sequence < this.#sentBelow
+      const deadlineMs = write.deadlineMs + (sequence < this.#sentBelow ? graceMs : 0)
+      if (deadlineMs <= nowMs && !isAwaited) this.#giveUp(sequence, write, this.#lateness)
+      else if (!quorum && sequence >= this.#sentBelow) this.#giveUp(sequence, write, 'NO_QUORUM')
+    }
+    if (nowMs - this.#progressMs <= ASK_MS) return
+    if (this.#floor < this.#unsentFrom) this.#askForStream(nowMs)
+    // Nobody waits for what is on its way, and it may never be applied: the leader shall drop what it still has of it.
+    else if (this.#onTheWay.isFull) this.#breakStream()
+  }
+
+  /** R17: held writes are refused as not applied; forwarded ones still resolve. */
+  close(): void {
+    this.#closing = true
+    for (const write of this.#held.takeAll()) this.#refuse(write, 'SHUTTING_DOWN')
+  }
+
+  /** Answers whatever is left: certainly not applied when never forwarded, else unknown. */
+  abandon(): void {
+    this.close()
+    for (let sequence = this.#floor; sequence < this.#nextSequence; sequence++) {
+      const write = this.#at(sequence)
+      if (write !== null) this.#giveUp(sequence, write, 'SHUTTING_DOWN')
+    }
+  }
+
+  #at(sequence: number): PendingWrite | null {
+    if (sequence < this.#floor || sequence >= this.#nextSequence) return null
+    return this.#window[sequence % WINDOW] as PendingWrite | null
+  }
+
+  #removeAt(sequence: number, write: PendingWrite): void {
+    assert(write.sequence === sequence, () => `Window holds sequence ${write.sequence}, expected ${sequence}`)
+    assert(write.done !== null, () => `The write ${sequence} in the window was answered`)
+    this.#window[sequence % WINDOW] = null
+    this.#windowBytes -= write.encoded.length
+    while (this.#floor < this.#nextSequence && this.#window[this.#floor % WINDOW] === null) this.#floor++
+    const isEmpty = this.#floor === this.#nextSequence
+    assert(!isEmpty || this.#windowBytes === 0, () => `The empty window holds ${this.#windowBytes} bytes`)
+  }
+
+  /**
+   * R13, R15: never sent (again); the floor moves past it. The outcome is unknown, unless no frame with it ever left:
+   * then it is not applied, for the given reason.
+   */
+  #giveUp(sequence: number, write: PendingWrite, ifUnsent: ErrorCode): void {
+    this.#removeAt(sequence, write)
+    this.#refuse(write, sequence < this.#sentBelow ? 'UNKNOWN_OUTCOME' : ifUnsent)
+  }
+
+  #refuse(write: PendingWrite, error: ErrorCode): void {
+    this.#finish(write, errorCodeReply(error), error)
+  }
+
+  #finish(write: PendingWrite, reply: Buffer, error: ErrorCode | null): void {
+    answerWrite(write, reply, error)
+    if (write.readsAfter === null) return
+    const reads = write.readsAfter
+    write.readsAfter = null
+    this.#options.unblocked(reads)
+  }
+
+  #sessionLost(): void {
+    for (let sequence = this.#floor; sequence < this.#nextSequence; sequence++) {
+      const write = this.#at(sequence)
+      if (write !== null) this.#giveUp(sequence, write, 'NO_LEADER')
+    }
+  }
+
+  #breakStream(): void {
+    this.#streamOpen = false
+  }
+
+  /** Starts a new stream: everything unresolved goes again, in order, before anything newer. */
+  #openStream(nowMs: number): void {
+    const next = this.#nextSequence
+    assert(this.#sentBelow <= next, () => `All below ${this.#sentBelow} was sent, the next is ${next}`)
+    this.#stream++
+    this.#nextFrame = 0
+    this.#streamOpen = true
+    this.#sentBefore = this.#sentBelow
+    this.#unsentFrom = this.#floor
+    this.#onTheWay.clear()
+    this.#gathering = new Gathering()
+    this.#progressMs = nowMs
+    this.restarts++
+  }
+
+  /** An empty frame: a leader that has lost the stream, or never had what was ahead of this, refuses it. */
+  #askForStream(nowMs: number): void {
+    if (!this.#streamOpen || this.#nextFrame === 0) return
+    const header = { stream: this.#stream, frame: this.#nextFrame }
+    this.#progressMs = nowMs
+    if (this.#options.send(this.#leader, [encodeForwardHeader(header)])) this.#nextFrame++
+  }
+
+  /** Why a write that never left is refused at its deadline. */
+  get #lateness(): ErrorCode {
+    const isBehind = this.#onTheWay.isFull || this.unresolvedCount >= WINDOW
+    return isBehind || this.#options.isCrowded(this.#leader) ? 'OVERLOADED' : 'NO_LEADER'
+  }
+
+  /**
+   * Gives the next held writes, about `bytes` of them, their sequences; false when there was none to take. One that has
+   * less than `delayMs` left is refused while it surely can be.
+   */
+  #numberHeld(bytes: number, nowMs: number, delayMs: number): boolean {
+    const first = this.#nextSequence
+    if (this.#floor === first) this.#progressMs = nowMs
+    let left = bytes
+    while (left > 0 && this.heldCount > 0 && this.#nextSequence - this.#floor < WINDOW) {
+      const write = this.#held.shift()
+      const isLate = write.deadlineMs - nowMs < delayMs
+      if (isLate || write.session?.closed === true) {
+        this.#refuse(write, isLate ? 'OVERLOADED' : 'SHUTTING_DOWN')
+        continue
+      }
+      left -= write.encoded.length
+      assert(write.sequence === 0, () => `A held write has sequence ${write.sequence}`)
+      write.sequence = this.#nextSequence++
+      const place = write.sequence % WINDOW
+      assert(this.#window[place] === null, () => `The place of write ${write.sequence} is taken`)
+      this.#window[place] = write
+      this.#windowBytes += write.encoded.length
+    }
+    return this.#nextSequence > first
+  }
+
+  /** Sends the next unresolved writes, about `bytesMax` of them, as a frame of runs; false when it did not leave. */
+  #sendFrame(bytesMax: number, nowMs: number): boolean {
+    const number = this.#nextFrame
+    const from = this.#unsentFrom
+    const chunks: Buffer[] = [encodeForwardHeader({ stream: this.#stream, frame: number })]
+    let to = from
+    let last = from
+    let commands = 0
+    let bytes = 0
+    while (to < this.#nextSequence && bytes < bytesMax) {
+      const first = to
+      const run = this.#runFrom(first, Math.min(RUN_BYTES, bytesMax - bytes))
+      to = run.next
+      if (run.bytes === null) continue
+      last = to - 1
+      commands += to - first
+      chunks.push(run.bytes)
+      bytes += run.bytes.length
+    }
+    assert(to > from, () => `A frame of ${bytesMax} bytes leaves the stream at ${from}`)
+    if (chunks.length > 1) {
+      // A leader on this very node may refuse within the call.
+      if (!this.#options.send(this.#leader, chunks) || !this.#streamOpen) return false
+      this.#nextFrame++
+      this.#sentBelow = Math.max(this.#sentBelow, to)
+      this.#onTheWay.sent({ number, from, to, bytes, sentMs: nowMs })
+      if (this.#options.isFar(this.#leader)) this.#gathering.left(last, commands, nowMs)
+    }
+    this.#unsentFrom = to
+    return true
+  }
+
+  /** One run of consecutive unresolved writes from `from` on; null bytes when there is none at `from`. */
+  #runFrom(from: number, bytesMax: number): { bytes: Buffer | null; next: number } {
+    const commands: Buffer[] = []
+    let bytes = 0
+    let sequence = from
+    for (; sequence < this.#nextSequence && commands.length < RUN_COMMANDS && bytes < bytesMax; sequence++) {
+      const write = this.#at(sequence)
+      if (write === null) break
+      commands.push(write.encoded)
+      bytes += write.encoded.length
+    }
+    if (commands.length === 0) return { bytes: null, next: from + 1 }
+    const header = { session: this.#session, firstSequence: from, floor: this.#floor }
+    return { bytes: encodeRun(header, commands), next: sequence }
+  }
+
+  #sweepHeld(nowMs: number, quorum: boolean): void {
+    if (this.heldCount === 0) return
+    const kept: PendingWrite[] = []
+    for (const write of this.#held.takeAll()) {
+      if (write.session?.closed === true) this.#refuse(write, 'SHUTTING_DOWN')
+      else if (!quorum) this.#refuse(write, 'NO_QUORUM')
+      else if (write.deadlineMs <= nowMs) this.#refuse(write, this.#lateness)
+      else kept.push(write)
+    }
+    this.#held.putBack(kept)
+  }
+}

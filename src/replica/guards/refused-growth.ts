@@ -1,0 +1,47 @@
+/** Writes that come while disk space is short (R6): they are refused before they are forwarded, and never logged. */
+
+import type { Result } from '../../api/execute.ts'
+import { commandRow, internalCommands } from '../../engine/commands/command-table.ts'
+import { grows as growsAlone } from '../../engine/commands/growth.ts'
+import type { Command } from '../../protocol/commands.ts'
+import { decodeKv } from '../../protocol/kv.ts'
+import { decodeOnce } from '../../protocol/once.ts'
+import { errorCodeReply } from '../../protocol/reply.ts'
+import type { SpaceState } from './space.ts'
+
+const DISK_FULL = errorCodeReply('DISK_FULL')
+
+export interface Refusal {
+  readonly result: Result
+  /**
+   * The read to answer with first, because the repeat of a command that takes effect once gets the first reply at any
+   * time. Null: the command takes effect each time.
+   */
+  readonly repeat: Command | null
+}
+
+/** Null when there is room. `space`: of this node. `growthRefused`: of the cluster. */
+export function refusalForSpace(command: Command, space: SpaceState, growthRefused: boolean): Refusal | null {
+  const error = space === 'full' ? 'NODE_DISK_FULL' : growthRefused && grows(command) ? 'DISK_FULL' : null
+  return error === null
+    ? null
+    : { result: { reply: errorCodeReply(error), error }, repeat: repeatOf(command) }
+}
+
+function repeatOf({ spec, database, args }: Command): Command | null {
+  const { once, onceRefused, kv, kvPut, kvLeased, kvRefused } = internalCommands
+  if (spec.code === once.code) return { spec: onceRefused, database, args }
+  const isKv = [kv, kvPut, kvLeased].some(({ code }) => code === spec.code)
+  return isKv && decodeKv(args).idempotency !== null ? { spec: kvRefused, database, args } : null
+}
+
+/** What the read for a repeat answers when nothing came with its key before. */
+export function isNoRepeat(reply: Buffer): boolean {
+  return reply.equals(DISK_FULL)
+}
+
+function grows({ spec, args }: Command): boolean {
+  if (spec.code !== internalCommands.once.code) return growsAlone(spec, args)
+  const { code, args: inner } = decodeOnce(args).command
+  return growsAlone(commandRow(code), inner)
+}

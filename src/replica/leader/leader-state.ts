@@ -1,0 +1,115 @@
+/**
+ * One node's time as leader, from the moment its state is complete: this term's first entry is applied, so log time can
+ * start above every stamp (R12), reads have a commit to stand on, and proposals may be stamped. Owns the
+ * entries that a leader proposes of its own accord: ticks, sessions, and the engine level (R7).
+ */
+import { WALL_TIME_LEVEL } from '../../engine/level.ts'
+import type { Engine } from '../../engine/types.ts'
+import { assert } from '../../lib/assert.ts'
+import { EntryKind, encodeEntry } from '../../protocol/entry.ts'
+import type { PeerId } from '../../protocol/members.ts'
+import { encodeTick } from '../../protocol/tick.ts'
+import type { Configuration } from '../members/configuration.ts'
+import { encodeSessionEntry } from '../session-entry.ts'
+import type { LogTime } from '../time/log-time.ts'
+import { encodeLevel } from './cluster-version.ts'
+import type { ProposalTarget } from './proposer.ts'
+
+export interface ReignOptions {
+  readonly group: number
+  readonly core: ProposalTarget
+  readonly engine: Engine
+  readonly configuration: Configuration
+  readonly time: LogTime
+  /** For entries that raise the level. */
+  readonly newSalt: () => Buffer
+  /** This node leads with complete state from now on. */
+  readonly began: () => void
+  /** Something was proposed, or may be from now on. */
+  readonly changed: () => void
+}
+
+export class Reign {
+  readonly #options: ReignOptions
+  /** Index of this term's first entry while elected and not yet leading; 0 otherwise. */
+  #awaited = 0
+  #leading = false
+  #tickMs = 0
+  #level = 0
+
+  constructor(options: ReignOptions) {
+    this.#options = options
+  }
+
+  /** True when this node leads with complete state. */
+  get leading(): boolean {
+    return this.#leading
+  }
+
+  /**
+   * The role or term changed. `firstIndex`: the index of the new term's first entry when this node was elected, else
+   * 0.
+   */
+  restart(firstIndex: number, appliedIndex: number): void {
+    assert(
+      firstIndex === 0 || firstIndex > appliedIndex,
+      () => `The first entry of the term is ${firstIndex}, ${appliedIndex} is applied`,
+    )
+    this.#leading = false
+    this.#tickMs = 0
+    this.#level = 0
+    this.#awaited = firstIndex
+    this.#options.time.resign()
+    this.applied(appliedIndex)
+  }
+
+  applied(index: number): void {
+    if (this.#awaited === 0 || index < this.#awaited) return
+    this.#awaited = 0
+    this.#options.time.lead(() => {
+      assert(!this.#leading && this.#awaited === 0, 'A reign begins twice')
+      this.#leading = true
+      this.#options.began()
+      this.#options.changed()
+    })
+  }
+
+  /** A tick entry with at least `stampMs`, unless it is applied or on its way (R12: one shared tick). */
+  wantTick(stampMs: number): void {
+    if (stampMs > Math.max(this.#options.engine.stampMs, this.#tickMs)) this.proposeTick()
+  }
+
+  /** A tick entry with the present time, and with what it is on the clocks of people. */
+  proposeTick(): void {
+    if (!this.#leading) return
+    const { time } = this.#options
+    const stampMs = time.nowMs()
+    const wallMs = this.level < WALL_TIME_LEVEL ? null : Math.max(0, stampMs - time.offsetMs)
+    if (this.#propose(EntryKind.tick, encodeTick({ stampMs, wallMs }))) this.#tickMs = stampMs
+  }
+
+  /** Opens the session of a member's process, unless it is open (R13). */
+  proposeSession(peerId: PeerId, bootId: string): void {
+    if (!this.#leading || !this.#options.configuration.contains(peerId)) return
+    if (this.#options.engine.sessionOf(peerId, bootId) !== null) return
+    this.#propose(EntryKind.session, encodeSessionEntry({ peerId, bootId }))
+  }
+
+  /** The highest level that the group has or may soon have, as this leader knows it. */
+  get level(): number {
+    return Math.max(this.#level, this.#options.engine.engineLevel)
+  }
+
+  /** R7: the caller knows that every member executes `level`. */
+  proposeLevel(level: number): void {
+    if (!this.#leading || level <= this.level) return
+    if (this.#propose(EntryKind.level, encodeLevel(level, this.#options.newSalt()))) this.#level = level
+  }
+
+  #propose(kind: EntryKind, payload: Buffer): boolean {
+    const { core, group } = this.#options
+    const outcome = core.propose(encodeEntry(group, core.term, core.lastIndex + 1, kind, [payload]))
+    this.#options.changed()
+    return outcome === 'ok'
+  }
+}

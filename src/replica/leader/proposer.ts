@@ -1,0 +1,246 @@
+/**
+ * The leader's side of the origin streams (R1, R14): takes runs in order from every origin, refuses a stream from a gap
+ * on, and cuts entries: when enough commands wait (batching.ts), at 1 MiB or 1 000 commands, or after 4 ms.
+ *
+ * Whatever it drops, it forgets the stream of: the next frame of that is refused, and the origin sends again what
+ * somebody still waits for.
+ */
+import { assert } from '../../lib/assert.ts'
+import { readU64 } from '../../lib/bytes.ts'
+import { Histogram } from '../../lib/histogram.ts'
+import { type Entry, EntryKind, encodeEntry } from '../../protocol/entry.ts'
+import { limits } from '../../protocol/limits.ts'
+import type { PeerId } from '../../protocol/members.ts'
+import { encodeStamp, RUN_HEADER_SIZE, runCommands, runEnd } from '../../protocol/runs.ts'
+import { Gathering } from '../batching.ts'
+import { decodeForwardHeader, FORWARD_HEADER_SIZE, type ForwardHeader, type RefuseReason } from '../frames.ts'
+
+const NOBODY: readonly PeerId[] = []
+
+/** The part of the Raft core the proposer drives. */
+export interface ProposalTarget {
+  readonly term: number
+  readonly lastIndex: number
+  propose(entry: Entry): 'ok' | 'notLeader' | 'transferring' | 'full'
+}
+
+export interface ProposerOptions {
+  readonly group: number
+  readonly self: PeerId
+  readonly target: ProposalTarget
+  readonly stampMs: () => number
+  readonly isLeader: () => boolean
+  /** The longest that anybody waits for a command. */
+  readonly holdMs: number
+  readonly refuse: (origin: PeerId, header: ForwardHeader, reason: RefuseReason) => void
+}
+
+interface QueuedRun {
+  readonly origin: PeerId
+  readonly bytes: Buffer
+  readonly commands: number
+  readonly takenMs: number
+}
+
+interface RemoteCommands {
+  readonly index: number
+  readonly origin: PeerId
+}
+
+interface Stream {
+  /** Of the origin's process (R13): those of its later processes are higher. */
+  readonly session: number
+  /** Grows within one process. */
+  readonly stream: number
+  nextFrame: number
+}
+
+export class Proposer {
+  readonly #options: ProposerOptions
+  readonly #streams = new Map<PeerId, Stream>()
+  #queue: QueuedRun[] = []
+  #bytes = 0
+  #commands = 0
+  #gathering = new Gathering()
+  /** Which entries carry whose commands, of other nodes, oldest first; until takeRemote() has told it. */
+  #remote: RemoteCommands[] = []
+  /** Counters for status and tests (entries per operation). */
+  entriesCut = 0
+  commandsCut = 0
+  /** Seconds that the oldest run of an entry waited here. */
+  readonly queued = new Histogram()
+
+  constructor(options: ProposerOptions) {
+    this.#options = options
+  }
+
+  get queuedBytes(): number {
+    return this.#bytes
+  }
+
+  /**
+   * A forward frame. Frames of one stream are taken in order without gaps, or the stream is refused from there on;
+   * false for a frame that is refused.
+   */
+  receive(origin: PeerId, payload: Buffer, nowMs: number): boolean {
+    if (!isRunChain(payload)) return false
+    const header = decodeForwardHeader(payload)
+    if (!this.#options.isLeader()) return this.#refuse(origin, header, 'notLeader')
+    const known = this.#streams.get(origin)
+    if (header.frame === 0) {
+      const begun = { session: sessionOf(payload), stream: header.stream, nextFrame: 1 }
+      // From a connection that its origin has left behind: what it brings came again already.
+      if (known !== undefined && isOlder(begun, known)) return true
+      this.#drop(origin)
+      this.#streams.set(origin, begun)
+    } else if (known?.stream !== header.stream || known.nextFrame !== header.frame) {
+      if (known?.stream === header.stream) this.#streams.delete(origin)
+      return this.#refuse(origin, header, 'gap')
+    } else known.nextFrame++
+    this.#queueRuns(payload, origin, nowMs)
+    return true
+  }
+
+  #refuse(origin: PeerId, header: ForwardHeader, reason: RefuseReason): false {
+    this.#options.refuse(origin, header, reason)
+    return false
+  }
+
+  /** Forgets the origin's stream and what waits of it: its next stream brings everything unresolved again. */
+  #drop(origin: PeerId): void {
+    this.#streams.delete(origin)
+    const kept = this.#queue.filter((run) => run.origin !== origin)
+    this.#queue = kept
+    this.#bytes = kept.reduce((sum, run) => sum + run.bytes.length, 0)
+    this.#commands = kept.reduce((sum, run) => sum + run.commands, 0)
+  }
+
+  /**
+   * What waited for so long was given up by its clients, who may have done something else since: it must not take
+   * effect now. After a standstill of this process some of them may wait still.
+   */
+  #dropOld(nowMs: number): void {
+    for (;;) {
+      const oldest = this.#queue[0]
+      if (oldest === undefined || nowMs - oldest.takenMs < this.#options.holdMs) return
+      this.#drop(oldest.origin)
+    }
+  }
+
+  /** Other nodes with commands in entries up to `commitIndex`; tells of each entry once. */
+  takeRemote(commitIndex: number): readonly PeerId[] {
+    if (this.#remote.length === 0) return NOBODY
+    const next = this.#remote.findIndex(({ index }) => index > commitIndex)
+    return this.#remote.splice(0, next < 0 ? this.#remote.length : next).map(({ origin }) => origin)
+  }
+
+  /** Leadership is gone: nothing queued was proposed; origins send it again. */
+  clear(): void {
+    this.#streams.clear()
+    this.#gathering = new Gathering()
+    this.#remote = []
+    this.#queue = []
+    this.#bytes = 0
+    this.#commands = 0
+  }
+
+  forgetOrigin(origin: PeerId): void {
+    this.#streams.delete(origin)
+  }
+
+  /**
+   * Cuts entries as R1 says. Returns the milliseconds after which it wants to be called again although nothing
+   * happened, or 0.
+   */
+  cut(nowMs: number): number {
+    this.#gathering.onTurn(nowMs)
+    this.#dropOld(nowMs)
+    while (this.#queue.length > 0) {
+      const full = this.#bytes >= limits.entryBytes || this.#commands >= limits.entryCommands
+      const waited = nowMs - (this.#queue[0] as QueuedRun).takenMs
+      const waitMs = this.#gathering.waitMs(this.#commands, waited, nowMs)
+      if (waitMs > 0 && !full) return waitMs
+      if (!this.#cutOne(nowMs)) return 0
+      this.queued.record(waited / 1000)
+    }
+    return 0
+  }
+
+  /** Entries up to `index` are applied here. */
+  applied(index: number, nowMs: number): void {
+    this.#gathering.applied(index, this.#commands, nowMs)
+  }
+
+  #queueRuns(payload: Buffer, origin: PeerId, nowMs: number): void {
+    const newest = this.#queue.at(-1)
+    assert(
+      newest === undefined || newest.takenMs <= nowMs,
+      () => `Runs of ${nowMs} ms come behind those of ${newest?.takenMs} ms`,
+    )
+    let at = FORWARD_HEADER_SIZE
+    while (at < payload.length) {
+      const commands = runCommands(payload, at)
+      const end = runEnd(payload, at)
+      this.#queue.push({ origin, bytes: payload.subarray(at, end), commands, takenMs: nowMs })
+      this.#bytes += end - at
+      this.#commands += commands
+      at = end
+    }
+  }
+
+  #cutOne(nowMs: number): boolean {
+    const chunks: Buffer[] = [encodeStamp(this.#options.stampMs())]
+    let bytes = 0
+    let commands = 0
+    const origins = new Set<PeerId>()
+    let next = 0
+    while (next < this.#queue.length) {
+      const run = this.#queue[next] as QueuedRun
+      const tooLarge =
+        bytes + run.bytes.length > limits.entryBytes || commands + run.commands > limits.entryCommands
+      if (commands > 0 && tooLarge) break
+      chunks.push(run.bytes)
+      bytes += run.bytes.length
+      commands += run.commands
+      if (run.origin !== this.#options.self) origins.add(run.origin)
+      next++
+    }
+    const { target, group } = this.#options
+    const entry = encodeEntry(group, target.term, target.lastIndex + 1, EntryKind.commands, chunks)
+    if (target.propose(entry) !== 'ok') return false
+    assert(
+      target.lastIndex === entry.index,
+      () => `Entry ${entry.index} was proposed, the last is ${target.lastIndex}`,
+    )
+    this.#gathering.left(entry.index, commands, nowMs)
+    for (const origin of origins) this.#remote.push({ index: entry.index, origin })
+    this.#queue.splice(0, next)
+    this.#bytes -= bytes
+    this.#commands -= commands
+    this.entriesCut++
+    this.commandsCut += commands
+    if (this.#queue.length === 0) {
+      const left = this.#bytes + this.#commands
+      assert(left === 0, () => `Nothing is queued, but ${this.#bytes} bytes and ${this.#commands} commands`)
+    }
+    return true
+  }
+}
+
+/**
+ * The payload is a forward header and whole runs. What is not never becomes an entry, which every replica must read.
+ */
+function isRunChain(payload: Buffer): boolean {
+  let at = FORWARD_HEADER_SIZE
+  while (at + RUN_HEADER_SIZE <= payload.length) at = runEnd(payload, at)
+  return at === payload.length
+}
+
+/** Of the first run; 0 when there is none. */
+function sessionOf(payload: Buffer): number {
+  return payload.length === FORWARD_HEADER_SIZE ? 0 : readU64(payload, FORWARD_HEADER_SIZE)
+}
+
+function isOlder(one: Stream, other: Stream): boolean {
+  return one.session === other.session ? one.stream < other.stream : one.session < other.session
+}

@@ -1,0 +1,132 @@
+/**
+ * Administration from any node: a request goes to the leader and its answer comes back; one number per request,
+ * forgotten at the deadline. That a node joins may take hours and several leaders: it is asked for again until it is
+ * done, or does not get on.
+ *
+ *   admin       u32 number, JSON of the request
+ *   adminReply  u32 number, error text (empty = done)
+ */
+
+import { type AdminRequest, isJoin, type JoinRequest } from '../../api/execute.ts'
+import { readU32, writeU32 } from '../../lib/bytes.ts'
+import type { Clock } from '../../lib/clock.ts'
+import { parseJsonObject } from '../../lib/json.ts'
+import type { PeerId } from '../../protocol/members.ts'
+import {
+  isLeaderless,
+  LEADER_CHANGED,
+  LOST,
+  learningIn,
+  NO_LEADER,
+  NOT_LEADER,
+  UNREACHED,
+} from './answers.ts'
+
+const DEADLINE_MS = 65_000
+/** Clients that say nothing else wait ten minutes: they are told how far the node is before that. */
+const PATIENCE_MS = 500_000
+/** Beyond it no election explains that nobody takes the request. */
+const LEADERLESS_MS = 15_000
+const AGAIN_MS = 200
+
+export interface AdminDeskOptions {
+  readonly clock: Clock
+  readonly self: PeerId
+  readonly leader: () => PeerId
+  /** False when it surely did not leave. */
+  readonly send: (to: PeerId, payload: Buffer) => boolean
+  readonly reply: (to: PeerId, payload: Buffer) => void
+  /** Carries the request out on the leader. */
+  readonly perform: (request: AdminRequest, done: (error: string | null) => void) => void
+}
+
+interface Waiting {
+  readonly leader: PeerId
+  readonly done: (error: string | null) => void
+}
+
+interface Joining {
+  readonly request: JoinRequest
+  readonly done: (error: string | null) => void
+  readonly untilMs: number
+  /** When the last leader that was at it no longer was. */
+  ledMs: number
+}
+
+export class AdminDesk {
+  readonly #options: AdminDeskOptions
+  readonly #waiting = new Map<number, Waiting>()
+  #nextNumber = 1
+
+  constructor(options: AdminDeskOptions) {
+    this.#options = options
+  }
+
+  /** `done` gets null, or why it failed. */
+  request(request: AdminRequest, done: (error: string | null) => void): void {
+    if (!isJoin(request)) return this.#ask(request, done)
+    const nowMs = this.#options.clock.monotonicMs()
+    const patienceMs = request.waitMs === undefined ? PATIENCE_MS : 0
+    this.#pursue({ request, done, untilMs: nowMs + patienceMs, ledMs: nowMs })
+  }
+
+  #pursue(joining: Joining): void {
+    const { clock } = this.#options
+    this.#ask(joining.request, (answer) => {
+      const nowMs = clock.monotonicMs()
+      const isLearning = learningIn(answer) !== null
+      if (isLearning && nowMs < joining.untilMs) return this.#pursue(joining)
+      if (answer === LOST || answer === LEADER_CHANGED) joining.ledMs = nowMs
+      const isOver = nowMs > Math.min(joining.ledMs, joining.untilMs) + LEADERLESS_MS
+      if (!isLeaderless(answer) || isOver) return joining.done(answer)
+      clock.setTimer(AGAIN_MS, () => this.#pursue(joining))
+    })
+  }
+
+  #ask(request: AdminRequest, done: (error: string | null) => void): void {
+    const { leader, self, perform, send, clock } = this.#options
+    const to = leader()
+    if (to === 0) return done(NO_LEADER)
+    if (to === self) return perform(request, done)
+    const number = this.#nextNumber++
+    if (!send(to, frame(number, JSON.stringify(request)))) return done(UNREACHED)
+    const timer = clock.setTimer(DEADLINE_MS, () => this.#answer(number, 'the leader did not answer in time'))
+    const answer = (error: string | null): void => {
+      timer.cancel()
+      done(error)
+    }
+    this.#waiting.set(number, { leader: to, done: answer })
+  }
+
+  /** The connection to `peer` broke: an answer of it may be lost with it. */
+  connectionLost(peer: PeerId): void {
+    const lost = [...this.#waiting].filter(([, { leader }]) => leader === peer)
+    for (const [number] of lost) this.#answer(number, LOST)
+  }
+
+  /** Another node's request. */
+  onRequest(from: PeerId, payload: Buffer): void {
+    const request = parseJsonObject<AdminRequest>(payload.toString('utf8', 4)) as AdminRequest | null
+    if (payload.length < 4 || request?.kind === undefined) return
+    const number = readU32(payload, 0)
+    const answer = (error: string | null): void => this.#options.reply(from, frame(number, error ?? ''))
+    if (this.#options.leader() === this.#options.self) this.#options.perform(request, answer)
+    else answer(NOT_LEADER)
+  }
+
+  onReply(payload: Buffer): void {
+    this.#answer(readU32(payload, 0), payload.length === 4 ? null : payload.toString('utf8', 4))
+  }
+
+  #answer(number: number, error: string | null): void {
+    const waiting = this.#waiting.get(number)
+    this.#waiting.delete(number)
+    waiting?.done(error)
+  }
+}
+
+function frame(number: number, text: string): Buffer {
+  const head = Buffer.allocUnsafe(4)
+  writeU32(head, 0, number)
+  return Buffer.concat([head, Buffer.from(text)])
+}

@@ -1,0 +1,390 @@
+/**
+ * Membership changes on the leader: a node joins as a learner, is promoted when it has caught up, and takes the place
+ * of an older incarnation of its name (or of a named member) in one joint change (section 6 of the Raft paper). Each
+ * stage is derived from the committed configuration, so that a new leader goes on where the old one stopped.
+ */
+
+import { type AdminRequest, isJoin, type JoinRequest } from '../../api/execute.ts'
+import { assert } from '../../lib/assert.ts'
+import type { Clock } from '../../lib/clock.ts'
+import type { Logger } from '../../lib/logger.ts'
+import type { Member, PeerId } from '../../protocol/members.ts'
+import type { RaftCore } from '../../raft/core.ts'
+import type { ConfChangeStep } from '../../raft/types.ts'
+import { isConnectable } from '../../transport/address.ts'
+import type { Transport } from '../../transport/types.ts'
+import { olderProgram } from '../leader/cluster-version.ts'
+import { LEADER_CHANGED, LEADS_NO_MORE, type Learning } from './answers.ts'
+import type { Configuration } from './configuration.ts'
+import { Operation } from './operation.ts'
+import { isBegun, isDone, type MemberChange, memberThere, type NamedPeer } from './repeated-change.ts'
+
+const INTERVAL_MS = 50
+/** A former member that was heard this lately is really there. */
+const ALIVE_MS = 500
+/** Changes under way: nodes that learn all data, and at most one other. */
+const OPERATIONS_MAX = 8
+const BUSY = 'another membership change is under way; try again when it is done'
+/** A learner is promoted when it lacks at most this many entries beside those that were committed lately. */
+const CAUGHT_UP_ENTRIES = 200
+/** What a learner far away has is known a round trip later: it may lack what came in one to two of these. */
+const LATELY_MS = 500
+
+export interface MembershipOptions {
+  readonly core: RaftCore
+  readonly configuration: Configuration
+  readonly transport: Transport
+  readonly clock: Clock
+  readonly logger: Logger
+  readonly self: Member
+  readonly clusterId: string
+  readonly leads: () => boolean
+  /** The engine level that the cluster has or may soon have (R7). */
+  readonly level: () => number
+  /** Tells a fresh node that it is about to become a member of this cluster. */
+  readonly invite: (peer: PeerId) => void
+  /** How much of a snapshot a member has that is being sent one; null for others. */
+  readonly copied: (peer: PeerId) => { readonly done: number; readonly total: number } | null
+  /** The set of peers to connect to changed. */
+  readonly peersChanged: () => void
+  /** Drives the core after a proposal. */
+  readonly schedule: () => void
+}
+
+type MoveRequest = Extract<AdminRequest, { kind: 'moveNode' }>
+
+export class Membership {
+  readonly #options: MembershipOptions
+  #operations: readonly Operation[] = []
+  #nextMs = 0
+  /** The commit index at the last two looks, LATELY_MS apart. */
+  #commits: readonly [earlier: number, last: number] = [0, 0]
+  #commitsMs = Number.NEGATIVE_INFINITY
+
+  constructor(options: MembershipOptions) {
+    this.#options = options
+  }
+
+  /** A node to connect to although it is no member yet. */
+  joining(): { name: string; address: string } | null {
+    const request = this.#operations.find(({ learner }) => learner === 0)?.request
+    return request !== undefined && isJoin(request)
+      ? { name: request.name, address: request.peerAddress }
+      : null
+  }
+
+  request(request: AdminRequest, done: (error: string | null) => void): void {
+    if (!this.#options.leads()) return done(LEADS_NO_MORE)
+    if (request.kind === 'moveNode') return done(this.#move(request))
+    const nowMs = this.#options.clock.monotonicMs()
+    const same = this.#operations.find((operation) => operation.isSame(request))
+    // The same request again is answered with the first one.
+    if (same?.wait(request, done, nowMs) === true) return
+    const isDone = this.#isDone(request, Number.NEGATIVE_INFINITY)
+    // A new leader is asked again for all that the one before it was at.
+    const isNew = !isDone && !isBegun(request, this.#options.configuration)
+    const isBusy = isNew && this.#operations.some(({ learner }) => learner === 0)
+    if (same !== undefined || isBusy || this.#operations.length >= OPERATIONS_MAX) return done(BUSY)
+    // Who took over must be heard from now on, which the operation waits for.
+    if (isDone && request.kind !== 'replaceNode') return done(null)
+    const refusal = isDone ? null : this.#check(request)
+    if (refusal !== null) return done(refusal)
+    const operation = new Operation(request, nowMs, this.#options.configuration.confState.voters)
+    operation.wait(request, done, nowMs)
+    this.#operations = [...this.#operations, operation]
+    this.#options.peersChanged()
+    this.#nextMs = 0
+  }
+
+  /**
+   * The change names the member as what it is already, so only its address is new: every program applies that. Null, or
+   * why nothing is changed.
+   */
+  #move({ name, peerId, peerAddress }: MoveRequest): string | null {
+    const { configuration, transport, logger, self } = this.#options
+    const member = configuration.member(peerId)
+    if (member === undefined) return `${name} is not a member`
+    const from = member.peerAddress
+    if (from === peerAddress) return null
+    if (!isConnectable(peerAddress)) return unusable(peerAddress)
+    const found = peerId === self.peerId ? null : transport.peerAt(from)
+    if (found !== null && found !== 'self' && found.peerId === peerId)
+      return `the leader reaches it at ${from}`
+    const kind = configuration.isVoter(peerId) ? 'addVoter' : 'addLearner'
+    if (!this.#propose([{ kind, peer: peerId }], [{ ...member, peerAddress }]))
+      return 'another membership change is under way'
+    logger.info('A member has a new address', { name: member.name, from, to: peerAddress })
+    return null
+  }
+
+  #isDone(request: MemberChange, sinceMs: number): boolean {
+    return isDone(request, this.#options.configuration, this.#connected(sinceMs))
+  }
+
+  /**
+   * Who could be meant, and who was heard since: not the connections of an emptied node's earlier self, which it takes
+   * a while to miss.
+   */
+  #connected(sinceMs: number): NamedPeer[] {
+    const { transport, self, configuration } = this.#options
+    const peers = transport.peers().map(({ info: { name, peerId }, lastHeardMs }) => {
+      return { name, peerId, isHeard: lastHeardMs >= sinceMs }
+    })
+    const own = { name: self.name, peerId: self.peerId, isHeard: true }
+    return [own, ...peers.filter(({ peerId }) => !configuration.removed.includes(peerId))]
+  }
+
+  tick(nowMs: number): void {
+    if (nowMs < this.#nextMs) return
+    this.#nextMs = nowMs + INTERVAL_MS
+    if (!this.#options.leads()) {
+      for (const operation of this.#operations) this.#finishAsFollower(operation, nowMs)
+      return
+    }
+    for (const operation of this.#operations) this.#advance(operation, nowMs)
+    this.#noteCommit(nowMs)
+    this.#promoteLearners()
+  }
+
+  #check(request: MemberChange): string | null {
+    const { configuration } = this.#options
+    switch (request.kind) {
+      case 'addNode':
+        if (!/^[A-Za-z0-9._-]{1,64}$/.test(request.name))
+          return `bad node name '${request.name}': want 1-64 of A-Z a-z 0-9 . _ -`
+        if (!isConnectable(request.peerAddress)) return unusable(request.peerAddress)
+        return configuration.named(request.name) === undefined ||
+          memberThere(request, configuration, this.#connected(0)) !== undefined
+          ? null
+          : `${request.name} is a member already; to give its place to a wiped node of that name use 'node replace'`
+      case 'replaceNode':
+        if (!isConnectable(request.peerAddress)) return unusable(request.peerAddress)
+        return configuration.named(request.old) === undefined ? this.#unknown(request.old) : null
+      case 'removeNode': {
+        const member = configuration.named(request.name)
+        if (member === undefined) return this.#unknown(request.name)
+        const isLast = configuration.confState.voters.length === 1 && configuration.isVoter(member.peerId)
+        return isLast ? 'the last voter cannot be removed' : null
+      }
+      case 'transferLeader':
+        return request.to === null ? null : this.#checkSuccessor(request.to)
+    }
+  }
+
+  #unknown(name: string): string {
+    const names = this.#options.configuration.members.map((member) => member.name)
+    return `${name} is not a member; the members are ${names.join(', ')}`
+  }
+
+  #checkSuccessor(name: string): string | null {
+    const { configuration } = this.#options
+    const member = configuration.named(name)
+    if (member === undefined) return this.#unknown(name)
+    return configuration.isVoter(member.peerId) ? null : `${name} is not a voter yet`
+  }
+
+  #advance(operation: Operation, nowMs: number): void {
+    if (operation.isLate(nowMs)) return this.#finish(operation, operation.timeoutText)
+    const { request } = operation
+    switch (request.kind) {
+      case 'addNode':
+      case 'replaceNode':
+        return this.#bringIn(operation, request, nowMs)
+      case 'removeNode':
+        return this.#remove(operation, request.name)
+      case 'transferLeader':
+        return this.#transfer(operation, request.to)
+    }
+  }
+
+  #bringIn(operation: Operation, request: JoinRequest, nowMs: number): void {
+    const { initialVoters, sinceMs, learner } = operation
+    if (this.#isDone(request, sinceMs)) return this.#finish(operation, null)
+    const { configuration, transport, clusterId, invite, clock } = this.#options
+    if (configuration.removed.includes(learner) && configuration.named(request.name) === undefined)
+      return this.#finish(operation, `${request.name} was removed before it had learned all data`)
+    // Another name than the one it replaces may be a voter already: an earlier attempt got that far.
+    const mayBeVoter = request.kind === 'replaceNode' && request.old !== request.name
+    const fresh = transport
+      .peers()
+      .filter(({ info, lastHeardMs }) => info.name === request.name && lastHeardMs >= sinceMs)
+      .filter(({ info }) => mayBeVoter || !initialVoters.has(info.peerId))
+    const isFormer = (peer: PeerId): boolean => configuration.removed.includes(peer)
+    const aliveMs = clock.monotonicMs() - ALIVE_MS
+    const peer =
+      fresh.find(({ info }) => !isFormer(info.peerId)) ??
+      fresh.find(({ lastHeardMs }) => lastHeardMs >= aliveMs)
+    if (peer === undefined) {
+      if (learner === 0) operation.lack = this.#absence(request)
+      return
+    }
+    const { info } = peer
+    const older = olderProgram(info, this.#options.level())
+    if (older !== null) return this.#finish(operation, older)
+    if (info.clusterId === '') {
+      operation.lack = 'it was invited and does not come; its log may say why'
+      return invite(info.peerId)
+    }
+    if (info.clusterId !== clusterId)
+      return this.#finish(operation, `${request.name} belongs to another cluster (${info.clusterId})`)
+    const { peerId } = info
+    if (isFormer(peerId)) {
+      return this.#finish(
+        operation,
+        `${request.name} was a member before: empty its data folder and start it again`,
+      )
+    }
+    if (configuration.contains(peerId)) operation.learns(info.name, peerId, this.#learning(peerId), nowMs)
+    const settled = configuration.confState.votersOutgoing.length === 0
+    if (configuration.isVoter(peerId)) {
+      const old = this.#replaced(request, peerId)
+      if (settled && old === null) this.#finish(operation, null)
+      else if (settled && old !== null) this.#propose([{ kind: 'remove', peer: old.peerId }], [])
+      return
+    }
+    if (configuration.isLearner(peerId) || !settled) return
+    const member: Member = {
+      peerId,
+      name: info.name,
+      incarnation: info.incarnation,
+      peerAddress: request.peerAddress,
+    }
+    this.#propose([{ kind: 'addLearner', peer: peerId }], [member])
+  }
+
+  /** Why no node that could join goes by the name. */
+  #absence({ name, peerAddress }: JoinRequest): string {
+    const sinceMs = this.#options.clock.monotonicMs() - ALIVE_MS
+    return this.#connected(sinceMs).some((peer) => peer.name === name && peer.isHeard)
+      ? 'it runs with the data that it has as a member; stop it, empty its data folder, and start it'
+      : `no node of that name answers there; is it running, and does ${this.#options.self.name} reach ${peerAddress}?`
+  }
+
+  #learning(peer: PeerId): Learning {
+    const copied = this.#options.copied(peer)
+    if (copied !== null) return { ...copied, unit: 'bytes' }
+    const { core } = this.#options
+    const match = core.status().progress.find((progress) => progress.peer === peer)?.match ?? 0
+    return { done: match, total: core.commitIndex, unit: 'entries' }
+  }
+
+  /** The member to be replaced, while it is still there. */
+  #replaced(request: JoinRequest, newPeer: PeerId): Member | null {
+    if (request.kind !== 'replaceNode') return null
+    const { members } = this.#options.configuration
+    return members.find((member) => member.name === request.old && member.peerId !== newPeer) ?? null
+  }
+
+  #remove(operation: Operation, name: string): void {
+    const { configuration } = this.#options
+    const member = configuration.named(name)
+    if (member === undefined) return this.#finish(operation, null)
+    this.#propose([{ kind: 'remove', peer: member.peerId }], [])
+  }
+
+  #transfer(operation: Operation, to: string | null): void {
+    const named = to === null ? null : (this.#options.configuration.named(to)?.peerId ?? null)
+    if (named === this.#options.self.peerId) return this.#finish(operation, null)
+    // Activity is counted anew with every quorum check: that there is none yet says nothing, the deadline does.
+    const target = this.bestSuccessor(named)
+    if (target === null) return
+    this.#options.core.transferLeadership(target)
+    this.#options.schedule()
+  }
+
+  /** The reachable voter with the longest log and room on its disk (only `wanted` unless null), or null. */
+  bestSuccessor(wanted: PeerId | null = null): PeerId | null {
+    let best: PeerId | null = null
+    let bestMatch = -1
+    for (const progress of this.#options.core.status().progress) {
+      if (progress.peer === this.#options.self.peerId || !progress.recentActive || progress.space !== 0)
+        continue
+      if (!this.#options.configuration.confState.voters.includes(progress.peer)) continue
+      if (wanted !== null && wanted !== progress.peer) continue
+      if (progress.match > bestMatch) {
+        best = progress.peer
+        bestMatch = progress.match
+      }
+    }
+    return best
+  }
+
+  #noteCommit(nowMs: number): void {
+    const sinceMs = nowMs - this.#commitsMs
+    if (sinceMs < LATELY_MS) return
+    const { commitIndex } = this.#options.core
+    this.#commits = [sinceMs < 2 * LATELY_MS ? this.#commits[1] : commitIndex, commitIndex]
+    this.#commitsMs = nowMs
+  }
+
+  #promoteLearners(): void {
+    const { core, configuration } = this.#options
+    if (configuration.confState.votersOutgoing.length > 0) return
+    for (const learner of configuration.confState.learners) {
+      const progress = core.status().progress.find(({ peer }) => peer === learner)
+      if (progress === undefined || !progress.recentActive) continue
+      if (progress.match === 0 || progress.match + CAUGHT_UP_ENTRIES < this.#commits[0]) continue
+      const steps: ConfChangeStep[] = [{ kind: 'addVoter', peer: learner }]
+      for (const old of this.#replacedBy(learner)) steps.push({ kind: 'remove', peer: old })
+      this.#propose(steps, [])
+      return
+    }
+  }
+
+  /** Older incarnations of the learner's name, and the member that an operation under way names. */
+  #replacedBy(learner: PeerId): PeerId[] {
+    const { configuration } = this.#options
+    const name = configuration.member(learner)?.name
+    const replaced = this.#operations.flatMap(({ request }) =>
+      request.kind === 'replaceNode' && request.name === name ? [request.old] : [],
+    )
+    return configuration.members
+      .filter((member) => member.peerId !== learner && [name, ...replaced].includes(member.name))
+      .map((member) => member.peerId)
+  }
+
+  #propose(steps: readonly ConfChangeStep[], members: readonly Member[]): boolean {
+    const known = [...members, ...this.#options.configuration.members]
+    const stranger = steps.find(({ peer }) => !known.some(({ peerId }) => peerId === peer))
+    assert(stranger === undefined, () => `Peer ${stranger?.peer} has no name and address`)
+    const outcome = this.#options.core.proposeConfChange({ steps, members })
+    if (outcome === 'ok')
+      this.#options.logger.info('Membership change proposed', { steps: JSON.stringify(steps) })
+    this.#options.schedule()
+    return outcome === 'ok'
+  }
+
+  /** Not the leader any more: a removal of oneself succeeded, a transfer maybe; the rest may go on elsewhere. */
+  #finishAsFollower(operation: Operation, nowMs: number): void {
+    const { request } = operation
+    const { configuration } = this.#options
+    if (request.kind === 'transferLeader') return this.#finishTransfer(operation, request.to, nowMs)
+    const isOut = request.kind === 'removeNode' && configuration.named(request.name) === undefined
+    if (isOut) return this.#finish(operation, null)
+    this.#finish(operation, LEADER_CHANGED)
+  }
+
+  /** Leadership is handed over when another one has it: this node may have lost it for want of a majority. */
+  #finishTransfer(operation: Operation, to: string | null, nowMs: number): void {
+    const { core, configuration } = this.#options
+    const leader = core.leader === 0 ? null : (configuration.member(core.leader)?.name ?? 'another member')
+    if (leader === null && !operation.isLate(nowMs)) return
+    if (leader === null)
+      this.#finish(operation, 'this node does not lead any more, and no other leader is known')
+    else this.#finish(operation, to === null || to === leader ? null : `${leader} leads now, and not ${to}`)
+  }
+
+  #finish(operation: Operation, error: string | null): void {
+    assert(
+      this.#operations.includes(operation),
+      () => `A ${operation.request.kind} ends that is not under way`,
+    )
+    this.#operations = this.#operations.filter((other) => other !== operation)
+    this.#options.peersChanged()
+    operation.finish(error)
+  }
+}
+
+function unusable(address: string): string {
+  return `nobody can connect to '${address}': wanted the host:port at which the other nodes reach it`
+}

@@ -1,0 +1,30 @@
+/** Who holds an account is told of its changes, however many they are. */
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { encodeAccount, newAccount } from '../../engine/accounts/account.ts'
+import { KnownAccounts } from './account-cache.ts'
+
+test('of many who hold an account some are told in each turn, and none that has let go', () => {
+  const turns: (() => void)[] = []
+  let nowMs = 0
+  const known = new KnownAccounts({ defer: (turn) => turns.push(turn), monotonicMs: () => nowMs })
+  const account = newAccount('ann', null)
+  const live = known.add(account)
+  const told: number[] = []
+  const letGo = Array.from({ length: 10 }, (_none, number) =>
+    live.hold(() => {
+      told.push(number)
+      nowMs++
+      if (number === 3) letGo[7]?.()
+    }),
+  )
+  known.apply({ name: 'ann', row: encodeAccount({ ...account, revision: 1 }) })
+  const counts: number[] = []
+  for (let turn = turns.shift(); turn !== undefined; turn = turns.shift()) {
+    const before = told.length
+    turn()
+    counts.push(told.length - before)
+  }
+  assert.deepEqual(told, [0, 1, 2, 3, 4, 5, 6, 8, 9])
+  assert.ok(Math.max(...counts) <= 2, `${counts}`)
+})

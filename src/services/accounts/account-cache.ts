@@ -1,0 +1,128 @@
+/**
+ * The accounts that are in use at this node, or were lately, each one object that follows the log. A million others
+ * cost nothing here.
+ */
+
+import type { LiveAccount } from '../../api/accounts.ts'
+import { type Account, decodeAccount } from '../../engine/accounts/account.ts'
+import type { AccountEvent } from '../../engine/effects/effects.ts'
+import type { Clock } from '../../lib/clock.ts'
+import { limits } from '../../protocol/limits.ts'
+
+/** A turn's share of telling who holds accounts, in milliseconds: each may have to look at much. */
+const SLICE_MS = 2
+
+class KnownAccount implements LiveAccount {
+  readonly name: string
+  now: Account | null
+  readonly holders = new Set<{ readonly changed: () => void }>()
+  readonly #known: KnownAccounts
+
+  constructor(now: Account, known: KnownAccounts) {
+    this.name = now.name
+    this.now = now
+    this.#known = known
+  }
+
+  hold(changed: () => void): () => void {
+    const holder = { changed }
+    this.holders.add(holder)
+    this.#known.moved(this)
+    return () => {
+      if (this.holders.delete(holder)) this.#known.moved(this)
+    }
+  }
+}
+
+export class KnownAccounts {
+  readonly #clock: Pick<Clock, 'defer' | 'monotonicMs'>
+  readonly #held = new Map<string, KnownAccount>()
+  /** The one that was used last stands last. */
+  readonly #others = new Map<string, KnownAccount>()
+  /** Of which is to be told in later turns. */
+  readonly #changed = new Set<KnownAccount>()
+  /** Null: nobody is to be told anything. */
+  #telling: Iterator<void> | null = null
+
+  constructor(clock: Pick<Clock, 'defer' | 'monotonicMs'>) {
+    this.#clock = clock
+  }
+
+  /** Null: it is not known here whether there is one. */
+  get(name: string): LiveAccount | null {
+    const held = this.#held.get(name)
+    if (held !== undefined) return held
+    const other = this.#others.get(name)
+    if (other === undefined) return null
+    this.#others.delete(name)
+    this.#others.set(name, other)
+    return other
+  }
+
+  /** `now` is what this node has applied, and not dropped. */
+  add(now: Account): LiveAccount {
+    const known = this.get(now.name)
+    if (known !== null) return known
+    const account = new KnownAccount(now, this)
+    this.moved(account)
+    return account
+  }
+
+  /** Told while the log is applied. */
+  apply({ name, row }: AccountEvent): void {
+    const known = this.#held.get(name) ?? this.#others.get(name)
+    if (known === undefined) return
+    const account = decodeAccount(name, row)
+    this.#set(known, account.droppedMs === 0 ? account : null)
+  }
+
+  /** The state of this node was replaced: nobody knows what lay between. */
+  forgetAll(): void {
+    for (const known of [...this.#held.values(), ...this.#others.values()]) this.#set(known, null)
+  }
+
+  /** It was made, or is held or let go. Who holds one that was dropped is out for good. */
+  moved(account: KnownAccount): void {
+    const { name, now, holders } = account
+    if (now === null) return
+    const [from, to] = holders.size === 0 ? [this.#held, this.#others] : [this.#others, this.#held]
+    from.delete(name)
+    to.set(name, account)
+    const [oldest] = this.#others.size > limits.knownAccounts ? this.#others.values() : []
+    if (oldest !== undefined) this.#set(oldest, null)
+  }
+
+  #set(known: KnownAccount, now: Account | null): void {
+    // A login changes nothing that anybody goes by.
+    const isAlike = now !== null && now.revision === known.now?.revision
+    known.now = now
+    if (now === null) {
+      this.#held.delete(known.name)
+      this.#others.delete(known.name)
+    }
+    if (isAlike || known.holders.size === 0) return
+    this.#changed.add(known)
+    if (this.#telling !== null) return
+    this.#telling = this.#tellHolders()
+    this.#clock.defer(this.#turn)
+  }
+
+  readonly #turn = (): void => {
+    const endMs = this.#clock.monotonicMs() + SLICE_MS
+    while (this.#telling?.next().done === false) {
+      if (this.#clock.monotonicMs() >= endMs) return this.#clock.defer(this.#turn)
+    }
+    this.#telling = null
+  };
+
+  *#tellHolders(): Generator<void> {
+    for (const account of this.#changed) {
+      // Another change tells them again.
+      this.#changed.delete(account)
+      for (const holder of [...account.holders]) {
+        if (account.holders.has(holder)) holder.changed()
+        yield
+      }
+    }
+  }
+}

@@ -1,0 +1,344 @@
+/**
+ * Accounts as this node gives them to its doors. Who is not known here is looked for behind a read round: whoever was
+ * made at one node logs in at each, and a node that lags denies nobody.
+ */
+
+import {
+  type AccountDraft,
+  type Accounts,
+  type ChangeDone,
+  type EditAccount,
+  type LiveAccount,
+  type Login,
+  nameProblem,
+  throughVerifier,
+} from '../../api/accounts.ts'
+import { type EffectsListener, type ExecuteDone, type ExecuteOptions, ROOT } from '../../api/execute.ts'
+import { ACCOUNTS, type Account, accountKey, decodeAccount, nameAt } from '../../engine/accounts/account.ts'
+import { type AuditNote, encodeNote } from '../../engine/accounts/audit.ts'
+import { accountChange, tokenKeyChange } from '../../engine/accounts/commands.ts'
+import { decodeTokenKeys, KEY_SIGNS_MS, TOKEN_KEYS, type TokenKey } from '../../engine/accounts/token-keys.ts'
+import { internalCommands } from '../../engine/commands/command-table.ts'
+import type { Effects } from '../../engine/effects/effects.ts'
+import { stateCommand } from '../../engine/kv/kv-command.ts'
+import { decodeRows, keysToRead } from '../../engine/tables/read-rows.ts'
+import type { ByteString } from '../../lib/bytes.ts'
+import { errorCode } from '../../lib/coded-error.ts'
+import type { Command, CommandSpec } from '../../protocol/commands.ts'
+import type { ErrorCode } from '../../protocol/errors.ts'
+import { errorCodeOf } from '../../protocol/kv-reply.ts'
+import { limits } from '../../protocol/limits.ts'
+import { isErrorReply } from '../../protocol/reply.ts'
+import type { Store } from '../../storage/store/types.ts'
+import { KnownAccounts } from './account-cache.ts'
+import { Passwords, type PasswordsOptions } from './passwords.ts'
+
+const { changeAccount, changeTokenKeys, countLogin, readRows, writeRecord } = internalCommands
+/** A login is written when the last one that was is so old, or behind wrong passwords. */
+const LOGIN_MS = 60 * 60_000
+/** An account that changes so often under one change is being changed in a loop. */
+const EDITS_MAX = 32
+/** Whoever is lost from sight while his password is worked on is looked for again. */
+const LOOKS_MAX = 3
+const CHANGED = ':1\r\n'
+
+export interface AccountDeskOptions extends PasswordsOptions {
+  readonly store: Pick<Store, 'pin'>
+  /** R12: log time as this node knows it, in ms. */
+  readonly nowMs: () => number
+  readonly execute: (command: Command, options: ExecuteOptions, done: ExecuteDone) => void
+  /** Calls `done` at the end of an entry, where the store can be pinned; with false when that does not come in time. */
+  readonly atBoundary: (deadlineMs: number, done: (inTime: boolean) => void) => void
+}
+
+export class AccountDesk implements Accounts, EffectsListener {
+  readonly #options: AccountDeskOptions
+  readonly #known: KnownAccounts
+  readonly #passwords: Passwords
+  /** As applied here; null until they are asked for. */
+  #tokenKeys: readonly TokenKey[] | null = null
+  /** Null until it is asked for. */
+  #areThere: boolean | null = null
+
+  constructor(options: AccountDeskOptions) {
+    this.#options = options
+    this.#known = new KnownAccounts(options.clock)
+    this.#passwords = new Passwords(options)
+  }
+
+  effects({ accounts }: Effects): void {
+    for (const event of accounts) {
+      if (event.name === '') {
+        this.#tokenKeys = decodeTokenKeys(event.row)
+      } else {
+        this.#known.apply(event)
+        this.#areThere = true
+      }
+    }
+  }
+
+  reset(): void {
+    this.#known.forgetAll()
+    this.#tokenKeys = null
+    this.#areThere = null
+  }
+
+  find(
+    name: string,
+    options: ExecuteOptions,
+    done: (account: LiveAccount | null, error: ErrorCode | null) => void,
+  ): void {
+    const known = options.consistency === 'stale' ? this.#known.get(name) : null
+    if (known !== null) return done(known, null)
+    this.read(name, options, (account, error) => {
+      done(account === null || account.droppedMs > 0 ? null : this.#known.add(account), error)
+    })
+  }
+
+  logIn(name: string, password: Buffer, options: ExecuteOptions, done: (login: Login) => void): void {
+    this.#logIn(name, password, options, done, LOOKS_MAX)
+  }
+
+  change(name: string, edit: EditAccount, options: ExecuteOptions, done: ChangeDone): void {
+    const problem = nameProblem(name)
+    // In a later turn, as all other answers: who has many names to change goes from one to the next.
+    if (problem !== null) return this.#options.clock.defer(() => done({ text: problem }))
+    let edits = 0
+    const attempt = (): void => {
+      this.read(name, options, (before, error) => {
+        if (error !== null) return done({ code: error })
+        if (++edits > EDITS_MAX) return done({ code: 'CONTENDED' })
+        const draft = edit(before)
+        if (typeof draft === 'string') return done({ text: draft })
+        this.#withPasswords(draft, (account, failure) => {
+          if (account === null) return done(failure)
+          const args = accountChange(before?.revision ?? 0, account)
+          this.#write(changeAccount, args, options, (reply, refusal) => {
+            if (refusal !== null) done({ code: refusal })
+            else if (reply.toString() === CHANGED) done(null)
+            else attempt()
+          })
+        })
+      })
+    }
+    attempt()
+  }
+
+  list(
+    visit: (account: Account) => boolean,
+    options: ExecuteOptions,
+    done: (error: ErrorCode | null) => void,
+  ): void {
+    const { execute, atBoundary, store } = this.#options
+    execute(stateCommand(0), asRoot(options), ({ error }) => {
+      if (error !== null) return done(error)
+      atBoundary(options.deadlineMs, (inTime) => {
+        if (!inTime) return done('BEHIND')
+        const pinned = store.pin()
+        const range = { ...ACCOUNTS, reverse: false }
+        pinned.scan(
+          range,
+          ({ key, value }) => {
+            const account = decodeAccount(nameAt(key), value)
+            return account.droppedMs > 0 || visit(account)
+          },
+          (failure) => {
+            pinned.release()
+            if (failure === null) done(null)
+            else done(errorCode(failure) === 'CORRUPT' ? 'CORRUPT' : 'BEHIND')
+          },
+        )
+      })
+    })
+  }
+
+  areThere(options: ExecuteOptions, done: (are: boolean) => void): void {
+    if (this.#areThere !== null) return done(this.#areThere)
+    let found = false
+    const visit = (): boolean => {
+      found = true
+      return false
+    }
+    this.list(visit, options, (error) => {
+      if (error !== null) return done(true)
+      // One may have been made meanwhile.
+      this.#areThere ??= found
+      done(this.#areThere)
+    })
+  }
+
+  tokenKeys(
+    id: number | null,
+    options: ExecuteOptions,
+    done: (keys: readonly TokenKey[], error: ErrorCode | null) => void,
+  ): void {
+    const known = this.#tokenKeys
+    const [newest] = known ?? []
+    const isSigning = id === null
+    const signs = (key: TokenKey | undefined): boolean =>
+      key !== undefined && key.madeMs + KEY_SIGNS_MS > this.#options.nowMs()
+    if (known !== null && (isSigning ? signs(newest) : id <= (newest?.id ?? 0))) return done(known, null)
+    this.#readRow(TOKEN_KEYS, options, (row, error) => {
+      if (error !== null) return done([], error)
+      const keys = decodeTokenKeys(row)
+      this.#tokenKeys = keys
+      if (!isSigning || signs(keys[0])) return done(keys, null)
+      this.#makeTokenKey(keys, false, options, done)
+    })
+  }
+
+  replaceTokenKeys(options: ExecuteOptions, done: (error: ErrorCode | null) => void): void {
+    this.#readRow(TOKEN_KEYS, options, (row, error) => {
+      if (error !== null) return done(error)
+      const before = decodeTokenKeys(row)
+      const last = before[0]?.id ?? 0
+      this.#makeTokenKey(before, true, options, (keys, failure) => {
+        // Another node has made a key meanwhile, and left the older ones.
+        if (failure === null && keys.some(({ id }) => id <= last)) this.replaceTokenKeys(options, done)
+        else done(failure)
+      })
+    })
+  }
+
+  audit(
+    note: AuditNote,
+    options: ExecuteOptions,
+    done: (error: ErrorCode | null) => void,
+    about: Account | null = null,
+  ): void {
+    const { name = '' } = about ?? {}
+    const principal = about === null ? ROOT : { name, account: { name, now: about, hold: () => () => {} } }
+    const given = { ...asRoot(options), principal }
+    this.#write(writeRecord, [encodeNote(note)], given, (_reply, error) => done(error))
+  }
+
+  #makeTokenKey(
+    keys: readonly TokenKey[],
+    isAlone: boolean,
+    options: ExecuteOptions,
+    done: (keys: readonly TokenKey[], error: ErrorCode | null) => void,
+  ): void {
+    const args = tokenKeyChange(keys[0]?.id ?? 0, this.#options.random.bytes(32), isAlone)
+    // What was applied has been told: effects() has the keys.
+    this.#write(changeTokenKeys, args, asRoot(options), (_reply, error) => done(this.#tokenKeys ?? [], error))
+  }
+
+  #logIn(
+    name: string,
+    password: Buffer,
+    options: ExecuteOptions,
+    done: (login: Login) => void,
+    looks: number,
+  ): void {
+    this.find(name, options, (account, error) => {
+      if (error !== null) return done({ kind: 'error', code: error })
+      const before = account?.now ?? null
+      if (this.#isLocked(before)) return done({ kind: 'locked' })
+      // It stays in sight while the password is worked on.
+      const letGo = account?.hold(() => {})
+      this.#passwords.check(name, before, password, (verifier) => {
+        // The state of this node was replaced meanwhile, or the account was dropped.
+        if (before !== null && account?.now === null && looks > 1) {
+          this.#logIn(name, password, options, done, looks - 1)
+        } else done(this.#judge(account, verifier, options))
+        letGo?.()
+      })
+    })
+  }
+
+  /** By what the account is behind the work on its password: of many guesses at once no more count than one by one. */
+  #judge(account: LiveAccount | null, verifier: number | null, options: ExecuteOptions): Login {
+    if (verifier === null) return { kind: 'busy' }
+    const now = account?.now ?? null
+    if (account === null || now?.isOn !== true) return { kind: 'wrong' }
+    if (this.#isLocked(now)) return { kind: 'locked' }
+    if (verifier === 0 && !now.needsNoPassword) {
+      this.#count(account.name, '0', options)
+      return { kind: 'wrong' }
+    }
+    const seen = throughVerifier(account, verifier)
+    if (seen.now === null) return { kind: 'wrong' }
+    const isOld = now.lastLoginMs + LOGIN_MS < this.#options.nowMs()
+    if (now.failures > 0 || isOld) this.#count(account.name, '1', options)
+    return { kind: 'right', account: seen, verifier }
+  }
+
+  #isLocked(account: Account | null): boolean {
+    return account !== null && account.lockedUntilMs > this.#options.nowMs()
+  }
+
+  /** Nobody waits for it: a guesser learns nothing from how long it takes. */
+  #count(name: string, right: '0' | '1', options: ExecuteOptions): void {
+    this.#write(countLogin, [Buffer.from(name), Buffer.from(right)], asRoot(options), () => {})
+  }
+
+  #withPasswords(
+    { account, addedPasswords = [], removedPasswords = [] }: AccountDraft,
+    done: (account: Account | null, failure: Parameters<ChangeDone>[0]) => void,
+  ): void {
+    const busy = (): void => done(null, { code: 'OVERLOADED' })
+    const [removed] = removedPasswords
+    if (removed !== undefined) {
+      return this.#passwords.find(account.verifiers, removed, (id) => {
+        if (id === null) return busy()
+        if (id === 0) return done(null, { text: 'the user does not have the password that is to be removed' })
+        const verifiers = account.verifiers.filter((verifier) => verifier.id !== id)
+        const rest = { account: { ...account, verifiers }, addedPasswords }
+        this.#withPasswords({ ...rest, removedPasswords: removedPasswords.slice(1) }, done)
+      })
+    }
+    const [added] = addedPasswords
+    if (added === undefined) return done(account, null)
+    if (account.verifiers.length >= limits.accountPasswords) {
+      return done(null, { text: `a user has ${limits.accountPasswords} passwords at most` })
+    }
+    this.#passwords.make(added, account.verifiers, (made) => {
+      if (made === null) return busy()
+      const isThere = account.verifiers.some(({ storedKey }) => storedKey.equals(made.storedKey))
+      const verifiers = isThere ? account.verifiers : [...account.verifiers, made]
+      const rest = { account: { ...account, verifiers }, addedPasswords: addedPasswords.slice(1) }
+      this.#withPasswords(rest, done)
+    })
+  }
+
+  /** Dropped ones, too. */
+  read(
+    name: string,
+    options: ExecuteOptions,
+    done: (account: Account | null, error: ErrorCode | null) => void,
+  ): void {
+    this.#readRow(accountKey(name), options, (row, error) =>
+      done(row === null ? null : decodeAccount(name, row), error),
+    )
+  }
+
+  #readRow(
+    key: ByteString,
+    options: ExecuteOptions,
+    done: (row: Buffer | null, error: ErrorCode | null) => void,
+  ): void {
+    const command = { spec: readRows, database: 0, args: keysToRead([key]) }
+    this.#options.execute(command, asRoot(options), ({ reply, error }) => {
+      // R7: where a member does not know tables yet, there are no accounts.
+      if (error !== null) return done(null, error === 'UPGRADING' ? null : error)
+      done(decodeRows(reply)?.[0]?.value ?? null, null)
+    })
+  }
+
+  #write(
+    spec: CommandSpec,
+    args: readonly Buffer[],
+    options: ExecuteOptions,
+    done: (reply: Buffer, error: ErrorCode | null) => void,
+  ): void {
+    this.#options.execute({ spec, database: 0, args }, options, ({ reply, error }) => {
+      const isRefused = error === null && isErrorReply(reply)
+      done(reply, isRefused ? (errorCodeOf(reply.toString('utf8', 1)) ?? 'INTERNAL') : error)
+    })
+  }
+}
+
+/** Who asks is not known yet, or may not read what tells it. */
+function asRoot({ session, deadlineMs }: ExecuteOptions): ExecuteOptions {
+  return { session, deadlineMs, consistency: 'linearizable', principal: ROOT }
+}

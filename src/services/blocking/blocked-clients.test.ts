@@ -1,0 +1,322 @@
+/** Clients that wait at one node or several: who is served, what they hear in the end, and that nothing is lost. */
+import assert from 'node:assert/strict'
+import { describe, test } from 'node:test'
+import type { Result, Session } from '../../api/execute.ts'
+import { SeededRandom } from '../../lib/random.ts'
+import { arrayReply, errorCodeReply, NULL_ARRAY_REPLY, textReply } from '../../protocol/reply.ts'
+import { ModelLog, type ModelNode, ModelTime, requestOf, TYPE, wordsOf } from '../../testing/waiting-model.ts'
+import { WaitingRoom } from './blocked-clients.ts'
+import { KeyLines } from './key-queues.ts'
+import { Waiter } from './waiter.ts'
+
+const FOREVER = Number.POSITIVE_INFINITY
+let lastSession = 0
+const newSession = (): Session => ({ id: ++lastSession, closed: false, lastWrite: 0 })
+
+/** What a client that waits was told: its element, 'null', 'closed', or an error. */
+function waitAt(
+  { room }: Pick<ModelNode, 'room'>,
+  keys: string[],
+  timeoutMs: number,
+  told: string[],
+  name = '',
+): Session {
+  const session = newSession()
+  room.begin(requestOf(session, keys, timeoutMs), (reply) => told.push(`${name}${wordOf(reply)}`))
+  return session
+}
+
+function wordOf(reply: Buffer | null): string {
+  if (reply === null) return 'closed'
+  if (reply.equals(NULL_ARRAY_REPLY)) return 'null'
+  return reply[0] === 0x2d ? reply.toString().trim() : wordsOf(reply)[1]
+}
+
+function oneNode(): { log: ModelLog; node: ModelNode } {
+  const log = new ModelLog(new SeededRandom(1), 1)
+  return { log, node: log.nodes[0] as ModelNode }
+}
+
+describe('C14: clients that wait', () => {
+  test('get elements in the order in which they came', () => {
+    const { log, node } = oneNode()
+    const told: string[] = []
+    for (const name of ['x:', 'y:', 'z:']) waitAt(node, ['a'], FOREVER, told, name)
+    log.time.pass(100)
+    assert.deepEqual([told, node.given], [[], 0], 'who waits gives no command')
+    for (const element of ['1', '2']) log.push('a', element)
+    log.time.pass(2_000)
+    assert.deepEqual(told.sort(), ['x:1', 'y:2'])
+    assert.equal(node.room.count, 1)
+  })
+
+  test('find what is there already, and what comes to any of their keys', () => {
+    const { log, node } = oneNode()
+    log.push('b', '1')
+    log.time.pass(1_000)
+    const told: string[] = []
+    waitAt(node, ['a', 'b'], FOREVER, told)
+    waitAt(node, ['c', 'a'], FOREVER, told)
+    log.time.pass(1_000)
+    assert.deepEqual(told, ['1'])
+    log.push('a', '2')
+    log.time.pass(1_000)
+    assert.deepEqual(told, ['1', '2'])
+  })
+
+  test('that are unblocked are told so, or as if their time were over', () => {
+    const { log, node } = oneNode()
+    const told: string[] = []
+    const [a, b] = [waitAt(node, ['a'], FOREVER, told), waitAt(node, ['a'], FOREVER, told)]
+    log.time.pass(10)
+    node.room.unblock(a, true)
+    node.room.unblock(b, false)
+    log.time.pass(1_000)
+    assert.deepEqual(told, ['-UNBLOCKED client unblocked via CLIENT UNBLOCK', 'null'])
+  })
+
+  test('are served again after a pause', () => {
+    const { log, node } = oneNode()
+    const told: string[] = []
+    waitAt(node, ['a'], FOREVER, told)
+    node.room.hold('write')
+    log.push('a', '1')
+    log.time.pass(1_000)
+    assert.deepEqual(told, [])
+    node.room.hold(null)
+    log.time.pass(1_000)
+    assert.deepEqual(told, ['1'])
+  })
+})
+
+test('who waits for many keys takes no more memory than there is for all, however short they are', () => {
+  const { node } = oneNode()
+  const told: string[] = []
+  const wait = (words: number): void => {
+    const request = requestOf(newSession(), ['a'], FOREVER)
+    const args = new Array(words).fill(Buffer.alloc(0))
+    node.room.begin({ ...request, command: { ...request.command, args } }, (reply) =>
+      told.push(wordOf(reply)),
+    )
+  }
+  wait(5_000)
+  assert.match(String(told.pop()), / what one client waits for takes 1 MiB at most/)
+  for (let i = 0; i < 65; i++) wait(4_000)
+  assert.deepEqual(told, [])
+  wait(4_000)
+  assert.match(String(told), /^-TRYAGAIN .* too much waits at it/)
+  const lines = new KeyLines()
+  const waiters = [['a', 'b', 'a'], ['b']].map(
+    (keys) => new Waiter(requestOf(newSession(), keys, 1), () => {}, 0),
+  )
+  const sizes = [(one: Waiter) => lines.join(one), (one: Waiter) => lines.leave(one)].flatMap((change) =>
+    waiters.map((one) => {
+      change(one)
+      return lines.bytes
+    }),
+  )
+  const [two = 0] = sizes
+  assert.ok(two > 0)
+  assert.deepEqual(sizes, [two, two, two / 2, 0])
+})
+
+describe('C15: when the time is over', () => {
+  test('one read round serves everybody who waited when it began', () => {
+    const { log, node } = oneNode()
+    const told: string[] = []
+    for (let i = 0; i < 100; i++) waitAt(node, ['a'], 1_000, told)
+    log.time.pass(990)
+    assert.equal(told.length, 0)
+    log.time.pass(1_000)
+    assert.deepEqual([...new Set(told)], ['null'])
+    assert.equal(told.length, 100)
+    assert.equal(node.given, 0, 'nothing of it is in the log')
+  })
+
+  test('long waits end together, short ones when they should', () => {
+    const { log, node } = oneNode()
+    const told: string[] = []
+    for (let i = 0; i < 20; i++) {
+      waitAt(node, ['a'], 5_000, told)
+      log.time.pass(1)
+    }
+    const gone = waitAt(node, ['a'], 5_000, told)
+    assert.equal(log.time.timers, 2)
+    node.room.leave(gone)
+    log.time.pass(4_979)
+    assert.equal(told.length, 1)
+    log.time.pass(110)
+    assert.equal(told.length, 21)
+    waitAt(node, ['a'], 100, told)
+    log.time.pass(106)
+    assert.equal(told.length, 22)
+  })
+
+  test('a node without a majority, or one that leaves, tells nothing', () => {
+    const { log, node } = oneNode()
+    const told: string[] = []
+    node.isCutOff = true
+    waitAt(node, ['a'], 1_000, told)
+    log.time.pass(2_000)
+    assert.deepEqual(told, ['closed'])
+    waitAt(node, ['a'], FOREVER, told)
+    let isClosed = false
+    node.room.close(() => {
+      isClosed = true
+    })
+    assert.deepEqual([told, isClosed], [['closed', 'closed'], true])
+  })
+})
+
+const NO_QUORUM: Result = { reply: errorCodeReply('NO_QUORUM'), error: 'NO_QUORUM' }
+
+/** A node whose commands are answered by the test; without a majority it refuses within the call, as real ones do. */
+class SteeredNode {
+  readonly time = new ModelTime()
+  /** Commands that are under way, oldest first. */
+  readonly given: ((result: Result) => void)[] = []
+  hasMajority = true
+  #members: Record<string, number> = {}
+  readonly room = new WaitingRoom({
+    clock: this.time,
+    give: (_request, done) => (this.hasMajority ? void this.given.push(done) : done(NO_QUORUM)),
+    look: (_database, keys, done) => {
+      const counts = keys.map((key) => this.#members[key] ?? 0)
+      done(counts.map((members) => ({ type: members === 0 ? null : TYPE, members, expiresAt: 0 })))
+    },
+    confirm: (_session, done) => (this.hasMajority ? this.time.defer(() => done(true)) : done(false)),
+    isAhead: () => false,
+    putBack: (_request, _reply, _expiryOf, done) => done(),
+  })
+
+  /** So many members are at these keys from now on. */
+  have(members: Record<string, number>): void {
+    this.#members = members
+    this.room.reset()
+    this.time.pass(1)
+  }
+
+  /** All that is under way finds something. */
+  serve(): void {
+    const reply = arrayReply([textReply('key'), textReply('element')])
+    for (const done of this.given.splice(0)) done({ reply, error: null })
+  }
+}
+
+describe('C14: when the cluster refuses for the moment', () => {
+  test('who waits for other keys is served afterwards, too', () => {
+    const node = new SteeredNode()
+    const told: string[] = []
+    for (const key of ['a', 'b']) waitAt(node, [key], FOREVER, told, `${key}:`)
+    node.hasMajority = false
+    node.have({ a: 1, b: 1 })
+    node.time.pass(1_000)
+    node.hasMajority = true
+    node.time.pass(1_000)
+    node.serve()
+    assert.deepEqual(told.sort(), ['a:element', 'b:element'])
+  })
+
+  test('what came to another key of that client meanwhile is not forgotten', () => {
+    const node = new SteeredNode()
+    const told: string[] = []
+    waitAt(node, ['a', 'b'], FOREVER, told)
+    node.have({ a: 1 })
+    node.have({ b: 1 })
+    node.given.shift()?.(NO_QUORUM)
+    node.time.pass(1_000)
+    node.serve()
+    assert.deepEqual(told, ['element'])
+  })
+
+  test('C15: without a majority the time ends also for those who stand behind others', () => {
+    for (const isUnderWay of [false, true]) {
+      const node = new SteeredNode()
+      const told: string[] = []
+      waitAt(node, ['a'], FOREVER, told, 'first:')
+      waitAt(node, ['a'], 500, told, 'second:')
+      node.hasMajority = isUnderWay
+      node.have({ a: 1 })
+      node.hasMajority = false
+      node.time.pass(1_000)
+      assert.deepEqual(told, ['second:closed'])
+    }
+  })
+})
+
+test('C16: what comes for somebody who is gone goes back, and to the next', () => {
+  const { log, node } = oneNode()
+  const told: string[] = []
+  const gone = waitAt(node, ['a'], FOREVER, [])
+  waitAt(node, ['a'], FOREVER, told)
+  log.push('a', '1')
+  while (node.given === 0) log.time.pass(0.1)
+  gone.closed = true
+  node.room.leave(gone)
+  log.time.pass(3_000)
+  assert.deepEqual(told, ['1'])
+})
+
+interface Told {
+  readonly keys: string[]
+  readonly beganMs: number
+  readonly session: Session
+  isOver: boolean
+}
+
+/** One history: three nodes, clients that come, wait, are late and go, and elements that all must arrive. */
+function runHistory(seed: number): void {
+  const random = new SeededRandom(seed)
+  const log = new ModelLog(random.fork('log'), 3)
+  log.refusals = 0.05
+  log.aheadShare = 0.2
+  const delivered: string[] = []
+  const waiting: Told[] = []
+  let pushed = 0
+  const begin = (isPatient: boolean): void => {
+    const keys = ['a', 'b', 'c'].filter(() => random.float() < 0.5)
+    if (keys.length === 0) keys.push('a')
+    const node = log.nodes[random.below(3)] as ModelNode
+    const one = { keys, beganMs: log.time.monotonicMs(), session: newSession(), isOver: false }
+    waiting.push(one)
+    const timeoutMs = isPatient ? FOREVER : 1 + random.below(200)
+    node.room.begin(requestOf(one.session, keys, timeoutMs), (reply) => {
+      assert.ok(!one.isOver, 'told twice')
+      one.isOver = true
+      const word = wordOf(reply)
+      if (word === 'null')
+        assert.ok(log.emptyMs(keys) >= one.beganMs, `seed ${seed}: null, but ${keys} held something`)
+      else if (word !== 'closed' && !one.session.closed) delivered.push(word)
+    })
+  }
+  for (let step = 0; step < 150; step++) {
+    const chance = random.float()
+    if (chance < 0.4) log.push('abc'[random.below(3)] as string, String(pushed++))
+    else if (chance < 0.85) begin(random.float() < 0.3)
+    else if (chance < 0.87) log.nodes[random.below(3)]?.install()
+    else {
+      const one = waiting[random.below(Math.max(1, waiting.length))]
+      if (one !== undefined && !one.isOver) {
+        one.session.closed = true
+        for (const { room } of log.nodes) room.leave(one.session)
+      }
+    }
+    log.time.pass(random.float() * 20)
+  }
+  log.time.pass(10_000)
+  const left = ['a', 'b', 'c'].flatMap((key) => log.newest.of(key))
+  const expected = Array.from({ length: pushed }, (_none, i) => i)
+  const sorted = [...delivered, ...left].map(Number).sort((a, b) => a - b)
+  assert.deepEqual(sorted, expected, `seed ${seed}: each element is delivered once or still there`)
+  for (const one of waiting) {
+    if (one.isOver || one.session.closed) continue
+    assert.ok(
+      one.keys.every((key) => log.newest.of(key).length === 0),
+      `seed ${seed}: somebody waits for ${one.keys}, where something is`,
+    )
+  }
+}
+
+test('C14: over late, lost and doubled commands each element goes to one client, or stays', () => {
+  for (let seed = 1; seed <= 200; seed++) runHistory(seed)
+})

@@ -1,0 +1,155 @@
+/**
+ * The pinned snapshots of one node (listing.ts): a read that is confirmed like any other, then a pin of the state it
+ * would have seen, or of a later one, at the end of an entry.
+ */
+
+import type { ExecuteDone, ExecuteOptions } from '../api/execute.ts'
+import type {
+  ListingEntry,
+  ListingPage,
+  PageOptions,
+  PinnedSnapshot,
+  SnapshotDone,
+  SnapshotOptions,
+} from '../api/listing.ts'
+import { recordRange, userKeyOf } from '../engine/keyspace/keys.ts'
+import { KeyRecord } from '../engine/keyspace/records.ts'
+import type { WallTime } from '../engine/keyspace/wall-time.ts'
+import { stateCommand } from '../engine/kv/kv-command.ts'
+import { itemOf } from '../engine/kv/kv-item.ts'
+import type { Engine } from '../engine/types.ts'
+import { assert } from '../lib/assert.ts'
+import { fromByteString, toByteString } from '../lib/bytes.ts'
+import { errorCode } from '../lib/coded-error.ts'
+import type { Command } from '../protocol/commands.ts'
+import { decodeKvReply, isKvFailure } from '../protocol/kv-reply.ts'
+import { limits } from '../protocol/limits.ts'
+import type { PinnedState, Row, ScanRange, Store } from '../storage/store/types.ts'
+
+export interface ListingsOptions {
+  readonly engine: Engine
+  readonly store: Pick<Store, 'pin'>
+  /** R12: log time as this node knows it. */
+  readonly nowMs: () => number
+  readonly execute: (command: Command, options: ExecuteOptions, done: ExecuteDone) => void
+  /** Calls `done` at the end of an entry; with false when that does not come in time. */
+  readonly atBoundary: (deadlineMs: number, done: (inTime: boolean) => void) => void
+}
+
+export class Listings {
+  readonly #options: ListingsOptions
+  #open = 0
+
+  constructor(options: ListingsOptions) {
+    this.#options = options
+  }
+
+  /** Snapshots that are open. */
+  get size(): number {
+    return this.#open
+  }
+
+  open(options: SnapshotOptions, done: SnapshotDone): void {
+    if (this.#open >= limits.openSnapshots) return done(null, 'OVERLOADED')
+    this.#open++
+    const refuse: SnapshotDone = (_none, error) => {
+      this.#open--
+      done(null, error)
+    }
+    const { database, deadlineMs } = options
+    this.#options.execute(stateCommand(database), options, ({ reply, error }) => {
+      const decoded = decodeKvReply(reply)
+      if (error !== null || isKvFailure(decoded)) return refuse(null, error ?? 'INTERNAL')
+      this.#options.atBoundary(deadlineMs, (inTime) => {
+        if (inTime) done(this.#pin(options), null)
+        else refuse(null, 'BEHIND')
+      })
+    })
+  }
+
+  #pin({ database, consistency }: SnapshotOptions): PinnedSnapshot {
+    const { engine, store } = this.#options
+    const { stampMs } = engine
+    // All pages tell times by one clock, whatever is set meanwhile.
+    const wallTime = engine.wallTime.copy()
+    const pinned = store.pin()
+    const nowMs = Math.max(this.#options.nowMs(), stampMs)
+    // R12: what is due by the stamp stays hidden, whoever leads next.
+    const hiddenMs = consistency === 'stale' ? nowMs : stampMs
+    const physicalDatabase = engine.physicalDatabase(database)
+    let isOpen = true
+    return {
+      revision: engine.revision,
+      timeMs: wallTime.toWall(nowMs),
+      page: (page, done) => new Page(page, hiddenMs, wallTime).read(pinned, physicalDatabase, done),
+      release: () => {
+        if (!isOpen) return
+        isOpen = false
+        assert(this.#open > 0, 'More snapshots are released than were opened')
+        this.#open--
+        pinned.release()
+      },
+    }
+  }
+}
+
+/** One page while it is read. */
+class Page {
+  readonly #options: PageOptions
+  readonly #hiddenMs: number
+  readonly #wallTime: WallTime
+  readonly #entries: ListingEntry[] = []
+  #bytes = 0
+  #next: Buffer | null = null
+
+  constructor(options: PageOptions, hiddenMs: number, wallTime: WallTime) {
+    this.#options = options
+    this.#hiddenMs = hiddenMs
+    this.#wallTime = wallTime
+  }
+
+  read(
+    pinned: PinnedState,
+    physicalDatabase: number,
+    done: (page: ListingPage | 'gone' | 'damaged') => void,
+  ): void {
+    pinned.scan(this.#range(physicalDatabase), this.#visit, (error) => {
+      if (error === null) return done({ entries: this.#entries, next: this.#next })
+      const code = errorCode(error)
+      done(code === 'GONE' || code === 'CLOSED' ? 'gone' : 'damaged')
+    })
+  }
+
+  #range(physicalDatabase: number): ScanRange {
+    const { from, to, reverse } = this.#options
+    const range = recordRange(physicalDatabase, toByteString(from))
+    if (to === null) return { ...range, reverse }
+    return { from: range.from, to: recordRange(physicalDatabase, toByteString(to)).from, reverse }
+  }
+
+  readonly #visit = ({ key: physicalKey, value: bytes }: Row): boolean => {
+    const record = new KeyRecord(bytes)
+    if (record.expiresAt !== 0 && record.expiresAt <= this.#hiddenMs) return true
+    const key = userKeyOf(physicalKey)
+    if (this.#isFull) {
+      this.#next = this.#options.reverse ? successor(key) : key
+      return false
+    }
+    const { keysOnly } = this.#options
+    const item = itemOf(record, !keysOnly, this.#wallTime)
+    this.#entries.push({ key, item })
+    this.#bytes += key.length + (item.value?.length ?? 0)
+    return true
+  }
+
+  get #isFull(): boolean {
+    const count = this.#entries.length
+    const { limit, maxBytes } = this.#options
+    return count >= Math.min(limit, limits.pageKeys) || (count > 0 && this.#bytes >= maxBytes)
+  }
+}
+
+/** The lowest key above `key`: the exclusive bound that includes it. */
+function successor(key: Buffer): Buffer {
+  return fromByteString(`${toByteString(key)}\0`)
+}

@@ -1,0 +1,169 @@
+/** The ranges of keys that an access (sql/planner/access.ts) means, with the values of one execution. */
+
+import type { ByteString } from '../../lib/bytes.ts'
+import { SqlFailure } from '../errors/failure.ts'
+import type { Expression, Frame } from '../expression/expression.ts'
+import { beginningOf } from '../functions/like.ts'
+import type { Access, Bound } from '../planner/access.ts'
+import {
+  encodeBeginning,
+  encodeGroup,
+  encodeGroupBeginning,
+  encodeKey,
+  encodeKeyStart,
+} from '../rows/keys.ts'
+import { columnOf } from '../rows/layout.ts'
+import type { TableDefinition } from '../schema/definition.ts'
+import type { SqlType } from '../types/sql-type.ts'
+import { extentOf, type Value } from '../types/value.ts'
+
+/** Half-open. */
+export interface KeyRange {
+  readonly from: ByteString
+  /** Null: to the end. */
+  readonly to: ByteString | null
+}
+
+/** In index rows a byte stands before each column; NULLs come last. */
+const PRESENT = '\x01'
+const NULLS = '\x02'
+
+/** Whether each range is one whole primary key. */
+export function areKeys(table: TableDefinition, { index, points }: Access): boolean {
+  return index === null && points.length === table.primaryKey.length && points.length > 0
+}
+
+/** In the order of the keys, none twice; of an index: of what stands behind its number. */
+export function keyRanges(table: TableDefinition, access: Access, frame: Frame): readonly KeyRange[] {
+  const columns = access.index?.columns ?? table.primaryKey
+  const types = columns.map((column) => columnOf(table, column).type)
+  const coder = access.index === null ? keyCoder(types) : indexCoder(types)
+  const starts = combinations(access.points.map((points) => valuesOf(points, frame)))
+  // Every point statement comes this way, and flatMap() is several times slower than a loop.
+  const bounds: Value[] = []
+  for (const bound of [access.low, access.high])
+    if (bound !== null) bounds.push(constantOf(bound.value, frame))
+  const ranges: KeyRange[] = []
+  for (const values of starts) {
+    chargeKey(frame, [...values, ...bounds])
+    ranges.push(...rangeBehind(values, access, coder, frame))
+  }
+  if (ranges.length === 1) return ranges
+  return ranges
+    .sort((a, b) => (a.from < b.from ? -1 : a.from > b.from ? 1 : 0))
+    .filter(({ from }, at) => at === 0 || from !== ranges[at - 1]?.from)
+}
+
+/** For each character or byte. One long value can be part of thousands of keys. */
+const KEY_COST = 40
+const KEY_BYTES = 4
+
+/** Charges for encoding, sorting and keeping a key that is looked for. */
+export function chargeKey({ moment: { meter } }: Frame, values: readonly Value[]): void {
+  let size = 0
+  for (const value of values) size += 16 + extentOf(value)
+  meter?.charge(KEY_COST * size)
+  meter?.hold(KEY_BYTES * size)
+}
+
+/** NULL is equal to nothing. */
+function valuesOf(points: readonly Expression[], frame: Frame): readonly Value[] {
+  return points.map((point) => constantOf(point, frame)).filter((value) => value !== null)
+}
+
+function constantOf(expression: Expression, { values }: Frame): Value {
+  if (expression.kind === 'constant') return expression.value
+  return expression.kind === 'value' ? (values[expression.index] as Value) : null
+}
+
+function combinations(points: readonly (readonly Value[])[]): readonly (readonly Value[])[] {
+  let all: (readonly Value[])[] = [[]]
+  for (const values of points) {
+    const longer: Value[][] = []
+    for (const start of all) for (const value of values) longer.push([...start, value])
+    all = longer
+  }
+  return all
+}
+
+/** How the first columns of a key are written. */
+interface Coder {
+  /** Null: no key can begin so. */
+  readonly encode: (values: readonly Value[]) => ByteString | null
+  /** What all keys begin with whose columns are `values`, and behind them a text that begins with `text`. */
+  readonly beginning: (values: readonly Value[], text: string) => ByteString
+  /** The lowest key above all that begin with what encode() gave for `count` values. */
+  readonly behind: (start: ByteString, count: number) => ByteString | null
+  /** Where the values of the next column begin and end. */
+  readonly lowest: ByteString
+  readonly highest: ByteString | null
+}
+
+function keyCoder(types: readonly SqlType[]): Coder {
+  return {
+    encode: (values) => {
+      if (values.length < types.length) return encodeKeyStart(types.slice(0, values.length), values)
+      try {
+        return encodeKey(types, values)
+      } catch (error) {
+        if (error instanceof SqlFailure) return null
+        throw error
+      }
+    },
+    beginning: (values, text) =>
+      encodeKeyStart(types.slice(0, values.length), values) +
+      encodeBeginning(text, values.length === types.length - 1),
+    // A whole key: what it begins may begin longer ones, too.
+    behind: (start, count) => (count === types.length ? `${start}\0` : endOfPrefix(start)),
+    lowest: '',
+    highest: null,
+  }
+}
+
+function indexCoder(types: readonly SqlType[]): Coder {
+  return {
+    encode: (values) => encodeGroup(types.slice(0, values.length), values),
+    beginning: (values, text) =>
+      encodeGroup(types.slice(0, values.length), values) + encodeGroupBeginning(text),
+    behind: endOfPrefix,
+    lowest: PRESENT,
+    highest: NULLS,
+  }
+}
+
+function rangeBehind(
+  points: readonly Value[],
+  { low, high }: Access,
+  coder: Coder,
+  frame: Frame,
+): readonly KeyRange[] {
+  const start = coder.encode(points)
+  if (start === null) return []
+  let from: ByteString | null = start
+  let to = points.length === 0 ? null : coder.behind(start, points.length)
+  if (low === null && high === null) return [{ from, to }]
+  from += coder.lowest
+  if (coder.highest !== null) to = start + coder.highest
+  const edge = (bound: Bound, isBehind: boolean, otherwise: ByteString | null): ByteString | null => {
+    if (bound.isPattern) {
+      const beginning = coder.beginning(points, beginningOf(constantOf(bound.value, frame)))
+      return isBehind ? endOfPrefix(beginning) : beginning
+    }
+    // Beyond the size of keys: the whole column is read, and the condition decides.
+    const found = coder.encode([...points, constantOf(bound.value, frame)])
+    if (found === null) return otherwise
+    return isBehind ? coder.behind(found, points.length + 1) : found
+  }
+  if ([low, high].some((bound) => bound !== null && constantOf(bound.value, frame) === null)) return []
+  if (low !== null) from = edge(low, !low.isIncluded, from)
+  if (high !== null) to = edge(high, high.isIncluded, to)
+  return from === null ? [] : [{ from, to }]
+}
+
+/** The lowest key above all that begin with `prefix`; null: there is none. */
+function endOfPrefix(prefix: ByteString): ByteString | null {
+  let length = prefix.length
+  while (length > 0 && prefix.charCodeAt(length - 1) === 0xff) length--
+  if (length === 0) return null
+  return prefix.slice(0, length - 1) + String.fromCharCode(prefix.charCodeAt(length - 1) + 1)
+}

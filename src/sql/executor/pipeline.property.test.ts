@@ -1,0 +1,60 @@
+/** Operators beside a model that keeps all rows in lists, with slices of any length. */
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { SeededRandom } from '../../lib/random.ts'
+import { CountedSlice } from '../../lib/slice.ts'
+import { MODEL_COLUMNS, randomQuery, randomRows } from '../../testing/queries/query-model.ts'
+import { fixedMoment } from '../../testing/sql/expressions.ts'
+import { tableOf } from '../../testing/sql/tables.ts'
+import { valuesOf } from '../expression/hoist.ts'
+import { inputsOf } from '../expression/inputs.ts'
+import { parse } from '../parser/parse.ts'
+import { planSelect } from '../planner/select.ts'
+import type { Catalogue } from '../schema/definition.ts'
+import type { Value } from '../types/value.ts'
+import { Answer } from './answer.ts'
+import { Pipeline } from './pipeline.ts'
+
+const TYPES = ['int', 'int', 'int', 'text'] as const
+const table = tableOf(MODEL_COLUMNS.map((name, i) => ({ name, type: { kind: TYPES[i] ?? 'text' } })))
+const catalogue = { table: () => table, namespace: () => null } as unknown as Catalogue
+
+function run(text: string, rows: readonly (readonly Value[])[], random: SeededRandom): Value[][] {
+  const [parsed] = parse(text)
+  assert(parsed?.statement.kind === 'select')
+  const inputs = inputsOf(parsed.literals, [])
+  const plan = planSelect(parsed.statement.query, {
+    catalogue,
+    namespace: 'app',
+    inputs,
+    rowsOf: () => rows.length,
+  })
+  const moment = fixedMoment()
+  const frame = { values: valuesOf(plan.taken, { values: inputs.values, moment }), moment }
+  let bytes = 0
+  const memory = {
+    take: (more: number): void => {
+      bytes += more
+    },
+  }
+  const found: Value[][] = []
+  const answer = new Answer({ add: (row) => found.push([...row]) }, plan.columns.length, memory)
+  const isByAccess = random.below(2) === 0
+  const operator = new Pipeline(plan).open({ frame, memory }, answer, isByAccess)
+  const isReverse = isByAccess && plan.source.kind === 'table' && plan.source.access.isReverse
+  for (const row of isReverse ? rows.toReversed() : rows) {
+    if (!operator.add({ at: (column) => row[column - 1] ?? null })) break
+  }
+  while (!operator.finish(new CountedSlice(random.below(40)))) assert(bytes >= 0)
+  assert.equal(answer.count, found.length)
+  return found
+}
+
+test('random queries answer what a plain model does, however they are sliced', () => {
+  const random = new SeededRandom(11)
+  for (let i = 0; i < 1_500; i++) {
+    const rows = randomRows(random, random.below(random.below(20) === 0 ? 1_500 : 40))
+    const { text, answer } = randomQuery(random)
+    assert.deepEqual(run(text, rows, random), answer(rows), `${text} over ${rows.length} rows`)
+  }
+})

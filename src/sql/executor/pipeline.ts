@@ -1,0 +1,117 @@
+/** The operators of a plan, from the rows of its source to its answer. */
+
+import { must } from '../../lib/assert.ts'
+import { SqlFailure } from '../errors/failure.ts'
+import { accumulators } from '../expression/accumulate.ts'
+import { compileOutput, evaluateOnce } from '../expression/compile.ts'
+import type { Evaluate, Expression, Frame } from '../expression/expression.ts'
+import type { SelectPlan } from '../planner/plan.ts'
+import { LONG_KINDS } from '../types/sql-type.ts'
+import { Distinct } from './distinct.ts'
+import { type Grouped, GroupRows } from './group.ts'
+import type { Operator, Places, RunContext } from './operator.ts'
+import { Filter, Limit, Project } from './row-operators.ts'
+import { rowOrder } from './row-order.ts'
+import { Sort, type SortOptions } from './sort.ts'
+import { Top } from './top.ts'
+
+/** What a plan does with the rows of its source. */
+export type PipelinePlan = Omit<SelectPlan, 'columns' | 'source' | 'taken' | 'isVolatile'>
+
+/** A plan with its expressions compiled, once for all executions. */
+export class Pipeline {
+  readonly #plan: PipelinePlan
+  readonly #where: Evaluate | null
+  readonly #grouped: Grouped | null
+  readonly #having: Evaluate | null
+  readonly #items: readonly Evaluate[]
+  readonly #sort: SortOptions | null
+
+  constructor(plan: PipelinePlan, compile: (expression: Expression) => Evaluate = compileOutput) {
+    const { items, order, where, grouping, isSortedLast } = plan
+    this.#plan = plan
+    this.#where = where === null ? null : compile(where)
+    this.#grouped =
+      grouping === null
+        ? null
+        : {
+            keys: grouping.keys.map(compile),
+            makers: grouping.aggregates.map((aggregate) => accumulators(aggregate, compile)),
+            first: grouping.isFirst ? compile(must(grouping.aggregates[0]?.args[0], 'argument')) : null,
+            grows: grouping.aggregates.some(
+              ({ isDistinct, aggregate, type }) =>
+                isDistinct || aggregate.dependsOnOrder || LONG_KINDS.has(type.kind),
+            ),
+          }
+    this.#having = grouping === null || grouping.having === null ? null : compile(grouping.having)
+    this.#items = items.map(compile)
+    this.#sort =
+      order.length === 0
+        ? null
+        : {
+            keys: order.map(({ expression }) => compile(expression)),
+            order: rowOrder(order),
+            values: isSortedLast
+              ? items.map(
+                  (_item, place): Evaluate =>
+                    (row) =>
+                      row.at(place),
+                )
+              : this.#items,
+          }
+  }
+
+  /**
+   * For one execution: takes the rows of the source. Those of the answer go to `output`, which leaves out the values
+   * behind the plan's columns. `isByAccess`: rows come in the order of the plan's access.
+   */
+  open(context: RunContext, output: Operator<Places>, isByAccess: boolean): Operator {
+    const groups = this.openGroups(context, output, isByAccess)
+    const grouped = this.#grouped === null || isByAccess ? this.#grouped : { ...this.#grouped, first: null }
+    const rows = grouped === null ? groups : new GroupRows(grouped, context, groups)
+    return this.#where === null ? rows : new Filter(this.#where, context.frame, rows)
+  }
+
+  /** The same for groups that are known already; without grouping for rows that match. */
+  openGroups(context: RunContext, output: Operator<Places>, isByAccess = false): Operator {
+    const { frame } = context
+    const offset = countOf(this.#plan.offset, 'OFFSET', frame) ?? 0
+    const limit = countOf(this.#plan.limit, 'LIMIT', frame) ?? Number.POSITIVE_INFINITY
+    const isCut = offset > 0 || limit < Number.POSITIVE_INFINITY
+    const end = isCut ? new Limit(limit, offset, output) : output
+    const sort = isByAccess && this.#plan.isInOrder ? null : this.#sort
+    const rows = this.#arrange(sort, offset + limit, context, end)
+    return this.#having === null ? rows : new Filter(this.#having, frame, rows)
+  }
+
+  /** DISTINCT and ORDER BY. `wanted`: no more rows are asked for. */
+  #arrange(sort: SortOptions | null, wanted: number, context: RunContext, end: Operator<Places>): Operator {
+    const { distinct, isSortedLast } = this.#plan
+    const { frame, memory } = context
+    if (isSortedLast) {
+      const sorted = sort === null ? end : sortRows(sort, wanted, context, end)
+      return new Project(this.#items, frame, new Distinct(distinct, memory, sorted))
+    }
+    const next = distinct === null ? end : new Distinct(distinct, memory, end)
+    if (sort === null) return new Project(this.#items, frame, next)
+    return sortRows(sort, distinct === null ? wanted : Number.POSITIVE_INFINITY, context, next)
+  }
+}
+
+function sortRows(
+  options: SortOptions,
+  wanted: number,
+  context: RunContext,
+  next: Operator<Places>,
+): Operator {
+  if (wanted === Number.POSITIVE_INFINITY) return new Sort(options, context, next)
+  return new Top(wanted, options, context, next)
+}
+
+/** What LIMIT or OFFSET says; null: nothing, as NULL does. */
+function countOf(expression: Expression | null, clause: string, frame: Frame): number | null {
+  const value = expression === null ? null : evaluateOnce(expression, frame)
+  if (value === null) return null
+  if (Number(value) < 0) throw new SqlFailure('NEGATIVE_LIMIT', [clause])
+  return Number(value)
+}

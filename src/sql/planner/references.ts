@@ -1,0 +1,87 @@
+/**
+ * How GROUP BY, ORDER BY and DISTINCT ON may name what the select list has: by its place or by its name. In GROUP BY,
+ * and in HAVING, a column of the table goes before a name of the list, elsewhere it is the other way round.
+ */
+
+import { SqlFailure } from '../errors/failure.ts'
+import { bind } from '../expression/bind.ts'
+import { settle } from '../expression/coerce.ts'
+import { isSameExpression } from '../expression/conditions.ts'
+import type { Expression } from '../expression/expression.ts'
+import { chargeNodes, nodesOf } from '../expression/plan-size.ts'
+import type { Scope } from '../expression/scope.ts'
+import type { ExpressionSyntax, OrderSyntax } from '../parser/query-syntax.ts'
+import type { SortKey } from './plan.ts'
+import type { PlannedItem } from './select-list.ts'
+
+export function groupKey(syntax: ExpressionSyntax, items: readonly PlannedItem[], scope: Scope): Expression {
+  if (syntax.kind === 'ordinal') return itemAt(syntax.number, items, scope, 'GROUP BY', syntax.at)
+  if (syntax.kind === 'column' && syntax.table === '' && scope.column('', syntax.name) === null) {
+    const named = itemNamed(syntax.name, items, scope, 'GROUP BY', syntax.at)
+    if (named !== null) return named
+  }
+  return settle(bind(syntax, scope))
+}
+
+export function sortKey(order: OrderSyntax, items: readonly PlannedItem[], scope: Scope): SortKey {
+  const { isDescending } = order
+  return {
+    expression: listed(order.expression, items, scope, 'ORDER BY'),
+    isDescending,
+    nullsFirst: order.nullsFirst ?? isDescending,
+  }
+}
+
+/** An expression of ORDER BY or DISTINCT ON. */
+export function listed(
+  syntax: ExpressionSyntax,
+  items: readonly PlannedItem[],
+  scope: Scope,
+  clause: string,
+): Expression {
+  if (syntax.kind === 'ordinal') return itemAt(syntax.number, items, scope, clause, syntax.at)
+  if (syntax.kind === 'column' && syntax.table === '') {
+    const named = itemNamed(syntax.name, items, scope, clause, syntax.at)
+    if (named !== null) return named
+  }
+  return settle(bind(syntax, scope))
+}
+
+function itemAt(
+  number: number,
+  items: readonly PlannedItem[],
+  scope: Scope,
+  clause: string,
+  at: number,
+): Expression {
+  const item = items[number - 1]
+  if (item !== undefined) return repeated(item, scope)
+  throw new SqlFailure('NOT_IN_LIST', [clause, `${number}`], at)
+}
+
+/** The item's expression, to appear in the plan once more. */
+function repeated({ expression }: PlannedItem, { inputs }: Scope): Expression {
+  chargeNodes(inputs, nodesOf(expression))
+  return expression
+}
+
+/** Units of the cost meter for comparing two names. */
+const NAME_COST = 100
+
+/** Null when no item has the name. */
+export function itemNamed(
+  name: string,
+  items: readonly PlannedItem[],
+  scope: Scope,
+  clause: string,
+  at: number,
+): Expression | null {
+  const { meter } = scope.inputs
+  meter.charge(NAME_COST * items.length)
+  const named = items.filter(({ shown }) => shown.name.toLowerCase() === name.toLowerCase())
+  const [first] = named
+  if (first === undefined) return null
+  if (named.every(({ expression }) => isSameExpression(expression, first.expression, { meter })))
+    return repeated(first, scope)
+  throw new SqlFailure('AMBIGUOUS_NAME', [clause, name], at)
+}

@@ -1,0 +1,44 @@
+/** What queries cannot do yet is refused by its name, with what works instead. */
+
+import { SqlFailure } from '../errors/failure.ts'
+import type { QuerySyntax, SelectSyntax, SourceSyntax } from '../parser/query-syntax.ts'
+
+type ValuesSyntax = Extract<QuerySyntax['body'], { readonly kind: 'values' }>
+
+const ONE_TABLE = 'a query reads one table: read the others with queries of their own'
+
+const TOPICS = 'publish and subscribe on channels, as Redis clients do'
+const LOG = 'every node writes its log to standard error'
+/** Tables of KalamDB's system that are not there, and what serves instead. */
+const ABSENT: ReadonlyMap<string, string> = new Map([
+  ['topics', TOPICS],
+  ['topic_offsets', TOPICS],
+  ['server_logs', LOG],
+  ['transactions', 'a transaction lives as long as its request'],
+])
+
+/** The body of a query that reads one table at most; throws SqlFailure for all others. */
+export function checkedBody(query: QuerySyntax): SelectSyntax | ValuesSyntax {
+  const { body } = query
+  if (query.with.length > 0) throw unsupported('WITH', ONE_TABLE, query.at)
+  if (body.kind === 'select' && body.windows.length > 0) throw unsupported('WINDOW', '', body.at)
+  if (body.kind !== 'set') return body
+  throw unsupported(body.operator.toUpperCase(), 'send each SELECT as a statement of its own', body.at)
+}
+
+/** The table in FROM; throws SqlFailure for all else that may stand there. */
+export function checkedTable(from: SourceSyntax): Extract<SourceSyntax, { readonly kind: 'table' }> {
+  if (from.kind === 'table') {
+    const { namespace, name } = from.table
+    const hint = namespace.toLowerCase() === 'system' ? ABSENT.get(name.toLowerCase()) : undefined
+    if (hint !== undefined) throw unsupported(`system.${name.toLowerCase()}`, hint, from.at)
+    return from
+  }
+  if (from.kind === 'join') throw unsupported('JOIN', ONE_TABLE, from.at)
+  if (from.kind === 'query') throw unsupported('A subquery in FROM', ONE_TABLE, from.at)
+  throw unsupported(`${from.name}() in FROM`, ONE_TABLE, from.at)
+}
+
+function unsupported(what: string, hint: string, at: number): SqlFailure {
+  return new SqlFailure('NOT_SUPPORTED', [what, hint], at)
+}

@@ -1,0 +1,75 @@
+/** The select list, also that of RETURNING: what it shows, and under which names. */
+
+import { SqlFailure } from '../errors/failure.ts'
+import { bind } from '../expression/bind.ts'
+import { settle } from '../expression/coerce.ts'
+import type { Expression } from '../expression/expression.ts'
+import { chargeNodes } from '../expression/plan-size.ts'
+import type { Scope } from '../expression/scope.ts'
+import type { SelectItem } from '../parser/query-syntax.ts'
+import { outputName } from './output-name.ts'
+import type { OutputColumn } from './plan.ts'
+import type { Relation, RelationColumn } from './relation.ts'
+
+export interface PlannedItem {
+  readonly shown: OutputColumn
+  readonly expression: Expression
+  /** The statement says the name, or the table. */
+  readonly isNamed: boolean
+}
+
+export function planItems(
+  items: readonly SelectItem[],
+  relation: Pick<Relation, 'name' | 'columns' | 'isPlain'>,
+  scope: Scope,
+): readonly PlannedItem[] {
+  const planned = items.flatMap((item) => {
+    const { expression: syntax } = item
+    if (syntax.kind !== 'star') return [plannedItem(item, relation.columns, scope)]
+    if (syntax.table !== '' && syntax.table.toLowerCase() !== relation.name.toLowerCase()) {
+      throw new SqlFailure('UNKNOWN_SOURCE', [syntax.table], syntax.at)
+    }
+    if (relation.columns.length === 0) throw new SqlFailure('STAR_WITHOUT_TABLE', [], syntax.at)
+    chargeNodes(scope.inputs, relation.columns.length)
+    return relation.columns.map((column) => ({
+      shown: column,
+      expression: columnExpression(column),
+      isNamed: true,
+    }))
+  })
+  return relation.isPlain ? planned : withOwnNames(planned)
+}
+
+/** KalamDB's clients make objects of rows: the name of what is computed is that of no other column. */
+function withOwnNames(items: readonly PlannedItem[]): readonly PlannedItem[] {
+  const taken = new Set(items.filter(({ isNamed }) => isNamed).map(({ shown }) => shown.name))
+  const numbers = new Map<string, number>()
+  return items.map((item) => {
+    if (item.isNamed) return item
+    const { name: chosen } = item.shown
+    let name = chosen
+    while (taken.has(name)) {
+      const number = (numbers.get(chosen) ?? 1) + 1
+      numbers.set(chosen, number)
+      name = `${chosen}_${number}`
+    }
+    taken.add(name)
+    return { ...item, shown: { ...item.shown, name } }
+  })
+}
+
+function plannedItem(item: SelectItem, columns: readonly RelationColumn[], scope: Scope): PlannedItem {
+  const expression = settle(bind(item.expression, scope))
+  const column =
+    expression.kind === 'column' ? columns.find((one) => one.column === expression.column) : undefined
+  const { isKey = false, isRequired = false, isUnique = false } = column ?? {}
+  return {
+    shown: { name: outputName(item), type: expression.type, isKey, isRequired, isUnique },
+    expression,
+    isNamed: item.alias !== '' || item.expression.kind === 'column',
+  }
+}
+
+function columnExpression({ column, type }: RelationColumn): Expression {
+  return { kind: 'column', type, column }
+}

@@ -1,0 +1,259 @@
+/**
+ * Plans a SELECT or VALUES over one table at most. Names and types are looked up in the catalogue of one moment; what
+ * does not depend on rows is taken out and computed once for each execution.
+ */
+
+import { bind, bindCondition } from '../expression/bind.ts'
+import { coerce } from '../expression/coerce.ts'
+import type { Expression } from '../expression/expression.ts'
+import { hoist, isVolatile } from '../expression/hoist.ts'
+import { assume, type Inputs } from '../expression/inputs.ts'
+import { emptyScope, type Scope } from '../expression/scope.ts'
+import { beginningOf } from '../functions/like.ts'
+import type { ExpressionSyntax, QuerySyntax, SelectSyntax } from '../parser/query-syntax.ts'
+import { isOwned } from '../schema/definition.ts'
+import type { Value } from '../types/value.ts'
+import { chooseAccess, type Wanted } from './access.ts'
+import { type Arranged, arrange } from './arrange.ts'
+import { wantsDeleted } from './deleted-rows.ts'
+import { Aggregates, Groups, mapAggregate } from './grouping.ts'
+import type { Grouping, SelectPlan, SortKey, Source, TableSource } from './plan.ts'
+import { groupKey, itemNamed, listed, sortKey } from './references.ts'
+import { checkedBody } from './refuse.ts'
+import { type PlanContext, type Relation, relationOf, valuesRelation } from './relation.ts'
+import { type PlannedItem, planItems } from './select-list.ts'
+
+/** Throws SqlFailure. */
+export function planSelect(query: QuerySyntax, asked: PlanContext): SelectPlan {
+  const context = { ...asked, inputs: { ...asked.inputs, namespace: asked.namespace } }
+  const body = checkedBody(query)
+  if (body.kind === 'select') return new Planner(context, relationOf(body, context)).plan(query, body)
+  const all: SelectSyntax = {
+    kind: 'select',
+    at: body.at,
+    distinct: 'all',
+    items: [{ expression: { kind: 'star', table: '', at: body.at }, alias: '' }],
+    from: null,
+    where: null,
+    group: [],
+    having: null,
+    windows: [],
+  }
+  return new Planner(context, valuesRelation(body.rows, context)).plan(query, all)
+}
+
+/** Everything that is asked of the rows, or of their groups. */
+interface Outputs {
+  readonly items: readonly Expression[]
+  readonly order: readonly SortKey[]
+  /** Of DISTINCT ON. */
+  readonly on: readonly Expression[]
+  readonly grouping: Grouping | null
+}
+
+class Planner {
+  readonly #context: PlanContext
+  readonly #relation: Relation
+  readonly #aggregates: Aggregates
+
+  constructor(context: PlanContext, relation: Relation) {
+    this.#context = context
+    this.#relation = relation
+    this.#aggregates = new Aggregates(context.inputs)
+  }
+
+  plan(query: QuerySyntax, select: SelectSyntax): SelectPlan {
+    const relation = this.#relation
+    const rowScope = relation.scope(null)
+    const scope = relation.scope(this.#aggregates.collect)
+    const where = select.where === null ? null : bindCondition(select.where, rowScope)
+    const items = planItems(select.items, relation, scope)
+    const order = query.order.map((one) => sortKey(one, items, scope))
+    const having = select.having === null ? null : this.#having(select.having, items, scope)
+    const asked = {
+      items: items.map(({ expression }) => expression),
+      order,
+      on: isList(select.distinct)
+        ? select.distinct.map((one) => listed(one, items, scope, 'DISTINCT ON'))
+        : [],
+      grouping: null,
+    }
+    const isGrouped = select.group.length > 0 || having !== null || this.#aggregates.all.length > 0
+    const outputs = isGrouped
+      ? this.#group(
+          asked,
+          having,
+          select.group.map((key) => groupKey(key, items, rowScope)),
+        )
+      : asked
+    const arranged = arrange(outputs, select.distinct === 'distinct', this.#context.inputs)
+    // What was compared with these is the same for inputs that have the same there.
+    const compared = [
+      ...(outputs.grouping?.keys ?? []),
+      ...(arranged.distinct === null ? [] : arranged.items),
+    ]
+    for (const expression of compared) assumeInputs(expression, this.#context.inputs)
+    return this.#finish(query, items, where, outputs.grouping, arranged)
+  }
+
+  #having(syntax: ExpressionSyntax, items: readonly PlannedItem[], scope: Scope): Expression {
+    const item = (name: string): Expression | null => itemNamed(name, items, scope, 'HAVING', syntax.at)
+    return bindCondition(syntax, { ...scope, item }, 'HAVING')
+  }
+
+  #group({ items, order, on }: Outputs, having: Expression | null, keys: readonly Expression[]): Outputs {
+    const groups = new Groups(keys, this.#relation, this.#context.inputs)
+    const over = (expression: Expression): Expression => groups.over(expression)
+    const overAll = {
+      items: items.map(over),
+      order: order.map((key) => ({ ...key, expression: over(key.expression) })),
+      on: on.map(over),
+      having: having === null ? null : over(having),
+    }
+    const settle = (expression: Expression): Expression => groups.settle(expression)
+    return {
+      items: overAll.items.map(settle),
+      order: overAll.order.map((key) => ({ ...key, expression: settle(key.expression) })),
+      on: overAll.on.map(settle),
+      grouping: {
+        keys: groups.keys,
+        aggregates: this.#aggregates.all,
+        having: overAll.having === null ? null : settle(overAll.having),
+        isFirst: false,
+      },
+    }
+  }
+
+  /** Takes out what is computed once, and chooses the way to the rows. */
+  #finish(
+    query: QuerySyntax,
+    items: readonly PlannedItem[],
+    where: Expression | null,
+    grouping: Grouping | null,
+    { order, distinct, isSortedLast, ...arranged }: Arranged,
+  ): SelectPlan {
+    const taken: Expression[] = []
+    let makesIds = false
+    const fixed = (expression: Expression): Expression => {
+      const found = hoist(expression, taken, true)
+      makesIds ||= isVolatile(found)
+      return found
+    }
+    const condition = where === null ? null : fixed(where)
+    const isDeleted = where !== null && wantsDeleted(where, this.#context.inputs)
+    const inAnyOrder = grouping !== null || (isSortedLast && order.length > 0)
+    const extreme = grouping === null ? null : orderOfExtreme(grouping)
+    const take = grouping === null && distinct === null ? this.#guessedRows(query) : Number.POSITIVE_INFINITY
+    const wanted = {
+      hasBeginning: (pattern: Expression): boolean => {
+        const given = pattern.kind === 'value' ? taken[pattern.index] : undefined
+        const hasText = (value: Value): boolean => beginningOf(value) !== ''
+        return given?.kind === 'value' && assume(this.#context.inputs, given.index, hasText) === true
+      },
+      where: condition,
+      order: extreme !== null ? [extreme] : inAnyOrder ? null : isSortedLast ? [] : order,
+      take: extreme === null ? take : 1,
+    }
+    const { table } = this.#relation
+    // The counter of a table knows nothing of owners.
+    const isCounted =
+      where === null && grouping !== null && countsRows(grouping) && !(table !== null && isOwned(table))
+    const source = this.#source(wanted, { isDeleted, isCounted }, fixed)
+    const isOrdered = source.kind === 'table' && source.access.isOrdered
+    const isInOrder = isOrdered && !inAnyOrder && !isSortedLast
+    const plan = {
+      columns: items.map(({ shown }) => shown),
+      source,
+      where: condition,
+      grouping:
+        grouping === null
+          ? null
+          : { ...fixedGrouping(grouping, fixed), isFirst: extreme !== null && isOrdered },
+      items: arranged.items.map(fixed),
+      distinct,
+      order: order.map((key) => ({ ...key, expression: fixed(key.expression) })),
+      isInOrder,
+      isSortedLast,
+      limit: this.#count(query.limit, fixed),
+      offset: this.#count(query.offset, fixed),
+      taken,
+    }
+    return { ...plan, isVolatile: makesIds }
+  }
+
+  #source(
+    wanted: Omit<Wanted, 'tableRows'>,
+    how: Pick<TableSource, 'isDeleted' | 'isCounted'>,
+    fixed: (part: Expression) => Expression,
+  ): Source {
+    const { table, rows } = this.#relation
+    if (rows !== null) return { kind: 'values', rows: rows.map((row) => row.map(fixed)) }
+    if (table === null) return { kind: 'none' }
+    if (table.kind === 'system') return { kind: 'system', table }
+    const tableRows = this.#context.rowsOf(table.id)
+    const access = chooseAccess(how.isDeleted ? { ...table, indexes: [] } : table, { ...wanted, tableRows })
+    return { kind: 'table', table, access, ...how }
+  }
+
+  /** LIMIT and OFFSET. */
+  #count(syntax: ExpressionSyntax | null, fixed: (part: Expression) => Expression): Expression | null {
+    if (syntax === null) return null
+    return fixed(
+      coerce(bind(syntax, emptyScope(this.#context.inputs)), { kind: 'bigint' }, 'assignment', syntax.at),
+    )
+  }
+
+  /** How many rows LIMIT and OFFSET want, about: the plan is for so many. */
+  #guessedRows({ limit, offset }: QuerySyntax): number {
+    if (limit === null) return Number.POSITIVE_INFINITY
+    const { inputs } = this.#context
+    const [taken = 0, skipped = 0] = [limit, offset].map((syntax) => {
+      if (syntax?.kind !== 'literal' && syntax?.kind !== 'parameter') return 0
+      const index = syntax.kind === 'literal' ? syntax.index : inputs.literals + syntax.number - 1
+      return 10 ** Number(assume(inputs, index, (value) => Math.ceil(Math.log10(Number(value) + 1))))
+    })
+    return taken + skipped
+  }
+}
+
+function assumeInputs(expression: Expression, inputs: Inputs): void {
+  if (expression.kind === 'value') assume(inputs, expression.index)
+  if (expression.kind === 'call') for (const arg of expression.args) assumeInputs(arg, inputs)
+}
+
+function isList(distinct: SelectSyntax['distinct']): distinct is readonly ExpressionSyntax[] {
+  return typeof distinct !== 'string'
+}
+
+/** COUNT(*) of all rows. */
+function countsRows({ keys, aggregates }: Grouping): boolean {
+  return (
+    keys.length === 0 &&
+    aggregates.length > 0 &&
+    aggregates.every(
+      ({ aggregate, args, filter }) =>
+        aggregate.names.includes('count') && args.length === 0 && filter === null,
+    )
+  )
+}
+
+/** MIN(x) wants the rows by x, MAX(x) from the greatest down; null: another aggregate. */
+function orderOfExtreme({ keys, aggregates }: Grouping): SortKey | null {
+  const [first] = aggregates
+  if (first === undefined || aggregates.length > 1 || keys.length > 0 || first.filter !== null) return null
+  const [expression] = first.args
+  const isDescending = first.aggregate.names.includes('max')
+  if (!isDescending && !first.aggregate.names.includes('min')) return null
+  return expression?.kind === 'column' ? { expression, isDescending, nullsFirst: isDescending } : null
+}
+
+function fixedGrouping(
+  { keys, aggregates, having }: Grouping,
+  fixed: (part: Expression) => Expression,
+): Omit<Grouping, 'isFirst'> {
+  return {
+    keys: keys.map(fixed),
+    aggregates: aggregates.map((aggregate) => mapAggregate(aggregate, fixed)),
+    having: having === null ? null : fixed(having),
+  }
+}

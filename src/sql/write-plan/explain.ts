@@ -1,0 +1,193 @@
+/**
+ * EXPLAIN of INSERT, UPDATE and DELETE: what changes, how the rows are found, what is judged of them, and how much of
+ * it is done where the program is applied.
+ */
+
+import { printName, printOver } from '../expression/print.ts'
+import { chooseAccess } from '../planner/access.ts'
+import { explainSelect, nameOf, rowsText } from '../planner/explain.ts'
+import type { SelectPlan } from '../planner/plan.ts'
+import { type IndexDefinition, livingColumns, type TableDefinition } from '../schema/definition.ts'
+import { checkText, columnTypeText, defaultText } from '../schema/describe.ts'
+import type { Value } from '../types/value.ts'
+import type { Access, WritePlan } from './plan.ts'
+import { ANY_CONSTRAINT, type Assignment, type ConflictRule, EXCLUDED_COLUMNS } from './program.ts'
+
+export interface Explained {
+  readonly plan: WritePlan
+  /** Of one execution. */
+  readonly values: readonly Value[]
+  /** The lines of the query that is computed before; none where there is no such query. */
+  readonly query: readonly string[]
+  readonly rowsOf: (table: number) => number
+}
+
+export function explainWrite(explained: Explained): readonly string[] {
+  const { plan, query } = explained
+  const { table, access } = plan
+  const source = access === null ? query : rowLines(explained, access)
+  const lines = source.length > 0 ? source : [`Values: ${rowsText(plan.rows.length)}`]
+  return [
+    headOf(explained),
+    ...lines.map((line, at) => (at === 0 ? `  -> ${line}` : `  ${line}`)),
+    ...conflictLines(explained),
+    ...defaultLines(plan),
+    ...listLine('Constraints', constraintsOf(plan)),
+    ...listLine(
+      'Indexes',
+      changedIndexes(plan).map((index) => indexText(table, index)),
+    ),
+    `In the log: one program, ${contentOf(plan)}`,
+  ]
+}
+
+function contentOf({ access, computed }: WritePlan): string {
+  if (computed !== null) {
+    const given = 'with the rows that the query gave before'
+    return computed.table === null ? given : `${given}; begun anew if its table has changed since`
+  }
+  if (access === null) return 'with the rows'
+  if (access.keys !== null) return 'which finds the rows by their keys'
+  return 'with the keys that a search has found before; rows changed since are judged again'
+}
+
+function headOf({ plan, values }: Explained): string {
+  const { table, template, verb } = plan
+  const name = `${printName(table.namespace)}.${printName(table.name)}`
+  if (verb === 'delete') return `Delete from ${name}`
+  if (template.kind === 'update') return `Update ${name}: ${assigned(table, template.assignments, values)}`
+  const names = [...givenColumns(plan)].map((id) => nameOf(table, id))
+  return `Insert into ${name}${names.length === 0 ? '' : ` (${names.join(', ')})`}`
+}
+
+function assigned(table: TableDefinition, list: readonly Assignment[], values: readonly Value[]): string {
+  return list
+    .map(({ column, value }) => {
+      const given = value === null ? 'DEFAULT' : printOver(value, values, conflictNames(table))
+      return `${nameOf(table, column)} = ${given}`
+    })
+    .join(', ')
+}
+
+function conflictNames(table: TableDefinition): (column: number) => string {
+  return (column) =>
+    column < EXCLUDED_COLUMNS ? nameOf(table, column) : `excluded.${nameOf(table, column - EXCLUDED_COLUMNS)}`
+}
+
+/** A query for the rows that a statement means, but for what it leads to. */
+const ROWS: Omit<SelectPlan, 'source' | 'where'> = {
+  columns: [],
+  grouping: null,
+  items: [],
+  distinct: null,
+  order: [],
+  isSortedLast: false,
+  isInOrder: true,
+  limit: null,
+  offset: null,
+  taken: [],
+  isVolatile: false,
+}
+
+/** How the rows are found that there are. */
+function rowLines(
+  { plan, values, rowsOf }: Explained,
+  { table, condition, keys }: Access,
+): readonly string[] {
+  const { template } = plan
+  const target = template.kind === 'insert' ? template.source : template.target
+  // Rows that are named by their keys are found by nothing else.
+  const found = keys === null ? table : { ...table, indexes: [] }
+  const tableRows = rowsOf(table.id)
+  const wanted = { tableRows, where: condition, order: [], take: Number.POSITIVE_INFINITY }
+  const access = chooseAccess(found, wanted)
+  const where = keys === null ? condition : (target?.condition ?? null)
+  const source = { kind: 'table', table, isDeleted: false, isCounted: false, access } as const
+  const lines = explainSelect({ ...ROWS, source, where }, values)
+  if (template.kind !== 'insert') return lines
+  const columns = (template.forms[0] ?? []).flatMap(({ value }) => (value === null ? [] : [value]))
+  const texts = columns.map((value) => printOver(value, values, (column) => nameOf(table, column)))
+  return [
+    `Compute ${texts.join(', ')}`,
+    ...lines.map((line, at) => (at === 0 ? `  -> ${line}` : `  ${line}`)),
+  ]
+}
+
+function conflictLines({ plan, values }: Explained): readonly string[] {
+  const { template, table } = plan
+  if (template.kind !== 'insert' || template.conflict === null) return []
+  const { assignments, condition } = template.conflict
+  const where = condition === null ? '' : ` where ${printOver(condition, values, conflictNames(table))}`
+  const does = assignments === null ? 'do nothing' : `update ${assigned(table, assignments, values)}${where}`
+  return [`On conflict${arbiterText(table, template.conflict)}: ${does}`]
+}
+
+function arbiterText(table: TableDefinition, { arbiter }: ConflictRule): string {
+  if (arbiter === ANY_CONSTRAINT) return ''
+  const index = table.indexes.find(({ id }) => id === arbiter)
+  return ` with ${index === undefined ? keyText(table) : indexText(table, index)}`
+}
+
+/** Columns that every row of an INSERT gives. */
+function givenColumns({ template }: WritePlan): ReadonlySet<number> {
+  const forms = template.kind === 'insert' ? template.forms : []
+  const given = forms.map((form) => form.filter(({ value }) => value !== null).map(({ column }) => column))
+  return new Set(given[0]?.filter((column) => given.every((columns) => columns.includes(column))))
+}
+
+function defaultLines(plan: WritePlan): readonly string[] {
+  if (plan.verb !== 'insert') return []
+  const { table } = plan
+  const given = givenColumns(plan)
+  const others = livingColumns(table).filter(({ id, default: value }) => value !== null && !given.has(id))
+  return listLine(
+    'Defaults',
+    others.map((column) => `${nameOf(table, column.id)} = ${defaultText(column, table)}`),
+  )
+}
+
+/** Columns that get other values; null: all. */
+function touchedColumns({ template }: WritePlan): ReadonlySet<number> | null {
+  return template.kind === 'update' ? new Set(template.assignments.map(({ column }) => column)) : null
+}
+
+/** What a row must obey to be stored; for deleted ones nothing. */
+function constraintsOf(plan: WritePlan): readonly string[] {
+  const { table, verb } = plan
+  if (verb === 'delete') return []
+  const touched = touchedColumns(plan)
+  const isTouched = (columns: readonly number[]): boolean =>
+    touched === null || columns.some((column) => touched.has(column))
+  const required = livingColumns(table).filter(({ id, isNullable }) => !isNullable && isTouched([id]))
+  return [
+    ...(table.primaryKey.length > 0 && isTouched(table.primaryKey) ? [keyText(table)] : []),
+    ...required.map(({ id }) => `${nameOf(table, id)} NOT NULL`),
+    ...livingColumns(table)
+      .filter(({ id, maxLength }) => maxLength > 0 && isTouched([id]))
+      .map((column) => `${nameOf(table, column.id)} ${columnTypeText(column)}`),
+    ...table.checks.filter(({ state }) => state !== 'failed').map((check) => checkText(check, table)),
+  ]
+}
+
+/** Those whose rows change with the table's. */
+function changedIndexes(plan: WritePlan): readonly IndexDefinition[] {
+  const { indexes, primaryKey } = plan.table
+  const touched = touchedColumns(plan)
+  return indexes.filter(({ state, columns }) => {
+    if (state !== 'ready' && state !== 'filling') return false
+    // Index rows lead to the key.
+    return touched === null || [...columns, ...primaryKey].some((column) => touched.has(column))
+  })
+}
+
+function keyText(table: TableDefinition): string {
+  return `PRIMARY KEY (${table.primaryKey.map((id) => nameOf(table, id)).join(', ')})`
+}
+
+function indexText(table: TableDefinition, { name, columns, isUnique }: IndexDefinition): string {
+  return `${printName(name)}${isUnique ? ' UNIQUE' : ''} (${columns.map((id) => nameOf(table, id)).join(', ')})`
+}
+
+function listLine(label: string, items: readonly string[]): readonly string[] {
+  return items.length === 0 ? [] : [`${label}: ${items.join(', ')}`]
+}

@@ -1,0 +1,252 @@
+/** INSERT: of rows that the statement has with it, or of those that a query on one table gives. */
+
+import { limits } from '../../protocol/limits.ts'
+import { SqlFailure } from '../errors/failure.ts'
+import { mapRows } from '../errors/rows.ts'
+import { bind, bindCondition } from '../expression/bind.ts'
+import { coerce } from '../expression/coerce.ts'
+import { compileOutput } from '../expression/compile.ts'
+import { isSameExpression } from '../expression/conditions.ts'
+import type { Evaluate, Expression } from '../expression/expression.ts'
+import { replace } from '../expression/hoist.ts'
+import { emptyScope, type Scope, tableScope } from '../expression/scope.ts'
+import type { ExpressionSyntax, QuerySyntax } from '../parser/query-syntax.ts'
+import type { ConflictSyntax, InsertSyntax } from '../parser/syntax.ts'
+import { checkEven, type PlanContext } from '../planner/relation.ts'
+import {
+  type ColumnDefinition,
+  type IndexDefinition,
+  livingColumns,
+  type TableDefinition,
+} from '../schema/definition.ts'
+import type { SqlType } from '../types/sql-type.ts'
+import type { Value } from '../types/value.ts'
+import { compileAll, type PlannedRow, type WritePlan } from './plan.ts'
+import { namedColumns, planAssignments, refuseGenerated } from './plan-change.ts'
+import { GIVEN_ROWS, type InsertSource, planQuery } from './plan-query.ts'
+import { programmed } from './plan-target.ts'
+import {
+  ANY_CONSTRAINT,
+  type Assignment,
+  type ConflictRule,
+  EXCLUDED_COLUMNS,
+  PRIMARY_KEY,
+} from './program.ts'
+import { planReturning, writableTable } from './written-table.ts'
+
+export function planInsert(syntax: InsertSyntax, context: PlanContext): WritePlan {
+  const table = writableTable('insert', syntax.table, context, syntax.columns)
+  const columns = columnsOf(table, syntax)
+  const taken: Expression[] = []
+  const source = sourceOf(syntax, columns, context, taken)
+  const conflict =
+    syntax.conflict === null ? null : planConflict(syntax.conflict, table, syntax, context, taken)
+  const { forms, target, basis } = source
+  return {
+    verb: 'insert',
+    table,
+    template: {
+      kind: 'insert',
+      table: table.id,
+      version: table.version,
+      forms,
+      conflict,
+      source: target,
+      basis,
+    },
+    values: compileAll(taken, context.inputs),
+    rows: source.rows,
+    access: source.access,
+    computed: source.computed,
+    returning: planReturning(syntax, table, context),
+  }
+}
+
+function columnsOf(table: TableDefinition, { columns }: InsertSyntax): readonly ColumnDefinition[] {
+  return columns.length === 0 ? livingColumns(table) : namedColumns(table, columns)
+}
+
+/** DEFAULT VALUES is a row that gives nothing. */
+function sourceOf(
+  syntax: InsertSyntax,
+  columns: readonly ColumnDefinition[],
+  context: PlanContext,
+  taken: Expression[],
+): InsertSource {
+  const { source } = syntax
+  const rows = source === 'default' ? [[]] : rowsOf(source)
+  if (rows === null) {
+    if (!syntax.isOverriding) for (const column of columns) refuseGenerated(column, syntax.at)
+    return planQuery(source as QuerySyntax, columns, context, taken)
+  }
+  if (rows.length > limits.sqlChangedRows) {
+    throw new SqlFailure('TOO_MANY_ROWS', [`${rows.length}`, `${limits.sqlChangedRows}`], syntax.at)
+  }
+  checkEven(rows)
+  const forms = new Forms(columns, syntax, context)
+  mapRows(rows, (row) => forms.add(row))
+  return { ...GIVEN_ROWS, forms: forms.forms, rows: forms.rows }
+}
+
+/** Null: they are not written in the statement. */
+function rowsOf({
+  body,
+  order,
+  limit,
+  offset,
+}: QuerySyntax): readonly (readonly ExpressionSyntax[])[] | null {
+  const isPlain = order.length === 0 && limit === null && offset === null
+  return body.kind === 'values' && isPlain ? body.rows : null
+}
+
+/** A row may have the form of one of so many before it; else it brings its own. */
+const FORMS_COMPARED = 8
+
+/** Rows that differ in their values only have the same form. */
+class Forms {
+  readonly #columns: readonly ColumnDefinition[]
+  readonly #syntax: InsertSyntax
+  readonly #scope: Scope
+  /** What values of one type become in one column. */
+  readonly #casts = new Map<string, Evaluate>()
+  readonly forms: (readonly Assignment[])[] = []
+  readonly rows: PlannedRow[] = []
+
+  constructor(columns: readonly ColumnDefinition[], syntax: InsertSyntax, { inputs }: PlanContext) {
+    this.#columns = columns
+    this.#syntax = syntax
+    this.#scope = emptyScope(inputs)
+  }
+
+  add(row: readonly ExpressionSyntax[]): void {
+    const { columns, source, at } = this.#syntax
+    const isShort = columns.length === 0 || source === 'default'
+    if (row.length > this.#columns.length || (row.length < this.#columns.length && !isShort)) {
+      throw new SqlFailure('VALUE_COUNT', [`${this.#columns.length}`, `${row.length}`], row[0]?.at ?? at)
+    }
+    const form: Assignment[] = []
+    const values: Evaluate[] = []
+    row.forEach((syntax, i) => {
+      if (syntax.kind === 'default') return
+      const column = this.#columns[i] as ColumnDefinition
+      if (!this.#syntax.isOverriding) refuseGenerated(column, syntax.at)
+      form.push({ column: column.id, value: this.#cell(syntax, column, values) })
+    })
+    this.rows.push({ at: row[0]?.at ?? at, form: this.#numberOf(form), values })
+  }
+
+  /** `values` gets what the values of the expression are made of. */
+  #cell(syntax: ExpressionSyntax, column: ColumnDefinition, values: Evaluate[]): Expression {
+    const { type } = column
+    const first = values.length
+    const given = this.#given(syntax, column)
+    if (given !== null) {
+      values.push(given)
+      return { kind: 'value', type, index: first }
+    }
+    const taken: Expression[] = []
+    const value = coerce(bind(syntax, this.#scope), type, 'assignment', syntax.at)
+    const cell = programmed(value, taken, syntax.at)
+    values.push(...taken.map((one) => placedValue(compileOutput(one), syntax.at)))
+    if (first === 0) return cell
+    return replace(cell, (part) => (part.kind === 'value' ? { ...part, index: part.index + first } : null))
+  }
+
+  /** Of a literal or parameter, as most cells are: planned once for each type. Null: of all else. */
+  #given(syntax: ExpressionSyntax, column: ColumnDefinition): Evaluate | null {
+    const { types, literals } = this.#scope.inputs
+    if (syntax.kind !== 'literal' && syntax.kind !== 'parameter') return null
+    const index = syntax.kind === 'literal' ? syntax.index : literals + syntax.number - 1
+    const type = types[index] as SqlType
+    // Each has digits of its own.
+    if (type.kind === 'decimal') return null
+    const name = `${column.id} ${type.kind}`
+    let cast = this.#casts.get(name)
+    if (cast === undefined) {
+      cast = compileOutput(coerce({ kind: 'value', type, index: 0 }, column.type, 'assignment', syntax.at))
+      this.#casts.set(name, cast)
+    }
+    return givenValue(cast, index, syntax.at)
+  }
+
+  #numberOf(form: readonly Assignment[]): number {
+    const last = this.forms.length - 1
+    for (let at = last; at >= 0 && at > last - FORMS_COMPARED; at--) {
+      if (isSameForm(this.forms[at] as readonly Assignment[], form)) return at
+    }
+    return this.forms.push(form) - 1
+  }
+}
+
+/** The value at `index` of what the statement was given, for a column; `at`: where it stands. */
+function givenValue(cast: Evaluate, index: number, at: number): Evaluate {
+  return placedValue((row, { values, moment }) => cast(row, { values: [values[index] as Value], moment }), at)
+}
+
+/** Errors of a cell have its place. */
+function placedValue(evaluate: Evaluate, at: number): Evaluate {
+  return (row, frame) => {
+    try {
+      return evaluate(row, frame)
+    } catch (error) {
+      throw error instanceof SqlFailure ? error.placedAt(at) : error
+    }
+  }
+}
+
+function isSameForm(a: readonly Assignment[], b: readonly Assignment[]): boolean {
+  return a.length === b.length && a.every((one, i) => isSameAssignment(one, b[i] as Assignment))
+}
+
+function isSameAssignment(a: Assignment, b: Assignment): boolean {
+  if (a.column !== b.column) return false
+  return a.value === null || b.value === null ? a.value === b.value : isSameExpression(a.value, b.value)
+}
+
+function planConflict(
+  { columns, constraint, assignments, where, at }: ConflictSyntax,
+  table: TableDefinition,
+  { alias }: InsertSyntax,
+  { inputs }: PlanContext,
+  taken: Expression[],
+): ConflictRule {
+  const names = namedColumns(table, columns).map(({ id }) => id)
+  const arbiter =
+    names.length === 0 && constraint === '' ? ANY_CONSTRAINT : arbiterOf(table, names, constraint)
+  if (arbiter === null) throw new SqlFailure('NO_CONSTRAINT', [], at)
+  if (assignments === null) return { arbiter, assignments: null, condition: null }
+  if (table.kind === 'stream') throw new SqlFailure('STREAM_CHANGE', ['ON CONFLICT DO UPDATE'], at)
+  const scope = conflictScope(tableScope(table, alias, inputs))
+  return {
+    arbiter,
+    assignments: planAssignments(table, assignments, scope, taken, false),
+    condition: where === null ? null : programmed(bindCondition(where, scope), taken, where.at),
+  }
+}
+
+/** The primary key, or the unique index, on just these columns or of this name. */
+function arbiterOf(table: TableDefinition, columns: readonly number[], constraint: string): number | null {
+  const isMeant = (own: readonly number[], name: string): boolean =>
+    constraint === ''
+      ? own.length === columns.length && own.every((id) => columns.includes(id))
+      : name.toLowerCase() === constraint.toLowerCase()
+  if (table.primaryKey.length > 0 && isMeant(table.primaryKey, `${table.name}_pkey`)) return PRIMARY_KEY
+  // Before it is filled it does not know of every row that is in the way.
+  const isArbiter = ({ isUnique, state, columns: own, name }: IndexDefinition): boolean =>
+    isUnique && state === 'ready' && isMeant(own, name)
+  return table.indexes.find(isArbiter)?.id ?? null
+}
+
+/** Beside the row that is there, the one that was to be inserted is `excluded`. */
+function conflictScope(there: Scope): Scope {
+  return {
+    inputs: there.inputs,
+    aggregate: null,
+    columnNames: () => there.columnNames(),
+    column: (table, name) => {
+      if (table.toLowerCase() !== 'excluded') return there.column(table, name)
+      const found = there.column('', name)
+      return found?.kind === 'column' ? { ...found, column: found.column + EXCLUDED_COLUMNS } : found
+    },
+  }
+}

@@ -1,0 +1,84 @@
+/** The rows that a statement means: by their keys where the condition says them, else they are searched for. */
+
+import { SqlFailure } from '../errors/failure.ts'
+import { bindCondition } from '../expression/bind.ts'
+import { conjunctsOf } from '../expression/conditions.ts'
+import type { Expression } from '../expression/expression.ts'
+import { hoist, isFrozen, isVolatile } from '../expression/hoist.ts'
+import type { Scope } from '../expression/scope.ts'
+import type { ExpressionSyntax } from '../parser/query-syntax.ts'
+import { chooseAccess } from '../planner/access.ts'
+import type { TableDefinition } from '../schema/definition.ts'
+import type { Access } from './plan.ts'
+import type { Target } from './program.ts'
+
+export interface PlannedTarget {
+  readonly access: Access
+  /** With what is left to be judged where it is applied. */
+  readonly target: Target
+}
+
+/** `taken` gets what the condition's values are made of. */
+export function planTarget(
+  table: TableDefinition,
+  where: ExpressionSyntax | null,
+  scope: Scope,
+  taken: Expression[],
+): PlannedTarget {
+  if (where === null) return targetOf(table, null)
+  const bound = bindCondition(where, scope)
+  const named: Expression[] = [...taken]
+  const planned = targetOf(table, hoist(bound, named), where.at)
+  if (planned.access.keys === null) {
+    // Q7: what is searched for has the time of the search, wherever its condition is judged.
+    return targetOf(table, hoist(bound, taken, true), where.at)
+  }
+  taken.push(...named.slice(taken.length))
+  return planned
+}
+
+/** `where` refers to values that are computed before. */
+export function targetOf(table: TableDefinition, where: Expression | null, at = -1): PlannedTarget {
+  const { id, version } = table
+  if (where === null) {
+    return { access: { table, condition: null, keys: null }, target: { table: id, version, condition: null } }
+  }
+  if (isVolatile(where)) throw refused('A function that gives something else for each row', at)
+  frozen(where, at)
+  const keys = keysIn(table, where)
+  // What only names keys is not judged once more.
+  const isAll = keys !== null && conjunctsOf(where).length === keys.length
+  return {
+    access: { table, condition: where, keys },
+    target: { table: id, version, condition: isAll ? null : where },
+  }
+}
+
+/**
+ * Q2: what replicas evaluate must give the same on all of them; other functions are computed where the statement is
+ * planned. `taken` gets what values are made of.
+ */
+export function programmed(
+  bound: Expression,
+  taken: Expression[],
+  at: number,
+  withMoment = false,
+): Expression {
+  return frozen(hoist(bound, taken, withMoment || !isFrozen(bound)), at)
+}
+
+function frozen(expression: Expression, at: number): Expression {
+  if (isFrozen(expression)) return expression
+  throw refused('This function of columns in a change of rows', at)
+}
+
+function refused(what: string, at: number): SqlFailure {
+  return new SqlFailure('NOT_SUPPORTED', [what, 'read the rows first, and name their keys'], at)
+}
+
+/** The values that the condition leaves to each column of the primary key; null when it does not say so of all. */
+function keysIn(table: TableDefinition, where: Expression): Access['keys'] {
+  const wanted = { where, order: null, take: Number.POSITIVE_INFINITY, tableRows: 1 }
+  const { points } = chooseAccess({ ...table, indexes: [] }, wanted)
+  return points.length === 0 || points.length < table.primaryKey.length ? null : points
+}

@@ -1,0 +1,95 @@
+/**
+ * What the planner makes of INSERT, UPDATE and DELETE: plain data that is kept and executed many times, each time with
+ * other inputs.
+ */
+
+import { SqlFailure } from '../errors/failure.ts'
+import { chargeKey } from '../executor/key-ranges.ts'
+import { compileOutput, evaluateOnce } from '../expression/compile.ts'
+import type { Evaluate, Expression, Frame } from '../expression/expression.ts'
+import type { Inputs as PlanInputs } from '../expression/inputs.ts'
+import { chargeNodes, nodesOf } from '../expression/plan-size.ts'
+import type { StatementSyntax } from '../parser/syntax.ts'
+import type { PlannedItem } from '../planner/select-list.ts'
+import { encodeKey } from '../rows/keys.ts'
+import { keyTypesOf } from '../rows/layout.ts'
+import type { TableDefinition } from '../schema/definition.ts'
+import type { Tuple, Value } from '../types/value.ts'
+import type { Inputs, Template } from './program.ts'
+
+/** How the rows that a statement means are found. */
+export interface Access {
+  readonly table: TableDefinition
+  /** Over the values of the plan. */
+  readonly condition: Expression | null
+  /** For each column of the primary key what it may be; null: the table must be searched. */
+  readonly keys: readonly (readonly Expression[])[] | null
+}
+
+export interface PlannedRow {
+  /** Where it stands in the statement. */
+  readonly at: number
+  readonly form: number
+  readonly values: readonly Evaluate[]
+}
+
+export interface WritePlan {
+  readonly verb: 'insert' | 'update' | 'delete'
+  /** Whose rows change. */
+  readonly table: TableDefinition
+  readonly template: Template
+  readonly values: readonly Evaluate[]
+  readonly rows: readonly PlannedRow[]
+  /** Null: INSERT … VALUES means no rows that are there. */
+  readonly access: Access | null
+  /** INSERT of what a query gives that has to be computed before; null: of anything else. */
+  readonly computed: ComputedRows | null
+  /** Empty: without RETURNING. */
+  readonly returning: readonly PlannedItem[]
+}
+
+type SelectStatement = Extract<StatementSyntax, { readonly kind: 'select' }>
+
+export interface ComputedRows {
+  readonly select: SelectStatement
+  /** What a row of the query is for each column that it gives. */
+  readonly columns: readonly Evaluate[]
+  /** Null: it reads none whose rows can change. */
+  readonly table: TableDefinition | null
+}
+
+export const NO_ROW: Tuple = { at: () => null }
+
+export function compileAll(expressions: readonly Expression[], inputs: PlanInputs): readonly Evaluate[] {
+  return expressions.map((expression) => {
+    // Each may repeat the conditions that stand before it (hoist.ts).
+    if (expression.kind === 'call') chargeNodes(inputs, nodesOf(expression))
+    return compileOutput(expression)
+  })
+}
+
+/** `failure` with the place of the row that it is about; only rows that are written in the statement have numbers. */
+export function failureOfRow(failure: SqlFailure, rows: readonly PlannedRow[]): SqlFailure {
+  const { code, values, at, row } = failure
+  const place = rows[rows.length === 1 ? 0 : row]?.at ?? -1
+  return new SqlFailure(code, values, at === -1 ? place : at, rows.length > 1 ? row : -1)
+}
+
+export function evaluateAll(evaluates: readonly Evaluate[], frame: Frame): Value[] {
+  return evaluates.map((evaluate) => evaluate(NO_ROW, frame))
+}
+
+/** Every key that the values make, each once and in order; NULL is equal to nothing. */
+export function keysOf({ table, keys }: Access, frame: Frame): Inputs['keys'] {
+  let combined: Value[][] = [[]]
+  for (const column of keys ?? []) {
+    const values = column.map((one) => evaluateOnce(one, frame)).filter((value) => value !== null)
+    combined = combined.flatMap((before) => values.map((value) => [...before, value]))
+  }
+  const types = keyTypesOf(table)
+  const encoded = combined.map((values) => {
+    chargeKey(frame, values)
+    return encodeKey(types, values)
+  })
+  return encoded.length < 2 ? encoded : [...new Set(encoded)].sort()
+}

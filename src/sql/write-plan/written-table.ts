@@ -1,0 +1,39 @@
+/** What all statements have in common that change rows: the table, RETURNING, and what is refused. */
+
+import { SqlFailure } from '../errors/failure.ts'
+import { tableScope } from '../expression/scope.ts'
+import type { Name, QualifiedName, SelectItem } from '../parser/query-syntax.ts'
+import { isPlainOf, type PlanContext, tableColumns } from '../planner/relation.ts'
+import { type PlannedItem, planItems } from '../planner/select-list.ts'
+import type { TableDefinition } from '../schema/definition.ts'
+import { findTable } from '../schema/find-table.ts'
+import type { WritePlan } from './plan.ts'
+
+interface Writing {
+  readonly at: number
+  readonly alias: string
+  readonly returning: readonly SelectItem[]
+}
+
+/** `columns`: those that the statement names, for whoever has no such table yet. */
+export function writableTable(
+  verb: WritePlan['verb'],
+  name: QualifiedName,
+  { catalogue, namespace }: PlanContext,
+  columns: readonly Name[] = [],
+): TableDefinition {
+  const table = findTable(catalogue, namespace, name, columns)
+  if (table.kind !== 'system') return table
+  throw new SqlFailure('SYSTEM_TABLE', [verb, `${table.namespace}.${table.name}`], name.at)
+}
+
+export function planReturning(
+  { returning, alias }: Writing,
+  table: TableDefinition,
+  context: PlanContext,
+): readonly PlannedItem[] {
+  if (returning.length === 0) return []
+  const isPlain = isPlainOf(table, context)
+  const relation = { name: alias === '' ? table.name : alias, isPlain, columns: tableColumns(table, isPlain) }
+  return planItems(returning, relation, tableScope(table, alias, context.inputs))
+}

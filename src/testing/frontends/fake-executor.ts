@@ -1,0 +1,344 @@
+/**
+ * A node without a cluster, for tests of the doors: the real engine on a store in memory, every write its own
+ * entry, replies at once or when the test says so.
+ */
+
+import type { BackupFigures } from '../../api/backup-metrics.ts'
+import type {
+  AdminRequest,
+  EffectsListener,
+  ExecuteDone,
+  ExecuteOptions,
+  Executor,
+  Measurements,
+  NodeStatus,
+  Position,
+  Result,
+  Session,
+} from '../../api/execute.ts'
+import type { SnapshotDone, SnapshotOptions } from '../../api/listing.ts'
+import type { Watch, WatchOptions } from '../../api/watch.ts'
+import type { Backups } from '../../backup/source.ts'
+import type { SettingName } from '../../engine/cluster/settings.ts'
+import { commandTable } from '../../engine/commands/command-table.ts'
+import { KvEngine } from '../../engine/engine.ts'
+import { ENGINE_LEVEL } from '../../engine/level.ts'
+import { codedError } from '../../lib/coded-error.ts'
+import { Histogram } from '../../lib/histogram.ts'
+import { SeededRandom } from '../../lib/random.ts'
+import { type Command, type CommandSpec, decodeCommand } from '../../protocol/commands.ts'
+import { limits } from '../../protocol/limits.ts'
+import type { QueryHost } from '../../query/host.ts'
+import { LiveHub } from '../../query/live/live-hub.ts'
+import { SqlDesk } from '../../query/query-service.ts'
+import { encodeWrite, rulesOf, tellingChanges } from '../../replica/authorization-stamps.ts'
+import { type RandomPlace, randomPlace } from '../../replica/clients/random-key.ts'
+import { EffectsHub } from '../../replica/effects-hub.ts'
+import { AccountDesk } from '../../services/accounts/account-service.ts'
+import { WaitingRoom } from '../../services/blocking/blocked-clients.ts'
+import { waitingHost } from '../../services/blocking/host.ts'
+import { Listings, type ListingsOptions } from '../../services/listings.ts'
+import { WatchHistory } from '../../services/watches/watch-history.ts'
+import { WatchHub } from '../../services/watches/watch-hub.ts'
+import type { BackupSource } from '../../storage/backup/types.ts'
+import { quickPasswords } from '../sim/password-work.ts'
+import { MapStore } from '../storage/map-store.ts'
+import { realClock } from './real-clock.ts'
+
+export interface FakeExecutorOptions {
+  /** Keeps replies back until release(). */
+  readonly isHolding?: boolean
+  readonly watchHistoryBytes?: number
+  readonly engineLevel?: number
+}
+
+export class FakeExecutor implements Executor {
+  readonly commands: ReadonlyMap<string, CommandSpec> = commandTable
+  readonly engine: KvEngine
+  readonly store = new MapStore()
+  readonly effects: EffectsHub
+  readonly watches: WatchHub
+  readonly listings: Listings
+  readonly sql: SqlDesk
+  readonly live: LiveHub
+  readonly accounts: AccountDesk
+  readonly waiting: WaitingRoom
+  /** Every command that came, oldest first, while `isRecording`. */
+  readonly seen: { command: Command; options: ExecuteOptions }[] = []
+  isRecording = false
+  isHolding: boolean
+  /** Laid over status(). */
+  overrides: Partial<NodeStatus> = {}
+  /** While it does not lead. */
+  sinceLedMs = Infinity
+  shutdowns: boolean[] = []
+  /** A store in memory has no files. */
+  backups: Backups = {
+    open: (_options, done) =>
+      done(codedError('NOT_READY', 'it has no tables'), null as unknown as BackupSource),
+  }
+  openSessions = 0
+  replicas = 0
+  /** What takeExecutedMs() gives next. */
+  executedMs = 0
+  #held: (() => void)[] = []
+  #lastSession = 0
+  #sequence = 0
+  #nowMs = 1_700_000_000_000
+
+  constructor(options: FakeExecutorOptions = {}) {
+    this.isHolding = options.isHolding ?? false
+    this.engine = new KvEngine(this.store)
+    this.engine.raiseLevel(options.engineLevel ?? ENGINE_LEVEL)
+    this.engine.openSession(1, 1, 'boot')
+    this.effects = new EffectsHub(this.engine)
+    const clock = {
+      monotonicMs: () => 0,
+      wallMs: () => 0,
+      uptimeMs: () => 0,
+      setTimer: () => ({ cancel() {} }),
+      defer: setImmediate,
+    }
+    this.watches = new WatchHub({
+      clock,
+      history: new WatchHistory(options.watchHistoryBytes ?? limits.watchHistoryBytes),
+      engine: this.engine,
+    })
+    this.effects.listen(this.watches)
+    const reading: ListingsOptions = {
+      engine: this.engine,
+      store: this.store,
+      nowMs: () => this.engine.stampMs,
+      execute: (command, executeOptions, done) => this.execute(command, executeOptions, done),
+      atBoundary: (_deadlineMs, done) => done(true),
+    }
+    this.listings = new Listings(reading)
+    this.accounts = new AccountDesk({
+      ...reading,
+      clock,
+      random: new SeededRandom(1),
+      work: quickPasswords(clock),
+    })
+    this.effects.listen(this.accounts)
+    const querying: QueryHost = {
+      ...reading,
+      store: this.store,
+      clock,
+      accounts: this.accounts,
+      status: () => this.status(),
+      files: () => null,
+      onBug: (error: Error): void => {
+        throw error
+      },
+      live: () => this.live.list(),
+    }
+    this.sql = new SqlDesk(querying)
+    this.live = new LiveHub(querying)
+    this.effects.listen(this.live)
+    this.waiting = new WaitingRoom({
+      ...waitingHost({
+        clock: realClock,
+        execute: reading.execute,
+        openSession: () => ({ id: 0, closed: false, lastWrite: 0 }),
+        physicalDatabase: (database) => this.engine.physicalDatabase(database),
+        submit: ({ code, args }, done) => {
+          this.effects.setAuthor(null)
+          const reply = this.engine.executeWrite({ code, database: 0, args }, 1, ++this.#sequence)
+          done({ reply, error: null })
+        },
+      }),
+      isAhead: () => false,
+    })
+    this.effects.listen(this.waiting)
+  }
+
+  /** What measurements() says of this node's clock. */
+  clockSkewMs = 0
+  /** What they say of backups. */
+  backupFigures: BackupFigures = {
+    everyMs: 3_600_000,
+    isRunning: false,
+    isFailing: false,
+    lastMs: 1_700_000_000_000,
+    durationMs: 12_000,
+    failures: 0,
+    damaged: 0,
+    logMs: 1_700_000_060_000,
+  }
+
+  get held(): number {
+    return this.#held.length
+  }
+
+  execute(command: Command, options: ExecuteOptions, done: ExecuteDone): void {
+    if (this.isRecording) this.seen.push({ command, options })
+    const answer = tellingChanges(options.principal, done)
+    const run = (): void => answer(this.#run(command, options))
+    if (this.isHolding) this.#held.push(run)
+    else run()
+  }
+
+  /** Runs what is held: the oldest `count`, or all. */
+  release(count = this.#held.length): void {
+    for (const run of this.#held.splice(0, count)) run()
+  }
+
+  /** Runs what was held last. */
+  releaseLast(): void {
+    this.#held.pop()?.()
+  }
+
+  /** Time goes on, and the log says so. */
+  pass(ms: number): void {
+    this.#nowMs += ms
+    this.engine.beginEntry(this.#nowMs)
+  }
+
+  /** Deletes what is due a millisecond after the last write, as the leader would. */
+  expireDue(): void {
+    this.engine.beginEntry(++this.#nowMs)
+    const { from, to } = this.engine.expiryRange(this.#nowMs)
+    const due = this.store.range(from, to, 1_000).flatMap(({ key, value }) => {
+      return this.engine.parseExpiryRow(key, value) ?? []
+    })
+    this.effects.setAuthor(null)
+    this.engine.executeWrite({ database: 0, ...this.engine.expireCommand(due) }, 1, ++this.#sequence)
+  }
+
+  openSession(): Session {
+    this.openSessions++
+    return { id: ++this.#lastSession, closed: false, lastWrite: 0 }
+  }
+
+  closeSession(session: Session): void {
+    this.openSessions--
+    this.waiting.leave(session)
+  }
+
+  listen(listener: EffectsListener): () => void {
+    return this.effects.listen(listener)
+  }
+
+  wantNotices(classes: number): void {
+    this.engine.wantNotices(classes)
+  }
+
+  setting(name: SettingName): string | null {
+    return this.engine.setting(name)
+  }
+
+  status(): NodeStatus {
+    return {
+      ...baseStatus(),
+      keyspace: this.engine.keyspace(),
+      revision: this.engine.revision,
+      quorumLost: this.overrides.quorum === false,
+      checks: (this.overrides.reasons ?? []).map((failure) => ({ name: 'fake', failure })),
+      ...this.overrides,
+    }
+  }
+
+  randomPlace(database: number, fraction: number): RandomPlace {
+    return randomPlace(this, database, fraction)
+  }
+
+  get oldestWatchRevision(): number {
+    return this.watches.history.oldestRevision
+  }
+
+  position(): Position {
+    const { name, leader, term, appliedIndex, revision, engineLevel } = this.status()
+    const sinceLedMs = leader === name ? 0 : this.sinceLedMs
+    return { node: name, leader, term, appliedIndex, revision, engineLevel, sinceLedMs }
+  }
+
+  openSnapshot(options: SnapshotOptions, done: SnapshotDone): void {
+    this.listings.open(options, done)
+  }
+
+  watch(options: WatchOptions, onReady: () => void): Watch | null {
+    return this.watches.open(options, onReady)
+  }
+
+  measurements(): Measurements {
+    const backups = this.backupFigures
+    const stages = { queued: new Histogram(), applied: new Histogram() }
+    const watches = { open: 0, historyBytes: 0, oldestRevision: 0 }
+    return {
+      stages,
+      logSync: new Histogram(),
+      peers: [],
+      clockSkewMs: this.clockSkewMs,
+      uncountedOutageMs: 0,
+      watches,
+      backups,
+    }
+  }
+
+  takeExecutedMs(): number {
+    const ms = this.executedMs
+    this.executedMs = 0
+    return ms
+  }
+
+  admin(_request: AdminRequest, done: (error: string | null) => void): void {
+    done('a fake executor has no cluster')
+  }
+
+  replicasHolding(_session: Session): number {
+    return this.replicas
+  }
+
+  shutdown(now: boolean): void {
+    this.shutdowns.push(now)
+  }
+
+  #run(command: Command, options: ExecuteOptions): Result {
+    if (command.spec.kind === 'read') {
+      const outcome = this.engine.executeRead(command, this.engine.stampMs, false, rulesOf(options.principal))
+      if (outcome.kind === 'reply') return { reply: outcome.reply, error: null }
+      throw new Error('A read at the stamp never needs a tick')
+    }
+    this.engine.beginEntry(++this.#nowMs)
+    const sequence = ++this.#sequence
+    this.effects.setAuthor(options.session)
+    const write = decodeCommand(encodeWrite(command, options, ENGINE_LEVEL), 0)
+    const reply = this.engine.executeWrite(write, 1, sequence, true)
+    this.engine.advanceFloor(1, sequence + 1)
+    return { reply, error: null }
+  }
+}
+
+function baseStatus(): NodeStatus {
+  return {
+    name: 'node1',
+    peerId: 1,
+    clusterId: 'c1',
+    bootId: 'b1',
+    version: '0.0.0-test',
+    machine: null,
+    role: 'leader',
+    term: 3,
+    leader: 'node1',
+    leaderRedisAddress: '127.0.0.1:6379',
+    leaderHttpAddress: '127.0.0.1:8080',
+    redisAddress: '127.0.0.1:6379',
+    httpAddress: '127.0.0.1:8080',
+    commitIndex: 42,
+    appliedIndex: 42,
+    lastIndex: 42,
+    firstIndex: 1,
+    revision: 0,
+    engineLevel: ENGINE_LEVEL,
+    confState: { voters: [1], votersOutgoing: [], learners: [], learnersNext: [], autoLeave: false },
+    peers: [],
+    quorum: true,
+    quorumLost: false,
+    keyspace: [],
+    space: 'ok',
+    ready: true,
+    reasons: [],
+    checks: [],
+    counters: {},
+  }
+}
