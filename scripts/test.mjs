@@ -6,6 +6,7 @@
  */
 import { mkdirSync, readFileSync, rmSync } from 'node:fs'
 import { basename, join, relative } from 'node:path'
+import { parseArgs } from 'node:util'
 import { ensureBuilt, ensureInstalled, filesUnder, ROOT, run, runOrExit, say, seconds } from './prepare.mjs'
 import { inGroups } from './test-groups.mjs'
 
@@ -14,29 +15,26 @@ const TEST_TIMEOUT_MS = 600_000
 const AT_ONCE = 4
 /** More files than this do not fail because a machine stood still. */
 const RUN_AGAIN = 3
-/** The gate has no room for these: they run with --long (`npm run test:long`), or when a word names them. */
-const LONG = [
-  'cli/demo',
-  'cli/restore-missing/restore-missing',
-  'testing/deploy/cluster-script',
-  'testing/scenarios/backup',
-  'testing/scenarios/backup-schedule',
-  'testing/scenarios/discovery',
-  'testing/scenarios/links',
-  'testing/scenarios/table-files',
-].map((name) => `dist/${name}.test.js`)
 const skipList = join(ROOT, '.tmp', 'skipped-tests')
 const failureReport = join(ROOT, '.tmp', 'failed-tests')
 const durationList = join(ROOT, '.tmp', 'test-durations')
 /** So many of the files that took longest are told. */
 const LONGEST = 10
-const isLong = process.argv.includes('--long')
-const words = process.argv.slice(2).filter((word) => word !== '--long')
+const TIERS = ['fast', 'process', 'docs', 'sim']
+
+const { values, positionals: words } = parseArgs({
+  allowPositionals: true,
+  options: { tier: { type: 'string', multiple: true } },
+})
+const wanted = values.tier ?? [words.length === 0 ? 'fast' : 'all']
+const tiers = wanted.includes('all') ? TIERS : wanted
 
 ensureInstalled()
 if (process.env.CI) runOrExit(process.execPath, [join(ROOT, 'scripts', 'install-test-packages.mjs')])
-say('lint...')
-runOrExit(process.execPath, [join(ROOT, 'scripts', 'lint.mjs')])
+if (words.length === 0 && tiers.includes('fast')) {
+  say('lint...')
+  runOrExit(process.execPath, [join(ROOT, 'scripts', 'lint.mjs')])
+}
 ensureBuilt()
 process.exit(runTests())
 
@@ -44,7 +42,8 @@ function runTests() {
   const files = filesUnder('dist').filter(
     (file) =>
       file.endsWith('.test.js') &&
-      (words.length === 0 ? LONG.includes(file) === isLong : words.some((word) => file.includes(word))),
+      tiers.includes(/\.(process|docs|sim)\.test\.js$/.exec(file)?.[1] ?? 'fast') &&
+      (words.length === 0 || words.some((word) => file.includes(word))),
   )
   if (files.length === 0) {
     say(`no test file matches ${words.join(' ')}`)

@@ -1,5 +1,19 @@
 /** Every command of the manual does what it says. */
-import { testPages } from '../testing/docs/page-tests.ts'
+import assert from 'node:assert/strict'
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { test } from 'node:test'
+import { pagesToRun, TOGETHER, testPages } from '../testing/docs/page-tests.ts'
+import { LOCAL_CLUSTER, READERS } from '../testing/docs/readers.ts'
 import { projectRoot } from './project-root.ts'
 
-await testPages(projectRoot(), 'manual')
+const root = projectRoot()
+const read = (path: string): string => readFileSync(join(root, path), 'utf8')
+
+await testPages(root, 'manual')
+
+test('a page that is run says what it is run against, and none is prepared that is not there any more', () => {
+  const pages = pagesToRun(root)
+  for (const page of [...Object.keys(READERS), ...TOGETHER.flat()]) assert.ok(pages.includes(page), page)
+  for (const page of pages) assert.ok(page in READERS || read(page).includes(`\`${LOCAL_CLUSTER}\``), page)
+})

@@ -1,29 +1,22 @@
-/** What the documents name exists, and their blocks say how they are to be read; documents.*.test.ts run them. */
+/** What the documents name exists, and their blocks say how they are to be read; *.docs.test.ts run them. */
 import assert from 'node:assert/strict'
 import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, test } from 'node:test'
 import { resolveConfig } from '../server/config.ts'
 import { type Block, blocksOfPage, indentedBlocks, pagePaths, problemOf } from '../testing/docs/blocks.ts'
-import { pagesToRun, TOGETHER } from '../testing/docs/page-tests.ts'
-import { LOCAL_CLUSTER, READERS } from '../testing/docs/readers.ts'
-import { filesBelow, readSources } from '../testing/source-tree.ts'
+import { filesBelow } from '../testing/source-tree.ts'
 import { projectRoot } from './project-root.ts'
 
 const root = projectRoot()
 
 const documents = pagePaths(root)
 const blocks = documents.flatMap((page) => blocksOfPage(root, page))
+const testFiles = filesBelow(root, 'src').filter((path) => path.endsWith('.test.ts'))
 
 const read = (path: string): string => readFileSync(join(root, path), 'utf8')
 const placeOf = ({ page, line }: Block): string => `${page}:${line}`
 const marked = (mark: string): Block[] => blocks.filter(({ marks }) => marks.includes(mark))
-
-test('a page that is run says what it is run against, and none is prepared that is not there any more', () => {
-  const pages = pagesToRun(root)
-  for (const page of [...Object.keys(READERS), ...TOGETHER.flat()]) assert.ok(pages.includes(page), page)
-  for (const page of pages) assert.ok(page in READERS || read(page).includes(`\`${LOCAL_CLUSTER}\``), page)
-})
 
 describe('blocks of the documents', () => {
   test('have a language, and marks that mean something', () => {
@@ -134,17 +127,11 @@ function checkoutProblems(command: string): string[] {
   const script = scripts[name ?? '']
   if (npm !== 'npm' || script === undefined) return [`${command}: no such npm script`]
   const given = words.includes('--') ? words.slice(words.indexOf('--') + 1) : []
-  if (name === 'test') return given.filter((word) => !testFiles().some((path) => path.includes(word)))
+  if (name === 'test') return given.filter((word) => !testFiles.some((path) => path.includes(word)))
   const [, program = ''] = /run\.mjs (\S+)\.js/.exec(script) ?? []
   const source = program === '' ? '' : read(`src/${program}.ts`)
   const names = given.filter((word) => !/^(\d+|[A-Z]+)$/.test(word)).map((word) => word.replace(/^--/, ''))
   return names
     .filter((word) => !new RegExp(`(['"\\s{,]|--)${word}\\b`).test(source))
     .map((word) => `${command}: no ${word}`)
-}
-
-function testFiles(): string[] {
-  return readSources(root)
-    .filter(({ isTest }) => isTest)
-    .map(({ path }) => path)
 }

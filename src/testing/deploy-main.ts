@@ -15,7 +15,7 @@ import { findProgram } from './processes/programs.ts'
 
 const PROGRAMS = ['prometheus', 'promtool', 'haproxy']
 const TESTS = ['prometheus-files', 'prometheus', 'haproxy', 'cluster-script', 'systemd'].map(
-  (name) => `./deploy/${name}.test.js`,
+  (name) => `./deploy/${name}.process.test.js`,
 )
 const KUBERNETES = './deploy/kubernetes-run.js'
 /** HAProxy's patience with a silent connection, and a silence that is much longer. */
@@ -45,7 +45,7 @@ async function main(): Promise<number> {
   }
   if (!runTests([...TESTS, KUBERNETES])) return 1
   // Every command of the page, those included that the other tests leave out; and that of disasters with a bucket.
-  const pages = ['manual', 'disasters'].map((part) => `../cli/documents.${part}.test.js`)
+  const pages = ['manual', 'disasters'].map((part) => `../cli/${part}.docs.test.js`)
   if (!runTests(pages, '--test-name-pattern=docs/deploy.md|with a bucket')) return 1
   console.log(await quietWatches(QUIET.timeoutSeconds, QUIET.seconds))
   for (const via of ['redis', 'redisLeader'] as const) {

@@ -1,0 +1,34 @@
+/** The suffix of a test file says its tier (scripts/test.mjs). These tests keep the suffixes true. */
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { fileURLToPath } from 'node:url'
+import { localImports, readSources } from './source-tree.ts'
+
+const sources = readSources(fileURLToPath(new URL('../..', import.meta.url)))
+const byPath = new Map(sources.map((file) => [file.path, file]))
+const tests = sources.filter((file) => file.isTest).map((file) => file.path)
+
+/** Whether a test file, or a test helper that it loads, imports node:child_process. */
+function spawnsProcesses(path: string): boolean {
+  const loaded = new Set([path])
+  for (const next of loaded) {
+    const file = byPath.get(next)
+    if (file === undefined) continue
+    if (file.imports.some(({ from, typeOnly }) => from === 'node:child_process' && !typeOnly)) return true
+    for (const entry of localImports(file)) {
+      if (!entry.typeOnly && entry.path.includes('/testing/')) loaded.add(entry.path)
+    }
+  }
+  return false
+}
+
+test('a test file is named .process, .docs or .smoke exactly when it can spawn processes', () => {
+  assert.deepEqual(
+    tests.filter((path) => spawnsProcesses(path) !== /\.(process|docs|smoke)\.test\.ts$/.test(path)),
+    [],
+  )
+})
+
+test('only one file of npm test spawns processes', () => {
+  assert.equal(tests.filter((path) => path.endsWith('.smoke.test.ts')).length, 1)
+})
