@@ -1,4 +1,4 @@
-/** Patterns against texts; differential.test.ts compares many more with redis-server. */
+/** Patterns against texts; differential.process.test.ts compares many more with redis-server. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { globMatches } from './glob.ts'

@@ -15,7 +15,7 @@ const LANGUAGES: Readonly<Record<string, string>> = {
   lua: 'a script: written where its first line says',
   yaml: 'a configuration of Prometheus: checked by promtool',
   promql: 'the expression of an alert: compared with the rules that are shipped',
-  html: 'a page: run in a browser by src/testing/scenarios/chat-page.test.ts',
+  html: 'a page: run in a browser by src/testing/scenarios/chat-page.process.test.ts',
   text: 'a drawing, or lines of a protocol: not run',
 }
 
@@ -24,10 +24,11 @@ export const MARKS: Readonly<Record<string, string>> = {
   terminal: 'goes on in a terminal of its own: one for the script, or one for each $',
   deploy: 'takes longer: run by npm run test:deploy',
   checkout: 'installs things or takes minutes: that the npm scripts and their arguments exist is checked',
-  install: 'installs the package from a checkout in the home folder: run by src/cli/install.test.ts',
+  install: 'installs the package from a checkout in the home folder: run by src/cli/install.process.test.ts',
   docker:
     'needs a Docker engine: run by npm run test:docker; that services, containers and files exist is checked',
-  systemd: 'changes users and services: run on a machine of its own by src/testing/deploy/systemd.test.ts',
+  systemd:
+    'changes users and services: run on a machine of its own by src/testing/deploy/systemd.process.test.ts',
   kubernetes:
     'needs a Kubernetes cluster: run by npm run test:deploy; that objects and files exist is checked',
 }

@@ -1,6 +1,6 @@
 /**
  * Random commands on strings, bits, keys and databases for comparisons with a real redis-server, the odd ones
- * included. Times are far away or past, and OBJECT is left out: see engine/differential.strings.test.ts.
+ * included. Times are far away or past, and OBJECT is left out: see engine/differential.strings.process.test.ts.
  */
 import { SeededRandom } from '../../lib/random.ts'
 import type { Word } from './engine-client.ts'
