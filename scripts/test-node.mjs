@@ -23,7 +23,9 @@ const results = []
 for (const node of values.only.map((line) => installed(newest(line)))) {
   const started = Date.now()
   say(`Node.js ${node.version}...`)
-  const status = run(node.program, [join(ROOT, 'scripts', 'test.mjs'), '--tier=all', ...words], { env: node.env })
+  const status = run(node.program, [join(ROOT, 'scripts', 'test.mjs'), '--tier=all', ...words], {
+    env: node.env,
+  })
   results.push({ ...node, isPassed: status === 0, took: seconds(started) })
 }
 for (const { version, isPassed, took } of results) {

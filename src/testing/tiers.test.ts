@@ -1,10 +1,10 @@
 /** The suffix of a test file says its tier (scripts/test.mjs). These tests keep the suffixes true. */
 import assert from 'node:assert/strict'
+import { join } from 'node:path'
 import { test } from 'node:test'
-import { fileURLToPath } from 'node:url'
 import { localImports, readSources } from './source-tree.ts'
 
-const sources = readSources(fileURLToPath(new URL('../..', import.meta.url)))
+const sources = readSources(join(import.meta.dirname, '..', '..'))
 const byPath = new Map(sources.map((file) => [file.path, file]))
 const tests = sources.filter((file) => file.isTest).map((file) => file.path)
 

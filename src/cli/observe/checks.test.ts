@@ -1,4 +1,4 @@
-/** What `doctor` makes of troubles that take too long to bring about in a test; ../verbs.process.test.ts has real ones. */
+/** What `doctor` reports for faults that take too long to cause in a test; ../verbs.process.test.ts has real ones. */
 import assert from 'node:assert/strict'
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
