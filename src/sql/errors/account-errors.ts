@@ -1,4 +1,4 @@
-/** Errors of users: numbers 700 to 799. */
+/** SQL errors about user accounts: numbers 700 to 799. */
 
 import type { ErrorForms } from './form.ts'
 

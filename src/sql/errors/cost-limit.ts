@@ -1,4 +1,4 @@
-/** The SQL error for a statement that the cost meter ended. */
+/** The SQL error for a statement that the cost meter aborted. */
 
 import { CostLimitExceeded } from '../../protocol/cost-meter.ts'
 import { limits } from '../../protocol/limits.ts'

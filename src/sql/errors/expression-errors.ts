@@ -1,4 +1,4 @@
-/** Errors of names, types and functions in expressions: numbers 200 to 299. */
+/** SQL errors about names, types and functions in expressions: numbers 200 to 299. */
 
 import type { ErrorForms } from './form.ts'
 

@@ -1,4 +1,7 @@
-/** The error that ends a statement. Only its number and values are replicated; the gateway makes the text. */
+/**
+ * SqlFailure: the error that aborts a statement. Only its number and values are replicated; the gateway node formats
+ * the message.
+ */
 
 import { must } from '../../lib/assert.ts'
 import { accountErrors } from './account-errors.ts'
@@ -31,9 +34,9 @@ const names = new Map<number, SqlErrorName>(
 export class SqlFailure extends Error {
   readonly code: SqlErrorName
   readonly values: readonly string[]
-  /** Where in the statement's text it was noticed; -1 = nowhere in particular. */
+  /** The offset of the error in the statement's text, or -1 if there is none. */
   readonly at: number
-  /** Which of several rows it is about, from 0; -1 = none in particular. */
+  /** The zero-based index of the offending row, or -1 if there is none. */
   readonly row: number
 
   constructor(code: SqlErrorName, values: readonly string[] = [], at = -1, row = -1) {
@@ -44,17 +47,17 @@ export class SqlFailure extends Error {
     this.row = row
   }
 
-  /** Of commands in the log. */
+  /** Rebuilds the error from the number in the reply of a replicated command. */
   static ofNumber(number: number, values: readonly string[], row = -1): SqlFailure {
     return new SqlFailure(must(names.get(number), 'name of an SQL error'), values, -1, row)
   }
 
-  /** The same about a row; what concerns the whole statement stays as it is. */
+  /** Returns a copy with a row index. An error about the whole statement is returned unchanged. */
   inRow(row: number): SqlFailure {
     return this.form.isOfStatement === true ? this : new SqlFailure(this.code, this.values, this.at, row)
   }
 
-  /** The same with a place, unless it has one. */
+  /** Returns a copy with a source position, unless the error already has one. */
   placedAt(at: number): SqlFailure {
     return this.at === -1 ? new SqlFailure(this.code, this.values, at, this.row) : this
   }
@@ -63,7 +66,7 @@ export class SqlFailure extends Error {
     return forms[this.code]
   }
 
-  /** '' when there is none. */
+  /** The hint, or '' if there is none. */
   get hint(): string {
     return fill(this.form.hint ?? '', this.values)
   }

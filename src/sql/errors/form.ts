@@ -1,15 +1,15 @@
-/** How errors of SQL are described, and the one exception that carries them. */
+/** Error specifications: the number, SQLSTATE, message and hint of a SQL error. */
 
 export interface ErrorForm {
-  /** Permanent: replies of commands in the log carry it. */
+  /** Must never change: the replies of replicated commands carry it. */
   readonly number: number
-  /** Five characters, as PostgreSQL classifies errors. */
+  /** The five-character SQLSTATE, as in PostgreSQL. */
   readonly state: string
-  /** {0}, {1} stand for what the failure names, which stays text. */
+  /** The message template. {0}, {1} and so on stand for the error's values, which are strings. */
   readonly text: string
-  /** What would work; may name the same. */
+  /** A suggested fix. It may use the same placeholders. */
   readonly hint?: string
-  /** It is about all that a statement does, whichever row was the last straw. */
+  /** The error concerns the whole statement, whichever row exceeded the limit. */
   readonly isOfStatement?: true
 }
 

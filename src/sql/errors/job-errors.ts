@@ -1,4 +1,4 @@
-/** Errors of storages, flushes and other jobs: numbers 600 to 699. */
+/** SQL errors about storages, flushes and other jobs: numbers 600 to 699. */
 
 import type { ErrorForms } from './form.ts'
 

@@ -1,4 +1,4 @@
-/** Errors of queries: numbers 500 to 599. */
+/** SQL errors about queries: numbers 500 to 599. */
 
 import type { ErrorForms } from './form.ts'
 
@@ -116,7 +116,7 @@ export const queryErrors = {
     text: 'Admin privileges (DBA or System role) required for {0}',
   },
   NOT_PERMITTED: { number: 525, state: '42501', text: 'Insufficient privileges to {0}' },
-  /** Of what is there and of what is not. */
+  /** The error is the same whether or not the table exists. */
   TABLE_HIDDEN: { number: 526, state: '42501', text: 'Requested table is not available' },
   SCHEMA_CHANGES: {
     number: 507,

@@ -1,8 +1,8 @@
-/** Errors of one row among several say which it is. */
+/** Row numbers in errors: an error in a multi-row statement names the offending row. */
 
 import { SqlFailure } from './failure.ts'
 
-/** As map(); what `make` throws gets the number of its row, unless there is but one. */
+/** Like map(), but adds the row index to an error that `make` throws, unless there is only one row. */
 export function mapRows<T, R>(rows: readonly T[], make: (row: T, at: number) => R): R[] {
   if (rows.length === 1) return [make(rows[0] as T, 0)]
   return rows.map((row, at) => {

@@ -1,4 +1,4 @@
-/** Errors of namespaces, tables and their changes: numbers 300 to 399. */
+/** SQL errors about namespaces, tables and schema changes: numbers 300 to 399. */
 
 import type { ErrorForms } from './form.ts'
 

@@ -1,4 +1,4 @@
-/** Errors of reading statements: numbers 1 to 99. */
+/** SQL errors of the lexer and parser: numbers 1 to 99. */
 
 import type { ErrorForms } from './form.ts'
 
@@ -6,7 +6,7 @@ export const textErrors = {
   SYNTAX: { number: 1, state: '42601', text: 'syntax error at or near "{0}"', hint: '{1}' },
   NOT_SUPPORTED: { number: 2, state: '0A000', text: '{0} is not supported', hint: '{1}' },
   TEXT_ENDS: { number: 3, state: '42601', text: 'syntax error at end of input', hint: '{0}' },
-  /** {0}: a text in quotes, a comment … */
+  /** {0} names the construct, such as a quoted string or a comment. */
   UNTERMINATED: {
     number: 4,
     state: '42601',

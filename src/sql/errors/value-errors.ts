@@ -1,4 +1,4 @@
-/** Errors of values and their types: numbers 100 to 199. */
+/** SQL errors about values and types: numbers 100 to 199. */
 
 import type { ErrorForms } from './form.ts'
 

@@ -1,4 +1,4 @@
-/** Errors of changes of rows: numbers 400 to 499. */
+/** SQL errors of INSERT, UPDATE and DELETE: numbers 400 to 499. */
 
 import type { ErrorForms } from './form.ts'
 

@@ -1,4 +1,4 @@
-/** The end of a pipeline: hands the answer's rows out, and counts what they take there. */
+/** Result sink: the last operator of a pipeline. It emits the result rows and accounts for their memory. */
 
 import { escapeBytes } from '../types/kalam-json.ts'
 import { extentOf, type Value } from '../types/value.ts'
@@ -6,7 +6,7 @@ import type { Memory, Operator, Places } from './operator.ts'
 
 const LONG_ROW_BYTES = 4 * 1024 * 1024
 
-/** Takes a row, which is used again for the next one; gives the bytes that it takes from now on. */
+/** add() consumes a row and returns the bytes that it retains. The caller reuses the array. */
 export interface TakeRow {
   add(row: readonly Value[]): number
 }
@@ -17,7 +17,7 @@ export class Answer implements Operator<Places> {
   readonly #memory: Memory
   count = 0
 
-  /** Values behind the first `columns` are not shown. */
+  /** Only the first `columns` values of a row are emitted. */
   constructor(rows: TakeRow, columns: number, memory: Memory) {
     this.#rows = rows
     this.#columns = columns

@@ -1,4 +1,4 @@
-/** The first of equal rows: DISTINCT by all values, DISTINCT ON by some. */
+/** Distinct operator: passes on the first of equal rows. DISTINCT compares all columns, DISTINCT ON only some. */
 
 import { GrowingMap } from '../../lib/growing-map.ts'
 import type { Slice } from '../../lib/slice.ts'
@@ -6,7 +6,7 @@ import type { Value } from '../types/value.ts'
 import { type Identity, identityOfRow } from './identity.ts'
 import type { Memory, Operator, Places } from './operator.ts'
 
-/** An entry of a Map. */
+/** The memory of one Map entry. */
 const ENTRY_BYTES = 48
 
 export class Distinct implements Operator<Places> {
@@ -15,7 +15,7 @@ export class Distinct implements Operator<Places> {
   readonly #memory: Memory
   readonly #next: Operator<Places>
 
-  /** `places`: those that count; null: all. */
+  /** `columns` holds the indexes of the columns to compare; null means all. */
   constructor(places: readonly number[] | null, memory: Memory, next: Operator<Places>) {
     this.#places = places
     this.#memory = memory

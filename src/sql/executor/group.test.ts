@@ -1,4 +1,4 @@
-/** Groups hold memory until their rows are passed on, and all of it is counted. */
+/** Tests of GROUP BY memory accounting: a group is charged in full until its row is emitted. */
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,4 +1,4 @@
-/** GROUP BY and aggregates: a row for each group, its keys and behind them its results. */
+/** Hash aggregation for GROUP BY and aggregates. It emits one row per group: the keys, then the aggregate results. */
 
 import { GrowingMap } from '../../lib/growing-map.ts'
 import type { Slice } from '../../lib/slice.ts'
@@ -12,23 +12,23 @@ import { type Operator, Places, type RunContext } from './operator.ts'
 /** What all groups share. */
 export interface Grouped {
   readonly keys: readonly Evaluate[]
-  /** Of the accumulators of each group. */
+  /** Create the accumulators of a group. */
   readonly makers: readonly (() => Accumulator)[]
-  /** The first row that has a value here is enough. */
+  /** If set, the input can stop at the first row for which this is not NULL. */
   readonly first: Evaluate | null
-  /** Some aggregate may hold more with each row. */
+  /** Whether the memory of some aggregate can grow with each row. */
   readonly grows: boolean
 }
 
 interface Group {
   readonly keys: readonly Value[]
-  /** None once its row is passed on. */
+  /** Emptied once the group's row is emitted. */
   accumulators: readonly Accumulator[]
-  /** What its accumulators took when they were last asked. */
+  /** The memory of the accumulators when they were last measured. */
   bytes: number
 }
 
-/** An entry of a Map and a group around its keys. */
+/** The memory of a Map entry and a group, without its keys. */
 const GROUP_BYTES = 96
 
 export class GroupRows implements Operator {
@@ -36,7 +36,7 @@ export class GroupRows implements Operator {
   readonly #context: RunContext
   readonly #next: Operator<Places>
   readonly #groups = new GrowingMap<Identity, Group>()
-  /** In the order of their first rows. */
+  /** The groups in order of first appearance. */
   readonly #inOrder: Group[] = []
   readonly #values: Value[]
   #at = 0
@@ -47,7 +47,7 @@ export class GroupRows implements Operator {
     this.#context = context
     this.#next = next
     this.#values = grouped.keys.map(() => null)
-    // Without keys there is one group, even of no rows.
+    // Without keys there is exactly one group, even if the input is empty.
     if (grouped.keys.length === 0) this.#groups.add('', this.#newGroup())
   }
 
@@ -81,7 +81,7 @@ export class GroupRows implements Operator {
     return group
   }
 
-  /** Of the row whose keys were just computed. */
+  /** Creates the group for the keys that were just computed. */
   #newGroup(): Group {
     const keys = this.#values.map(kept)
     this.#context.memory.take(GROUP_BYTES + sizeOfValues(keys), 'GROUP BY')

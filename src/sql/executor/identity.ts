@@ -1,11 +1,11 @@
-/** What tells rows apart for GROUP BY and DISTINCT: equal keys of a Map for equal rows, NULLs included. */
+/** Hash keys for GROUP BY and DISTINCT: equal rows have equal Map keys, and NULL equals NULL. */
 
 import { lengthOf } from '../types/interval.ts'
 import type { Value } from '../types/value.ts'
 
 export type Identity = null | boolean | number | bigint | string
 
-/** Of values of one type: those of different types may be the same. */
+/** Keys are unique only within one type: values of different types may have the same key. */
 export function identityOf(value: Value): Identity {
   if (typeof value !== 'object' || value === null) return value
   if (Buffer.isBuffer(value)) return value.toString('latin1')
@@ -14,7 +14,7 @@ export function identityOf(value: Value): Identity {
   return lengthOf(value)
 }
 
-/** Of whole rows; values of one place have one type. */
+/** The key of a whole row. Each column must have the same type in all rows. */
 export function identityOfRow(values: readonly Value[]): Identity {
   if (values.length === 1) return identityOf(values[0] as Value)
   let text = ''

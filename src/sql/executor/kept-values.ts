@@ -1,20 +1,20 @@
-/** Values that operators keep, beyond the row that they came with. */
+/** Retained values: copying and measuring the values that an operator keeps beyond the current row. */
 
 import { copyToKeep } from '../../lib/bytes.ts'
 import { sizeOfValue } from '../types/codec.ts'
 import type { Value } from '../types/value.ts'
 
-/** What a row costs beside its values. */
+/** The memory of a row, without its values. */
 const ROW_OVERHEAD = 64
 
-/** A copy where the value is a view: it would hold a whole block of the store. */
+/** Copies a value that is a view, which would otherwise keep a whole block of the store in memory. */
 export function kept(value: Value): Value {
   if (typeof value !== 'object' || value === null) return value
   if (Buffer.isBuffer(value)) return copyToKeep(value, 0, value.length)
   return value instanceof Float32Array ? value.slice() : value
 }
 
-/** Memory that kept values take, in bytes. */
+/** The memory of retained values, in bytes. */
 export function sizeOfValues(values: readonly Value[]): number {
   let bytes = ROW_OVERHEAD
   for (const value of values) bytes += sizeOfValue(value)

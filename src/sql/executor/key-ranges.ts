@@ -1,4 +1,4 @@
-/** The ranges of keys that an access (sql/planner/access.ts) means, with the values of one execution. */
+/** Key ranges: the ranges that an access path (sql/planner/access.ts) scans, given the values of one execution. */
 
 import type { ByteString } from '../../lib/bytes.ts'
 import { SqlFailure } from '../errors/failure.ts'
@@ -20,11 +20,11 @@ import { extentOf, type Value } from '../types/value.ts'
 /** Half-open. */
 export interface KeyRange {
   readonly from: ByteString
-  /** Null: to the end. */
+  /** Null means no upper bound. */
   readonly to: ByteString | null
 }
 
-/** In index rows a byte stands before each column; NULLs come last. */
+/** In an index key a marker byte precedes each column, so that NULLs sort last. */
 const PRESENT = '\x01'
 const NULLS = '\x02'
 
@@ -33,13 +33,13 @@ export function areKeys(table: TableDefinition, { index, points }: Access): bool
   return index === null && points.length === table.primaryKey.length && points.length > 0
 }
 
-/** In the order of the keys, none twice; of an index: of what stands behind its number. */
+/** Returns the ranges in key order, without duplicates. Index ranges omit the leading index number. */
 export function keyRanges(table: TableDefinition, access: Access, frame: Frame): readonly KeyRange[] {
   const columns = access.index?.columns ?? table.primaryKey
   const types = columns.map((column) => columnOf(table, column).type)
   const coder = access.index === null ? keyCoder(types) : indexCoder(types)
   const starts = combinations(access.points.map((points) => valuesOf(points, frame)))
-  // Every point statement comes this way, and flatMap() is several times slower than a loop.
+  // Every point statement runs this code, and flatMap() is several times slower than a loop.
   const bounds: Value[] = []
   for (const bound of [access.low, access.high])
     if (bound !== null) bounds.push(constantOf(bound.value, frame))
@@ -58,7 +58,7 @@ export function keyRanges(table: TableDefinition, access: Access, frame: Frame):
 const KEY_COST = 40
 const KEY_BYTES = 4
 
-/** Charges for encoding, sorting and keeping a key that is looked for. */
+/** Charges for encoding, sorting and keeping a lookup key. */
 export function chargeKey({ moment: { meter } }: Frame, values: readonly Value[]): void {
   let size = 0
   for (const value of values) size += 16 + extentOf(value)
@@ -66,7 +66,7 @@ export function chargeKey({ moment: { meter } }: Frame, values: readonly Value[]
   meter?.hold(KEY_BYTES * size)
 }
 
-/** NULL is equal to nothing. */
+/** Drops NULLs, which equal nothing. */
 function valuesOf(points: readonly Expression[], frame: Frame): readonly Value[] {
   return points.map((point) => constantOf(point, frame)).filter((value) => value !== null)
 }
@@ -86,15 +86,15 @@ function combinations(points: readonly (readonly Value[])[]): readonly (readonly
   return all
 }
 
-/** How the first columns of a key are written. */
+/** Encodes the leading columns of a key. */
 interface Coder {
-  /** Null: no key can begin so. */
+  /** Returns null if no key can start with these values. */
   readonly encode: (values: readonly Value[]) => ByteString | null
-  /** What all keys begin with whose columns are `values`, and behind them a text that begins with `text`. */
+  /** The prefix of all keys that start with `values`, followed by a string that starts with `text`. */
   readonly beginning: (values: readonly Value[], text: string) => ByteString
-  /** The lowest key above all that begin with what encode() gave for `count` values. */
+  /** The lowest key above all keys whose first `count` columns encode to `start`. */
   readonly behind: (start: ByteString, count: number) => ByteString | null
-  /** Where the values of the next column begin and end. */
+  /** The bounds of the next column's values. */
   readonly lowest: ByteString
   readonly highest: ByteString | null
 }
@@ -113,7 +113,7 @@ function keyCoder(types: readonly SqlType[]): Coder {
     beginning: (values, text) =>
       encodeKeyStart(types.slice(0, values.length), values) +
       encodeBeginning(text, values.length === types.length - 1),
-    // A whole key: what it begins may begin longer ones, too.
+    // A complete key can be a prefix of longer keys, which must not be included.
     behind: (start, count) => (count === types.length ? `${start}\0` : endOfPrefix(start)),
     lowest: '',
     highest: null,
@@ -149,7 +149,7 @@ function rangeBehind(
       const beginning = coder.beginning(points, beginningOf(constantOf(bound.value, frame)))
       return isBehind ? endOfPrefix(beginning) : beginning
     }
-    // Beyond the size of keys: the whole column is read, and the condition decides.
+    // If the bound is too long for a key, this end of the range stays open and the filter decides.
     const found = coder.encode([...points, constantOf(bound.value, frame)])
     if (found === null) return otherwise
     return isBehind ? coder.behind(found, points.length + 1) : found
@@ -160,7 +160,7 @@ function rangeBehind(
   return from === null ? [] : [{ from, to }]
 }
 
-/** The lowest key above all that begin with `prefix`; null: there is none. */
+/** The lowest key above all keys that start with `prefix`, or null if there is none. */
 function endOfPrefix(prefix: ByteString): ByteString | null {
   let length = prefix.length
   while (length > 0 && prefix.charCodeAt(length - 1) === 0xff) length--

@@ -1,6 +1,6 @@
 /**
- * What queries are made of: operators that give rows on to the next one. Whoever gives them rows takes turns with
- * others, so no operator works for long at once.
+ * Query operators: the push-based interface through which each operator passes rows to the next. The source of the rows
+ * runs in time slices, so no operator may work for long in one call.
  */
 
 import type { Slice } from '../../lib/slice.ts'
@@ -8,15 +8,15 @@ import type { Frame } from '../expression/expression.ts'
 import type { Tuple, Value } from '../types/value.ts'
 
 export interface Operator<Row extends Tuple = Tuple> {
-  /** Takes a row, which is used again for the next one. False: it wants no more. */
+  /** Consumes a row, which the caller reuses. Returns false if the operator needs no more rows. */
   add(row: Row): boolean
-  /** There are no more rows: gives on what it kept. False when the slice is over: call it again. */
+  /** Ends the input and emits any buffered rows. Returns false if the time slice ran out: call it again. */
   finish(slice: Slice): boolean
 }
 
-/** What operators keep is counted by one query and by its node. */
+/** Charges the memory that operators retain to both the query and the node. */
 export interface Memory {
-  /** `bytes` < 0 gives back. Throws SqlFailure, which names the operator, beyond a limit. */
+  /** Negative `bytes` release memory. Over a limit, it throws a SqlFailure that names the operator. */
   take(bytes: number, operator: string): void
 }
 
@@ -25,7 +25,7 @@ export interface RunContext {
   readonly memory: Memory
 }
 
-/** A row that an operator made: its values by their places. */
+/** A row that an operator computed, with its values indexed by column position. */
 export class Places implements Tuple {
   values: readonly Value[]
 

@@ -1,4 +1,4 @@
-/** Operators beside a model that keeps all rows in lists, with slices of any length. */
+/** Property tests of the operators against a model that keeps all rows in arrays, with time slices of any length. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { SeededRandom } from '../../lib/random.ts'

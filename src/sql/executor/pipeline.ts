@@ -1,4 +1,4 @@
-/** The operators of a plan, from the rows of its source to its answer. */
+/** Query pipeline: builds the chain of operators that turns the source rows of a plan into its result. */
 
 import { must } from '../../lib/assert.ts'
 import { SqlFailure } from '../errors/failure.ts'
@@ -62,8 +62,9 @@ export class Pipeline {
   }
 
   /**
-   * For one execution: takes the rows of the source. Those of the answer go to `output`, which leaves out the values
-   * behind the plan's columns. `isByAccess`: rows come in the order of the plan's access.
+   * Opens the pipeline for one execution and returns the operator that consumes the source rows. Result rows go to
+   * `output`, which drops the values after the plan's columns. `isByAccess` says that rows arrive in the order of the
+   * plan's access path.
    */
   open(context: RunContext, output: Operator<Places>, isByAccess: boolean): Operator {
     const groups = this.openGroups(context, output, isByAccess)
@@ -72,7 +73,7 @@ export class Pipeline {
     return this.#where === null ? rows : new Filter(this.#where, context.frame, rows)
   }
 
-  /** The same for groups that are known already; without grouping for rows that match. */
+  /** Like open(), for rows that are already filtered and, if the plan groups, already grouped. */
   openGroups(context: RunContext, output: Operator<Places>, isByAccess = false): Operator {
     const { frame } = context
     const offset = countOf(this.#plan.offset, 'OFFSET', frame) ?? 0
@@ -84,7 +85,7 @@ export class Pipeline {
     return this.#having === null ? rows : new Filter(this.#having, frame, rows)
   }
 
-  /** DISTINCT and ORDER BY. `wanted`: no more rows are asked for. */
+  /** Builds DISTINCT and ORDER BY. At most `maxRows` rows are needed. */
   #arrange(sort: SortOptions | null, wanted: number, context: RunContext, end: Operator<Places>): Operator {
     const { distinct, isSortedLast } = this.#plan
     const { frame, memory } = context
@@ -108,7 +109,7 @@ function sortRows(
   return new Top(wanted, options, context, next)
 }
 
-/** What LIMIT or OFFSET says; null: nothing, as NULL does. */
+/** Evaluates LIMIT or OFFSET. Returns null if the clause is absent or NULL. */
 function countOf(expression: Expression | null, clause: string, frame: Frame): number | null {
   const value = expression === null ? null : evaluateOnce(expression, frame)
   if (value === null) return null

@@ -1,4 +1,4 @@
-/** Operators that keep no rows: filter, project, limit. */
+/** Streaming operators, which retain no rows: filter, project and limit. */
 
 import type { Slice } from '../../lib/slice.ts'
 import type { Evaluate, Frame } from '../expression/expression.ts'

@@ -1,4 +1,4 @@
-/** The order of ORDER BY, as a comparison of the values that rows are sorted by. */
+/** Row comparator for ORDER BY, which compares the sort keys of two rows. */
 
 import { compareValues } from '../types/compare.ts'
 import type { Value } from '../types/value.ts'
@@ -8,7 +8,7 @@ export interface Direction {
   readonly nullsFirst: boolean
 }
 
-/** Negative: `a` comes first. */
+/** Returns a negative number if `a` sorts first. */
 export type CompareRows = (a: readonly Value[], b: readonly Value[]) => number
 
 export function rowOrder(directions: readonly Direction[]): CompareRows {

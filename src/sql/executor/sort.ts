@@ -1,4 +1,4 @@
-/** ORDER BY over everything. */
+/** Sort operator: a full in-memory sort for ORDER BY. */
 
 import type { Slice } from '../../lib/slice.ts'
 import { StepSort } from '../../lib/step-sort.ts'
@@ -8,7 +8,7 @@ import { kept, sizeOfValues } from './kept-values.ts'
 import { type Operator, Places, type RunContext } from './operator.ts'
 import type { CompareRows } from './row-order.ts'
 
-/** A kept row: what it is sorted by, and what is given on. */
+/** A buffered row: its sort keys and its output values. */
 interface SortedRow {
   readonly keys: readonly Value[]
   readonly values: readonly Value[]

@@ -1,7 +1,4 @@
-/**
- * ORDER BY … LIMIT: keeps the first rows only, in a heap with the last of them on top. Rows that compare equal keep
- * the order in which they came.
- */
+/** Top-N operator for ORDER BY … LIMIT: keeps only the first N rows, in a max-heap. The sort is stable. */
 
 import type { Slice } from '../../lib/slice.ts'
 import type { Evaluate } from '../expression/expression.ts'
@@ -13,10 +10,10 @@ import { evaluated, type SortOptions } from './sort.ts'
 
 interface HeapRow {
   readonly keys: readonly Value[]
-  /** What is given on is made at the end: most rows of the heap leave it again. */
+  /** The output of a stored row is computed at the end, because most rows are evicted before then. */
   readonly row: StoredRow | readonly Value[]
   readonly bytes: number
-  /** In the order in which they came. */
+  /** The arrival number, which breaks ties. */
   readonly number: number
 }
 
@@ -29,7 +26,7 @@ export class Top implements Operator {
   readonly #output = new Places()
   readonly #keys: Value[]
   #rows = 0
-  /** Taken from the heap once all rows came: from the last to the first. */
+  /** The rows popped from the heap after the input has ended, in reverse order. */
   readonly #sorted: HeapRow[] = []
   #isOver = false
 
@@ -48,7 +45,7 @@ export class Top implements Operator {
     if (this.#heap.length === this.#count) {
       const last = this.#heap[0] as HeapRow
       for (let i = 0; i < keys.length; i++) this.#keys[i] = (keys[i] as Evaluate)(row, frame)
-      // One that is equal came earlier.
+      // On a tie, the earlier row wins.
       if (order(this.#keys, last.keys) >= 0) return true
       memory.take(-last.bytes, 'ORDER BY')
     }
@@ -104,7 +101,7 @@ export class Top implements Operator {
     heap[at] = row
   }
 
-  /** In place of the top. */
+  /** Replaces the root with `row`. */
   #sink(row: HeapRow): void {
     const heap = this.#heap
     let at = 0

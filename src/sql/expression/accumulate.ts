@@ -1,4 +1,4 @@
-/** Feeds aggregates with rows: FILTER, DISTINCT and ORDER BY are the same for all of them. */
+/** Accumulators: feed rows to an aggregate. FILTER, DISTINCT and ORDER BY are implemented here for all aggregates. */
 
 import { GrowingMap } from '../../lib/growing-map.ts'
 import type { Slice } from '../../lib/slice.ts'
@@ -13,9 +13,9 @@ import type { Tuple, Value } from '../types/value.ts'
 import { compileOutput } from './compile.ts'
 import type { Evaluate, Expression, Frame } from './expression.ts'
 
-/** An accumulator and its collector. */
+/** The memory of an accumulator and its collector. */
 const OWN_BYTES = 128
-/** An entry of a set or list. */
+/** The memory of one entry in a set or array. */
 const ENTRY_BYTES = 48
 
 const NOTHING: Evaluate = () => null
@@ -29,7 +29,7 @@ interface Compiled {
   readonly takesNulls: boolean
 }
 
-/** Compiles once; then one call makes the accumulator of each group. */
+/** Compiles the aggregate once, and returns a factory for the accumulator of each group. */
 export function accumulators(
   aggregate: Aggregate,
   compile: (expression: Expression) => Evaluate = compileOutput,
@@ -120,18 +120,18 @@ interface Held {
 }
 
 interface Ordered extends Compiled {
-  /** Null: the values are sorted by themselves. */
+  /** Null if the values are their own sort keys. */
   readonly keys: readonly Evaluate[] | null
   readonly order: CompareRows
 }
 
-/** Keeps what it is given until there is no more. */
+/** Buffers its input, and sorts it at the end. */
 class OrderedAccumulator implements Accumulator {
   readonly #ordered: Ordered
   readonly #collector: Collector
   readonly #held: Held[] = []
   #heldBytes = 0
-  /** At the end: how many of those held are in #sort, then how many the collector has. */
+  /** Progress of finish(): first the rows added to #sort, then the rows passed to the collector. */
   #at = 0
   #sort: StepSort<Held> | null = null
   #sorted: readonly Held[] | null = null

@@ -1,4 +1,4 @@
-/** Calls by name: functions, and aggregates where the scope takes them. */
+/** Binding of calls by name: functions, and aggregates where the scope allows them. */
 
 import { must } from '../../lib/assert.ts'
 import { nearestWord } from '../../lib/suggest.ts'
@@ -24,7 +24,7 @@ export function bindCall(binder: Binder, syntax: CallSyntax): Expression {
   const aggregates = aggregatesNamed(name)
   if (aggregates.length > 0) return bindAggregate(binder, aggregates, syntax)
   const callees = functionsNamed(name)
-  // Its arguments may be nothing that can be read, as in FILE("photo").
+  // Refuse before binding the arguments, which may not bind at all, as in FILE("photo").
   if (callees.length === 0) refuseKnown(name, at)
   for (const [isSaid, what] of [
     [syntax.isDistinct, 'DISTINCT'],
@@ -41,7 +41,7 @@ export function bindCall(binder: Binder, syntax: CallSyntax): Expression {
   return { kind: 'constant', type: call.type, value: inputs.namespace }
 }
 
-/** Names the types that were given, and what the name might have been. */
+/** Throws an error with the argument types, and the valid signatures or a similar name as a hint. */
 function refuse(name: string, args: readonly Expression[], at: number): never {
   const shown = `${name}(${args.map(({ type }) => typeText(type)).join(', ')})`
   const named = [...functionsNamed(name), ...aggregatesNamed(name)]
@@ -67,7 +67,7 @@ function bindAggregate(binder: Binder, named: readonly AggregateFunction[], synt
     throw new SqlFailure('NO_AGGREGATE_HERE', [name], at)
   if (isWithin && !named.some(({ isOrderedSet }) => isOrderedSet))
     throw new SqlFailure('NOT_WITHIN_GROUP', [name], at)
-  // What is sorted comes first, wherever it stands: PERCENTILE_CONT(0.5) WITHIN GROUP (ORDER BY x).
+  // The sorted expression becomes the first argument: PERCENTILE_CONT(0.5) WITHIN GROUP (ORDER BY x).
   const args = isWithin ? [...syntax.order.map(({ expression }) => expression), ...syntax.args] : syntax.args
   const [first] = args
   const isOfRows = name === 'count' && args.length === 1 && first?.kind === 'star'

@@ -1,4 +1,4 @@
-/** =, <, IN, ANY and ALL, of values and of rows: (a, b) < (1, 2). */
+/** Binding of comparisons: =, <, IN, ANY and ALL, on values and on rows, as in (a, b) < (1, 2). */
 
 import { SqlFailure } from '../errors/failure.ts'
 import { listOf } from '../functions/json-path.ts'
@@ -24,10 +24,10 @@ export const comparisonNumbers: ReadonlyMap<string, number> = new Map([
   ['>=', FUNCTION.greaterOrEqual],
 ])
 
-/** Each part of an ordered comparison of rows nests one deeper. */
+/** Each column of a row inequality adds one level of nesting. */
 const ORDERED_MAX = 100
 
-/** What decides where the first parts that differ are known: a < b or a = b and … */
+/** The strict operator that applies to all columns but the last: a < b OR (a = b AND …). */
 const STRICT: ReadonlyMap<number, number> = new Map([
   [FUNCTION.less, FUNCTION.less],
   [FUNCTION.lessOrEqual, FUNCTION.less],
@@ -81,7 +81,7 @@ function compareRows(
     throw new SqlFailure('NOT_SUPPORTED', [`an order of rows with more than ${ORDERED_MAX} parts`, ''], at)
   }
   const first = STRICT.get(number) as number
-  // From the last pair forwards: a < x OR (a = x AND rest).
+  // Built from the last pair to the first: a < x OR (a = x AND rest).
   let result: Expression | null = null
   for (const [a, b] of pairs.reverse()) {
     if (result === null) {
@@ -95,7 +95,7 @@ function compareRows(
   return result as Expression
 }
 
-/** AND of nothing holds, OR of nothing does not. */
+/** An empty AND is true, and an empty OR is false. */
 function joined(number: number, conditions: readonly Expression[]): Expression {
   const [first] = conditions
   if (first === undefined) return { kind: 'constant', type: BOOLEAN, value: number === FUNCTION.and }
@@ -148,7 +148,7 @@ export function bindQuantified(
 
 const LIST_CHARACTER_COST = 100
 
-/** Of ARRAY[…], or of a text that is a list: [1, 2] or {1,2}. Null for anything else. */
+/** Returns the items of ARRAY[…] or of a list in a string, [1, 2] or {1,2}; otherwise null. */
 function itemsOf(binder: Binder, list: ExpressionSyntax): Expression[] | null {
   if (list.kind === 'array') return list.items.map((item) => binder.bind(item))
   const bound = binder.bind(list)

@@ -1,4 +1,7 @@
-/** Syntax into typed expressions: names become columns and functions, literals get the types that their use wants. */
+/**
+ * Binder: turns syntax trees into typed expressions. It resolves names to columns and functions, and types literals by
+ * their context.
+ */
 
 import { nearestWord } from '../../lib/suggest.ts'
 import { limits } from '../../protocol/limits.ts'
@@ -28,14 +31,14 @@ import type { Scope } from './scope.ts'
 type Of<Kind extends ExpressionSyntax['kind']> = Extract<ExpressionSyntax, { readonly kind: Kind }>
 
 /**
- * Throws SqlFailure. A text literal, a text parameter or NULL alone is still of type `unknown`: coerce() makes it fit a
- * column, settle() makes it text.
+ * Throws SqlFailure. A bare string literal, string parameter or NULL keeps the type `unknown`: coerce() converts it to
+ * the type of a column, and resolveUnknown() to text.
  */
 export function bind(syntax: ExpressionSyntax, scope: Scope): Expression {
   return new Binder(scope).bind(syntax)
 }
 
-/** Of WHERE, HAVING, CHECK, FILTER: `what` names it. */
+/** Binds the condition of WHERE, HAVING, CHECK or FILTER. `what` names the clause for errors. */
 export function bindCondition(syntax: ExpressionSyntax, scope: Scope, what = 'WHERE'): Expression {
   return conditionOf(bind(syntax, scope), what, syntax.at)
 }
@@ -48,11 +51,11 @@ function conditionOf(expression: Expression, what: string, at: number): Expressi
 
 export class Binder {
   readonly scope: Scope
-  /** Where none may be: in WHERE, and in the arguments of one. */
+  /** False in WHERE and in the arguments of an aggregate. */
   readonly takesAggregates: boolean
-  /** Nodes that stand more than once in the result: x BETWEEN 1 AND 2 names x twice. */
+  /** The number of duplicated nodes: x BETWEEN 1 AND 2 uses x twice. */
   #copies = 0
-  /** Values of lists that are given as one. */
+  /** The number of items expanded from lists that were passed as a single value. */
   #listed = 0
 
   constructor(scope: Scope, takesAggregates = scope.aggregate !== null) {
@@ -89,7 +92,7 @@ export class Binder {
     }
   }
 
-  /** Forms that are made of functions. */
+  /** Binds the special forms that are rewritten to function calls. */
   #form(syntax: Exclude<ExpressionSyntax, Of<'literal' | 'column'>>): Expression {
     switch (syntax.kind) {
       case 'between':
@@ -115,12 +118,12 @@ export class Binder {
     return conditionOf(this.bind(syntax), what, syntax.at)
   }
 
-  /** For the arguments of an aggregate, which hold none themselves. */
+  /** Returns a binder for the arguments of an aggregate, which may not contain aggregates. */
   inner(): Binder {
     return new Binder(this.scope, false)
   }
 
-  /** `expression`, to stand in the result once more. */
+  /** Accounts for one more occurrence of `expression` in the result, and returns it. */
   copy(expression: Expression, at: number): Expression {
     const nodes = nodesOf(expression)
     this.#copies += nodes
@@ -155,7 +158,7 @@ export class Binder {
     throw new SqlFailure('UNKNOWN_COLUMN', [shown, hints.join(' ')], at)
   }
 
-  /** Items may hold aggregates, so they cannot stand in the arguments of one. */
+  /** Select list items may contain aggregates, so the arguments of an aggregate cannot refer to them. */
   #item(table: string, name: string): Expression | null {
     return (table === '' && this.takesAggregates && this.scope.item?.(name)) || null
   }
@@ -169,7 +172,7 @@ export class Binder {
     if (operator === 'and' || operator === 'or') {
       const number = FUNCTION[operator]
       const sides = [left, right].map((side) => this.condition(side, operator.toUpperCase()))
-      // Chains become one call, so that planners see all conditions at once.
+      // Flatten chains into one call, so that the planner sees all conditions at once.
       const args = sides.flatMap((side) =>
         side.kind === 'call' && side.function === number ? side.args : [side],
       )
@@ -254,7 +257,7 @@ export class Binder {
     const value = this.bind(operand)
     const cast = coerce(value, namedType(type), 'explicit', at)
     const length = textLength(type)
-    // As everywhere but in columns, what is too long is cut.
+    // A cast truncates a string that is too long, unlike an assignment to a column.
     if (length > 0) {
       const most: Expression = { kind: 'constant', type: { kind: 'int' }, value: length }
       return { kind: 'call', type: TEXT, function: FUNCTION.left, args: [cast, most] }

@@ -1,4 +1,4 @@
-/** Calls of functions and operators, with the casts that their arguments need. */
+/** Typed calls of functions and operators, with the implicit casts that their arguments need. */
 
 import { SqlFailure } from '../errors/failure.ts'
 import { isWhole, type Parameter, type Signature, type SqlFunction } from '../functions/function.ts'
@@ -28,7 +28,7 @@ export function callNumber(
   return callOf([callee], args, at, inputs) ?? refuseOperator(callee.name, args, at)
 }
 
-/** Of a text literal beside a value of some type PostgreSQL first assumes that it is of the same. */
+/** As in PostgreSQL, a string literal is first assumed to have the type of the other operand. */
 export function callOperator(
   name: string,
   args: readonly Expression[],
@@ -81,7 +81,7 @@ export function resultOf(signature: Signature, args: readonly Expression[], inpu
   )
 }
 
-/** What an argument is, if the statement says it. */
+/** Returns the value of an argument if it is known at bind time. */
 function constantOf(arg: Expression | undefined, inputs: Inputs): Value | undefined {
   if (arg?.kind === 'constant') return arg.value
   if (arg?.kind === 'value') return assume(inputs, arg.index)
@@ -129,7 +129,7 @@ function castArgument(arg: Expression, parameter: Parameter, at: number, inputs:
   }
 }
 
-/** A text literal as `type`; as a decimal with all the digits that it has. */
+/** Coerces a string literal to `type`. A decimal keeps all the digits of the literal. */
 function literalAs(arg: Expression, type: SqlType, inputs: Inputs): Expression {
   if (type.kind !== 'decimal' || arg.kind !== 'value') return coerce(arg, type, 'implicit')
   const digits = assume(inputs, arg.index, digitsOfText)
@@ -140,7 +140,7 @@ function literalAs(arg: Expression, type: SqlType, inputs: Inputs): Expression {
 
 const DIGITS = 100
 
-/** Precision and scale of the decimal that a text is, as one number. */
+/** Returns the precision and scale of a decimal string, packed into one number. */
 function digitsOfText(value: Value): number | null {
   const decimal = typeof value === 'string' ? readDecimal(value) : null
   if (decimal === null) return null
@@ -148,7 +148,7 @@ function digitsOfText(value: Value): number | null {
   return type.precision * DIGITS + type.scale
 }
 
-/** All of one type, for results that are one of them. `what` names the form in which they stand. */
+/** Coerces the arguments to a common type, for calls that return one of them. `what` names the construct. */
 export function unified(args: readonly Expression[], what: string, at: number): Expression[] {
   const type = commonType(args.map((arg) => arg.type))
   if (type === null) throw mismatch(args, what, at)
@@ -156,9 +156,9 @@ export function unified(args: readonly Expression[], what: string, at: number): 
 }
 
 /**
- * All of types that compare with each other; a column gets no cast that its value does not need, so that keys are
- * found. A number beside text is taken as the text that it is written as: `id = 3` where id is TEXT. A whole one beside
- * a moment is what a cell of that type shows: days, or microseconds.
+ * Coerces the arguments to comparable types. A column gets no needless cast, so that keys and indexes stay usable. A
+ * number compared with text is taken as the text that it is written as: `id = 3` where id is TEXT. An integer compared
+ * with a date or time is taken as a result cell of that type shows it: days or microseconds.
  */
 export function compared(
   args: readonly Expression[],
@@ -181,7 +181,7 @@ export function compared(
   })
 }
 
-/** Is it known before any row is? */
+/** Whether the expression refers to no column. */
 export function isGiven(expression: Expression): boolean {
   return expression.kind === 'call' ? expression.args.every(isGiven) : expression.kind !== 'column'
 }

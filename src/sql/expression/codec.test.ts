@@ -1,4 +1,4 @@
-/** Expressions keep their meaning in bytes, for good, and when hoist() takes parts out of them. */
+/** Tests that expressions keep their meaning when encoded, in every version, and when hoist() extracts parts. */
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -72,7 +72,7 @@ test('Q2: what is taken out of an expression changes nothing', () => {
         found = outcomeOf(hoisted, row, frame(valuesOf(taken, frame(values))))
       } catch (error) {
         if (!(error instanceof SqlFailure)) throw error
-        // What fails for every row may fail before the first.
+        // An error that every row would raise may be raised before the first row.
         continue
       }
       assert.equal(found, wanted, JSON.stringify(expression))
@@ -80,7 +80,7 @@ test('Q2: what is taken out of an expression changes nothing', () => {
   }
 })
 
-/** Some columns become values; both give the same. */
+/** Replaces some columns with values that give the same result. */
 function withValues(expression: Expression, random: SeededRandom): Expression {
   if (expression.kind === 'column' && random.below(2) === 0) {
     return { kind: 'value', type: expression.type, index: expression.column }

@@ -1,5 +1,5 @@
 /**
- * Expressions as bytes, in programs and definitions: permanent.
+ * Expression codec, for write plans and table definitions. The format must never change.
  *
  *   1 value: type, index u32      2 column: type, number u32      3 constant: type, value
  *   4 call: type, function u32, count u32, arguments
@@ -17,8 +17,8 @@ import type { Expression } from './expression.ts'
 const KINDS = { value: 1, column: 2, constant: 3, call: 4 } as const
 
 /**
- * Nothing deeper or larger is written, so that no program is one that replicas cannot read: they would end with it, and
- * again at each start. So deep takes half of the stack that Node gives.
+ * Nothing deeper or larger is encoded, so that replicas can decode every write plan. Otherwise they would crash on it,
+ * and again at every restart. This depth takes half of Node's stack.
  */
 const MAX_DEPTH = 1_200
 const MAX_NODES = 1 << 20

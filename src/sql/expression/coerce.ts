@@ -1,4 +1,4 @@
-/** Which types fit together, and the casts that bring expressions to one of them. */
+/** Type coercion: which types are compatible, and the casts that convert expressions to a common type. */
 
 import { SqlFailure } from '../errors/failure.ts'
 import { FUNCTION } from '../functions/numbers.ts'
@@ -28,14 +28,14 @@ export function isSameType(a: SqlType, b: SqlType): boolean {
   return a.kind !== 'embedding' || (b.kind === 'embedding' && a.dimensions === b.dimensions)
 }
 
-/** Is every value of `from` one of `to` as it is, so that a cast between them has nothing to do? */
+/** Whether every value of `from` is already a valid value of `to`, so that a cast is a no-op. */
 export function isWithin(from: SqlType, to: SqlType): boolean {
   if (from.kind === 'decimal' && to.kind === 'decimal') {
     return from.scale === to.scale && from.precision <= to.precision
   }
   if (isSameType(from, to)) return true
   if (!isSameForm(from.kind, to.kind)) return false
-  // Each is kept as its text, but not every text is one.
+  // These types are all stored as text, but not every string is a valid value of them.
   if (isSameForm(to.kind, 'text')) return to.kind === 'text'
   return from.kind !== 'double' && NUMERIC.indexOf(from.kind) <= NUMERIC.indexOf(to.kind)
 }
@@ -65,7 +65,7 @@ function isText(from: SqlType, to: SqlType): boolean {
   return from.kind === 'unknown' && to.kind === 'text'
 }
 
-/** A literal that is not what it should be stands where it stands, whatever wants the cast. */
+/** An error in casting a literal points at the literal, not at the construct that needs the cast. */
 export function castTo(
   expression: Expression,
   type: SqlType,
@@ -76,17 +76,17 @@ export function castTo(
   return { kind: 'call', type, function: number, args: [expression], at: place }
 }
 
-/** A call that is true, false or NULL. */
+/** Builds a call with a boolean result. */
 export function condition(number: number, args: readonly Expression[]): Expression {
   return { kind: 'call', type: BOOLEAN, function: number, args }
 }
 
-/** Of select lists: what is still of no type is text. */
+/** Resolves the type `unknown` to text, as a select list requires. */
 export function settle(expression: Expression): Expression {
   return expression.type.kind === 'unknown' ? coerce(expression, TEXT, 'implicit') : expression
 }
 
-/** The type that holds the values of all; null when there is none. Text where nothing says otherwise. */
+/** The type that can hold all of `types`, or null if there is none. It is text if all are unknown. */
 export function commonType(types: readonly SqlType[]): SqlType | null {
   let found = UNKNOWN
   for (const type of types) {
@@ -116,7 +116,7 @@ function joinDecimals(a: DecimalType, b: DecimalType): SqlType {
   return { kind: 'decimal', precision: whole + scale, scale }
 }
 
-/** The decimals that hold all values of a type; of what is no number, those with the most digits before the point. */
+/** The decimal type that holds all values of `type`. Other than for integers, that is the widest one with scale 0. */
 export function decimalType(type: SqlType): DecimalType {
   if (type.kind === 'decimal') return type
   return { kind: 'decimal', precision: WHOLE_DIGITS[type.kind] ?? MAX_PRECISION, scale: 0 }

@@ -1,4 +1,7 @@
-/** Expressions into closures (Q19). Nothing is generated as text: what a closure can do is what the table says. */
+/**
+ * Expression compiler: turns expressions into closures (Q19). No source code is generated, so a closure can do only
+ * what the function table defines.
+ */
 
 import { must } from '../../lib/assert.ts'
 import { SqlFailure } from '../errors/failure.ts'
@@ -21,7 +24,7 @@ import { isWithin } from './coerce.ts'
 import type { CallExpression, Evaluate, Expression, Frame } from './expression.ts'
 import { nodesOf } from './plan-size.ts'
 
-/** Puts something around the closure of each call. */
+/** Wraps the closure of each call. */
 type Around = (evaluate: Evaluate, call: CallExpression) => Evaluate
 
 /** A long result that was read or computed stays held in the cost meter until the caller releases it. */
@@ -102,7 +105,7 @@ function withShortResult(evaluate: Evaluate): Evaluate {
   }
 }
 
-/** Limits the length of the result, and holds it in place of the arguments. */
+/** Limits the length of the result, and holds its memory instead of that of the arguments. */
 function withLongResult(evaluate: Evaluate): Evaluate {
   return (row, frame) => {
     const { meter } = frame.moment
@@ -123,14 +126,14 @@ function withLongResult(evaluate: Evaluate): Evaluate {
 /** A result may keep this much more memory alive than it is charged for. */
 const SHARED_BYTES = 256
 
-/** A copy: a substring or subarray keeps all of the value that it was cut from in memory. */
+/** Copies the value, because a substring or subarray keeps its whole parent in memory. */
 function detached(value: Value): Value {
   return typeof value === 'string' ? detachedText(value) : kept(value)
 }
 
 /**
- * For a value that its caller copies, prints or keeps: it is charged and held even if it is a parameter or a constant,
- * which a statement can repeat many times at no cost.
+ * Compiles an expression whose value the caller copies, prints or retains. The value is charged and held even if it is
+ * a parameter or a constant, which a statement could otherwise repeat many times for free.
  */
 export function compileOutput(expression: Expression): Evaluate {
   const evaluate = compilePlaced(expression)
@@ -151,8 +154,8 @@ export function compileOutput(expression: Expression): Evaluate {
 const NO_ROW: Tuple = { at: () => null }
 
 /**
- * The same, with errors that say which part of the statement's text failed. It is looked for when something has failed,
- * by evaluating the expression once more: so places cost nothing while all goes well.
+ * Like compile(), but errors carry the source position of the call that failed. The position is found after a failure
+ * by evaluating the expression again, so it costs nothing on the success path.
  */
 export function compilePlaced(expression: Expression): Evaluate {
   const evaluate = compile(expression)
@@ -161,7 +164,7 @@ export function compilePlaced(expression: Expression): Evaluate {
     try {
       return evaluate(row, frame)
     } catch (error) {
-      // What the whole statement did too much of is no matter of one place, and would only be more by now.
+      // A statement-level limit has no position, and evaluating again would only exceed it further.
       const isOfPart = error instanceof SqlFailure && error.at === -1 && error.form.isOfStatement !== true
       if (isOfPart) compileAround(expression, watched)(row, frame)
       throw error
@@ -173,7 +176,7 @@ function hasPlace(expression: Expression): boolean {
   return expression.kind === 'call' && ((expression.at ?? -1) !== -1 || expression.args.some(hasPlace))
 }
 
-/** The innermost call that fails and has a place gives it to the error. */
+/** The error gets the position of the innermost failing call that has one. */
 const watched: Around =
   (evaluate, { at = -1 }) =>
   (row, frame) => {

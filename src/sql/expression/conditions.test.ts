@@ -1,4 +1,4 @@
-/** What planners see of conditions, and how aggregates take rows. */
+/** Tests of the analysis of conditions for the planner, and of how aggregates consume rows. */
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,4 +1,4 @@
-/** What planners see in a bound condition. */
+/** Predicate analysis for the planner: conjuncts, comparisons and equality of bound expressions. */
 
 import { FUNCTION } from '../functions/numbers.ts'
 import { compareValues } from '../types/compare.ts'
@@ -12,7 +12,7 @@ export type ComparisonOperator = '=' | '<>' | '<' | '<=' | '>' | '>=' | 'in' | '
 export interface Comparison {
   readonly operator: ComparisonOperator
   readonly left: Expression
-  /** One; with `in` all of the list, with `is null` none. */
+  /** One operand; the whole list for `in`, and none for `is null`. */
   readonly right: readonly Expression[]
 }
 
@@ -27,7 +27,7 @@ const operators: ReadonlyMap<number, ComparisonOperator> = new Map<number, Compa
   [FUNCTION.isNull, 'is null'],
 ])
 
-/** The conditions that all must hold; BETWEEN is two of them. */
+/** Splits a condition at AND. BETWEEN yields two conjuncts. */
 export function conjunctsOf(condition: Expression): readonly Expression[] {
   if (condition.kind !== 'call' || condition.function !== FUNCTION.and) return [condition]
   return condition.args.flatMap(conjunctsOf)
@@ -40,10 +40,10 @@ export function comparisonOf(condition: Expression): Comparison | null {
   return operator === undefined || left === undefined ? null : { operator, left, right }
 }
 
-/** Units of the cost meter for comparing two nodes: planners compare each entry of a list with each of another. */
+/** Cost meter units for comparing two nodes. The planner compares lists pairwise. */
 const COMPARISON_COST = 40
 
-/** With the `values` of this execution, the 2 of SELECT x % 2 is the 2 of GROUP BY x % 2. */
+/** Compares inputs by their `values`, so that SELECT x % 2 matches GROUP BY x % 2. */
 export function isSameExpression(a: Expression, b: Expression, inputs: Partial<Inputs> = {}): boolean {
   const { values, meter } = inputs
   meter?.charge(COMPARISON_COST)
@@ -69,7 +69,7 @@ export function isSameExpression(a: Expression, b: Expression, inputs: Partial<I
   }
 }
 
-/** Both are of one type. */
+/** Both values must have the same type. */
 function isSameValue(a: Value | undefined, b: Value | undefined, { meter }: Partial<Inputs>): boolean {
   if (a === undefined || b === undefined) return false
   meter?.charge(COMPARISON_COST + Math.min(extentOf(a), extentOf(b)))

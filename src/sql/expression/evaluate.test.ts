@@ -1,4 +1,4 @@
-/** Operators, conditions, CASE and LIKE give what PostgreSQL gives. */
+/** Tests that operators, conditions, CASE and LIKE return the same results as PostgreSQL. */
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,6 +1,6 @@
 /**
- * Typed expressions: what the binder makes of syntax, what programs in the log hold (codec.ts), and what compile.ts
- * turns into closures. One evaluator for WHERE in a SELECT, in a program and over a file.
+ * Typed expressions: the binder produces them, write plans in the log contain them (codec.ts), and compile.ts turns
+ * them into closures. The same evaluator runs WHERE in a SELECT, in a write plan and over a file.
  */
 
 import type { Slice } from '../../lib/slice.ts'
@@ -9,16 +9,16 @@ import type { SqlType } from '../types/sql-type.ts'
 import type { Integer, Tuple, Value } from '../types/value.ts'
 
 export type Expression =
-  /** A value that is given for each execution: a literal, a parameter, or what was computed once before the rows. */
+  /** A value supplied for each execution: a literal, a parameter or a hoisted subexpression. */
   | { readonly kind: 'value'; readonly type: SqlType; readonly index: number; readonly at?: number }
-  /** What the binder puts in by itself: INTERVAL '1 day', the field of EXTRACT. */
+  /** A constant that the binder inserts, such as INTERVAL '1 day' or the field of EXTRACT. */
   | { readonly kind: 'constant'; readonly type: SqlType; readonly value: Value }
-  /** What Tuple.at() gives. */
+  /** A column, read with Tuple.at(). */
   | { readonly kind: 'column'; readonly type: SqlType; readonly column: number }
-  /** `function` is a number of the table of functions; operators, casts, CASE, AND and OR are functions, too. */
+  /** `function` is a number in the function table. Operators, casts, CASE, AND and OR are functions too. */
   | CallExpression
 
-/** `at`: where in the statement's text it stands, for errors. Programs and definitions do not hold it. */
+/** `at` is the source position, for errors. It is not encoded in write plans or table definitions. */
 export interface CallExpression {
   readonly kind: 'call'
   readonly type: SqlType
@@ -27,33 +27,33 @@ export interface CallExpression {
   readonly at?: number
 }
 
-/** What NOW(), SNOWFLAKE_ID() and their like take: one for a statement or transaction. */
+/** The context that NOW(), SNOWFLAKE_ID() and similar functions read. A statement or transaction has one. */
 export interface Moment {
   /** Microseconds since 1970. */
   readonly nowMicros: number
-  /** Who acts: CURRENT_USER. */
+  /** The acting user, for CURRENT_USER. */
   readonly user: string
-  /** Of the program, for VERSION(): asked where statements are planned only. */
+  /** The version of the binary, for VERSION(). It is read only on the node that plans the statement. */
   readonly version: string
-  /** The next of the ids that SNOWFLAKE_ID() gives. */
+  /** Returns the next id for SNOWFLAKE_ID(). */
   snowflakeId(): Integer
   /**
-   * 10 bytes for UUID_V7(), ULID() and RANDOM(). No other call of the same millisecond gives the same last 74 bits, and
-   * later calls give greater ones.
+   * Returns 10 bytes for UUID_V7(), ULID() and RANDOM(). Within a millisecond, the last 74 bits are unique and increase
+   * with each call.
    */
   uniqueBytes(): Buffer
-  /** Hears what calls are about to cost, in steps (functions/costs.ts), and may refuse it. */
+  /** Charges the steps (functions/costs.ts) that calls are about to take. It may throw to refuse them. */
   spend?(steps: number): void
-  /** Is charged for work that has no steps, and for the memory of long values. */
+  /** Is charged for work that is not counted in steps, and for the memory of long values. */
   readonly meter?: Meter
   /** A query is about to process another row, which may cost as much as a command. */
   beginRow?(): void
-  /** Rows are gone through in this slice from now on: it hears what functions take. */
+  /** Sets the time slice in which rows are now processed, so that it is charged for function calls. */
   beginSlice?(slice: Slice): void
 }
 
 export interface Frame {
-  /** By the index of `value` expressions. */
+  /** Indexed by the `index` of `value` expressions. */
   readonly values: readonly Value[]
   readonly moment: Moment
 }

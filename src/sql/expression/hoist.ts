@@ -1,6 +1,7 @@
 /**
- * Takes out of expressions what is the same for all rows. It is computed once, where the statement was planned, and
- * travels as a value: so programs hold only what Q2 allows, and equal statements are equal programs.
+ * Constant hoisting: extracts the subexpressions that are the same for all rows. They are computed once, on the node
+ * that plans the statement, and sent as values. Write plans therefore contain only what Q2 allows, and equal statements
+ * yield equal plans.
  */
 
 import { FUNCTION } from '../functions/numbers.ts'
@@ -10,12 +11,12 @@ import { condition } from './coerce.ts'
 import { evaluateOnce } from './compile.ts'
 import type { CallExpression, Expression, Frame } from './expression.ts'
 
-/** Functions that may leave out arguments behind the first; what would fail there must not be computed early. */
+/** Functions that may skip arguments after the first. Those could fail, so they must not be computed early. */
 const LAZY = new Set<number>([FUNCTION.case, FUNCTION.switch, FUNCTION.coalesce])
 
 /**
- * Value k of the result is what taken[k] gives on the inputs of the statement. NOW() and its like are taken
- * `withMoment` only, ids of SNOWFLAKE_ID() and its like never.
+ * Value k of the result is taken[k] evaluated on the statement's inputs. Stable functions such as NOW() are hoisted
+ * only if `withStable` is set, and volatile ones such as SNOWFLAKE_ID() never.
  */
 export function hoist(expression: Expression, taken: Expression[], withMoment = false): Expression {
   return new Hoist(taken, withMoment).apply(expression, false)
@@ -36,7 +37,7 @@ class Hoist {
     this.#withMoment = withMoment
   }
 
-  /** `needs`: conditions without columns, without which nobody asks for the value of `expression`. */
+  /** `guards` are column-free conditions that must hold for `expression` to be evaluated at all. */
   apply(expression: Expression, isLazy: boolean, needs: readonly Expression[] = []): Expression {
     if (expression.kind === 'column') return expression
     if (isLazy ? isLiteral(expression) : this.#isFixed(expression)) return this.#take(expression, needs)
@@ -59,7 +60,8 @@ class Hoist {
   }
 
   /**
-   * What must hold for the arguments behind `arg` to count: in $1 = '' OR id = CAST($1 AS INT) that $1 is not empty.
+   * The condition under which the arguments after `arg` are evaluated. In $1 = '' OR id = CAST($1 AS INT), it is that
+   * $1 is not empty.
    */
   #needOf({ function: number }: CallExpression, arg: Expression): Expression | null {
     const decisive =
@@ -80,7 +82,7 @@ class Hoist {
   }
 }
 
-/** NULL where the needs do not hold: then whatever stands before it has decided. */
+/** Yields NULL if a guard fails: an earlier operand has then decided the result. */
 function guarded(expression: Expression, needs: readonly Expression[]): Expression {
   const [first] = needs
   const need = needs.length === 1 && first !== undefined ? first : condition(FUNCTION.and, needs)
@@ -88,24 +90,24 @@ function guarded(expression: Expression, needs: readonly Expression[]): Expressi
   return { kind: 'call', type: expression.type, function: FUNCTION.case, args: [need, expression, nothing] }
 }
 
-/** Literals get their types wherever they stand: 'abc'::INT fails even where no row comes by. */
+/** Casts of literals are always hoisted: 'abc'::INT fails even if no row reaches it. */
 function isLiteral(expression: Expression): boolean {
   if (expression.kind !== 'call') return true
   const [arg] = expression.args
   return expression.function === FUNCTION.cast && (arg?.kind === 'value' || arg?.kind === 'constant')
 }
 
-/** Q2: may it stand in a program as it is? */
+/** Q2: whether the expression may appear in a write plan unchanged. */
 export function isFrozen(expression: Expression): boolean {
   return !hasCall(expression, ({ function: number }) => !functionOf(number).isFrozen)
 }
 
-/** Does it take NOW() or ids? */
+/** Whether the expression calls a stable or volatile function, such as NOW() or an id generator. */
 export function isMoment(expression: Expression): boolean {
   return hasCall(expression, ({ function: number }) => functionOf(number).stability !== 'always')
 }
 
-/** Does each evaluation give something else? */
+/** Whether each evaluation can return a different result. */
 export function isVolatile(expression: Expression): boolean {
   return hasCall(expression, ({ function: number }) => functionOf(number).stability === 'never')
 }
@@ -115,7 +117,7 @@ function hasCall(expression: Expression, holds: (call: CallExpression) => boolea
   return holds(expression) || expression.args.some((arg) => hasCall(arg, holds))
 }
 
-/** `expression` with the parts exchanged for which `other` gives something; it is asked from the top down. */
+/** Rewrites `expression` from the top down, replacing each node for which `other` returns an expression. */
 export function replace(expression: Expression, other: (part: Expression) => Expression | null): Expression {
   const found = other(expression)
   if (found !== null) return found

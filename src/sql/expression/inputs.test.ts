@@ -1,4 +1,4 @@
-/** What a statement is given has one value for what was sent, or is refused. */
+/** Tests of statement inputs: a parameter is either represented exactly or refused. */
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

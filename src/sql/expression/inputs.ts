@@ -1,4 +1,4 @@
-/** The values that a statement is given: its literals, and behind them its parameters. */
+/** Statement inputs: the literals of a statement, followed by its parameters. */
 
 import { JsonNumber } from '../../lib/exact-json.ts'
 import { isByteValue } from '../../lib/well-formed.ts'
@@ -16,13 +16,13 @@ import { QueryMeter } from './query-meter.ts'
 export interface Inputs {
   readonly types: readonly SqlType[]
   readonly values: readonly Value[]
-  /** How many of them are literals: $1 stands behind them. */
+  /** The number of literals, which is also the index of $1. */
   readonly literals: number
-  /** What was taken from single values when the statement was bound. */
+  /** The facts about individual values that the binder relied on. */
   readonly assumptions: Assumption[]
-  /** Where names without one are looked for: a plan holds for it alone. Undefined where nobody may ask. */
+  /** The default namespace; a plan is valid only for this one. Undefined where it must not be used. */
   readonly namespace?: string
-  /** Is charged for planning where that can take more than the length of the text suggests. */
+  /** Is charged for planning work that can exceed what the length of the text suggests. */
   readonly meter: Meter
 }
 
@@ -32,16 +32,16 @@ interface Assumption {
   readonly found: Value
 }
 
-/** Something about a value that is no object, so that it can be compared. */
+/** Extracts a property of a value. The result must be a primitive, so that === can compare it. */
 type Look = (value: Value) => Value
 
-/** What a bound statement rests on, beside the schema. Inputs that fit it may use the same plan. */
+/** What a bound statement depends on, apart from the schema. Inputs that match it can share the plan. */
 export interface InputsKey extends Pick<Inputs, 'types' | 'assumptions'> {
-  /** False when the plan holds a long value, which it should not keep in memory. */
+  /** False if the plan contains a long value, and so should not be cached. */
   readonly isKept: boolean
 }
 
-/** As a door gets it from a client; a JsonNumber is one that no double holds. */
+/** A parameter as a frontend receives it. A JsonNumber is a number that no double can represent. */
 export type Parameter = null | boolean | number | string | JsonNumber | readonly number[]
 
 interface Input {
@@ -49,11 +49,11 @@ interface Input {
   readonly value: Value
 }
 
-/** Of a text that a plan may hold. */
+/** The maximum length of a string in a cached plan. */
 const KEPT_LENGTH = 1_024
 const INT_MAX = 0x7fff_ffff
 const BIGINT_MAX = 2n ** 63n - 1n
-/** Numbers of other sizes are doubles: a decimal has no digits for them. */
+/** Numbers outside this range become doubles, because a decimal has too few digits for them. */
 const DECIMAL_MAX = 1e38
 const DECIMAL_MIN = 1e-20
 
@@ -72,14 +72,14 @@ export function inputsOf(
   }
 }
 
-/** What `look` finds in a value; from now on the statement is bound for inputs where it finds the same. */
+/** Returns the result of `probe` on a value, and records that the plan is valid only for that result. */
 export function assume(inputs: Inputs, index: number, look: Look = (value) => value): Value {
   const found = look(inputs.values[index] as Value)
   inputs.assumptions.push({ index, look, found })
   return found
 }
 
-/** To be taken when the statement is bound. */
+/** Call this after the statement has been bound. */
 export function keyOfInputs({ types, assumptions }: Inputs): InputsKey {
   const isLong = ({ found }: Assumption): boolean => typeof found === 'string' && found.length > KEPT_LENGTH
   return { types, assumptions, isKept: !assumptions.some(isLong) }
@@ -108,7 +108,7 @@ function literalInput(literal: Literal): Input {
   }
 }
 
-/** Text fits every type, as a literal in quotes does; a list is the text that embeddings and JSON are read from. */
+/** A string fits every type, like a quoted literal. An array becomes JSON text, for embeddings and JSON. */
 function parameterInput(value: Parameter): Input {
   if (typeof value === 'boolean') return { type: BOOLEAN, value }
   if (typeof value === 'number') return numberInput(String(value))
@@ -119,11 +119,11 @@ function parameterInput(value: Parameter): Input {
   return { type: UNKNOWN, value: value === null || typeof value === 'string' ? value : JSON.stringify(value) }
 }
 
-/** INT, else BIGINT, else DECIMAL with just the digits that it has, else DOUBLE. */
+/** Picks the first type that fits: INT, BIGINT, DECIMAL with exactly the digits given, or DOUBLE. */
 function numberInput(text: string): Input {
   const size = Math.abs(Number(text))
   if (/^-?\d{1,19}$/.test(text)) {
-    // Most are small; the sum takes the sign of -0 away.
+    // Most integers are small. Adding 0 turns -0 into 0.
     if (size <= INT_MAX) return { type: { kind: 'int' }, value: Number(text) + 0 }
     const value = BigInt(text)
     if (value <= BIGINT_MAX && value >= -BIGINT_MAX) {

@@ -1,4 +1,4 @@
-/** A moment is found by the number that its cell shows, as KalamDB's clients send it back. */
+/** Tests that a date or time matches the integer in its result cell, which KalamDB's clients send back. */
 
 import assert from 'node:assert/strict'
 import { before, test } from 'node:test'
@@ -48,7 +48,7 @@ test('keys and indexes are used', async () => {
   const page = await node.rows('EXPLAIN SELECT note FROM events WHERE at > $1 ORDER BY at LIMIT 5', AT)
   assert.match(page.join('\n'), /Read .* where at > TIMESTAMP '2026-03-08 10:00:00'/)
   assert.doesNotMatch(page.join('\n'), /Sort/)
-  // Of a few rows a scan is as good.
+  // With only a few rows, a scan would be as good as the index.
   await node.rows('CREATE TABLE days (id INT PRIMARY KEY, day DATE)')
   await node.rows('CREATE INDEX by_day ON days (day)')
   const days = Array.from({ length: 500 }, (_none, id) => `(${id}, ${20_000 + id})`)

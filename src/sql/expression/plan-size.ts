@@ -1,9 +1,12 @@
-/** A short text can make a large plan: `*`, BETWEEN, lists in a parameter and select list names all multiply nodes. */
+/**
+ * Plan size accounting. A short text can yield a large plan: `*`, BETWEEN, list parameters and select list aliases all
+ * multiply nodes.
+ */
 
 import type { Expression } from './expression.ts'
 import type { Inputs } from './inputs.ts'
 
-/** Binding, rewriting and compiling one node. */
+/** The cost of binding, rewriting and compiling one node. */
 const NODE_COST = 5_000
 const NODE_BYTES = 500
 

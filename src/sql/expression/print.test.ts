@@ -1,4 +1,4 @@
-/** Expressions are printed as SQL that means the same. */
+/** Tests that a printed expression parses back with the same meaning. */
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,4 +1,6 @@
-/** Expressions as SQL text, which is read back as the same: for EXPLAIN, DESCRIBE and the defaults of columns. */
+/**
+ * Expression printer: produces SQL that parses back to the same expression, for EXPLAIN, DESCRIBE and column defaults.
+ */
 
 import { must } from '../../lib/assert.ts'
 import type { Aggregate } from '../functions/aggregate.ts'
@@ -10,7 +12,7 @@ import type { SqlType } from '../types/sql-type.ts'
 import type { Value } from '../types/value.ts'
 import type { CallExpression, Expression } from './expression.ts'
 
-/** `values` are those that the expression refers to, `nameOf` tells the names of columns. */
+/** `values` are the values that the expression refers to, and `nameOf` returns the name of a column. */
 export function printExpression(
   expression: Expression,
   values: readonly Value[],
@@ -19,7 +21,7 @@ export function printExpression(
   return printOver(expression, values, (column) => printName(nameOf(column)))
 }
 
-/** The same where columns are not names: `textOf` gives what stands for each. */
+/** Like printExpression(), but `textOf` returns arbitrary SQL text for each column. */
 export function printOver(
   expression: Expression,
   values: readonly Value[],
@@ -62,7 +64,7 @@ export function printName(name: string): string {
 
 const CONTROLS = /\p{Cc}/gu
 
-/** In quotes; control characters as escapes, so that a text never moves a cursor. */
+/** Quotes a string. Control characters are escaped, so that it cannot move a terminal's cursor. */
 export function printText(text: string): string {
   const quoted = text.replaceAll("'", "''")
   if (text.search(CONTROLS) === -1) return `'${quoted}'`
@@ -100,7 +102,7 @@ export function printLiteral(value: Value, type: SqlType): string {
 
 type Print = (part: Expression) => string
 
-/** Forms that are not written as calls. */
+/** Special forms, which are not printed as function calls. */
 const forms: ReadonlyMap<number, (args: readonly string[], call: CallExpression) => string> = new Map([
   [FUNCTION.and, (args: readonly string[]) => `(${args.join(' AND ')})`],
   [FUNCTION.or, (args: readonly string[]) => `(${args.join(' OR ')})`],

@@ -14,7 +14,7 @@ const BYTE_COST = 30
 /** Throws SqlFailure instead of CostLimitExceeded. */
 export class QueryMeter implements Meter {
   readonly #meter = new CostMeter()
-  /** Is told of all work, so that it looks at the clock after an expensive row. */
+  /** The time slice is charged for all work, so that it checks the clock after an expensive row. */
   slice: Slice | null = null
 
   constructor() {

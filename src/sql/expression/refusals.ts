@@ -1,4 +1,4 @@
-/** Expressions that can be read and not executed, by their names. */
+/** Errors for expressions that parse but are not supported. */
 
 import { SqlFailure } from '../errors/failure.ts'
 import type { ExpressionSyntax } from '../parser/query-syntax.ts'
@@ -18,14 +18,14 @@ export function refusalOf({ kind, at }: ExpressionSyntax): SqlFailure {
 
 const PATTERN_HINT = 'LIKE and ILIKE know % and _'
 const RANKS = 'COUNT(*) FILTER (WHERE x < $1) + 1 is the rank of a value'
-/** Of KalamDB and PostgreSQL, whose users look for them. */
+/** Functions that users of KalamDB and PostgreSQL may expect, with a hint for each. */
 const calls: ReadonlyMap<string, string> = new Map([
   ['file', 'a column of BYTES holds the bytes of a file, one of TEXT where it lies'],
   ...['rank', 'dense_rank', 'percent_rank', 'cume_dist'].map((name) => [name, RANKS] as const),
   ['vector_search', "ORDER BY COSINE_DISTANCE(column, '[…]') LIMIT n finds the nearest rows"],
 ])
 
-/** Functions that are known and not there; regular expressions also as an operator. */
+/** Throws if `name` is a known but unsupported function, or a regular expression operator. */
 export function refuseKnown(name: string, at: number): void {
   const hint = calls.get(name)
   if (hint !== undefined) throw new SqlFailure('NOT_SUPPORTED', [`${name.toUpperCase()}(…)`, hint], at)

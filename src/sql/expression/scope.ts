@@ -1,4 +1,4 @@
-/** What the names in an expression mean. */
+/** Scopes: name resolution for expressions. */
 
 import type { Aggregate } from '../functions/aggregate.ts'
 import { DELETED_COLUMN, livingColumns, SEQ_COLUMN, type TableDefinition } from '../schema/definition.ts'
@@ -6,18 +6,18 @@ import type { Expression } from './expression.ts'
 import type { Inputs } from './inputs.ts'
 
 export interface Scope {
-  /** `table` is '' when none is given. Null: there is no such column. */
+  /** `table` is '' for an unqualified name. Returns null if there is no such column. */
   column(table: string, name: string): Expression | null
-  /** Of HAVING: an item of the select list, which is asked for when no column has the name. */
+  /** For HAVING: resolves a select list alias. It is tried only if no column has the name. */
   item?(name: string): Expression | null
   /** For suggestions. */
   columnNames(): Iterable<string>
   readonly inputs: Inputs
-  /** Gives what stands for the result of an aggregate; null where there can be none. */
+  /** Returns the expression that stands for an aggregate's result. Null where aggregates are not allowed. */
   readonly aggregate: ((aggregate: Aggregate) => Expression) | null
 }
 
-/** The columns of one table by their ids, system columns included. `alias` is what the statement calls it, or ''. */
+/** The scope of one table: its columns by id, including system columns. `alias` is '' if there is none. */
 export function tableScope(
   table: TableDefinition,
   alias: string,
@@ -42,7 +42,7 @@ interface Columns {
 
 const known = new WeakMap<TableDefinition, Columns>()
 
-/** Definitions are never changed, so this is done once for each. */
+/** Table definitions are immutable, so the result is cached. */
 function columnsOf(table: TableDefinition): Columns {
   const found = known.get(table)
   if (found !== undefined) return found
@@ -60,7 +60,7 @@ function columnsOf(table: TableDefinition): Columns {
   return made
 }
 
-/** Where no columns are: VALUES, defaults, SELECT without FROM. */
+/** A scope without columns, for VALUES, defaults and SELECT without FROM. */
 export function emptyScope(inputs: Inputs, aggregate: Scope['aggregate'] = null): Scope {
   return { column: () => null, columnNames: () => [], inputs, aggregate }
 }

@@ -1,4 +1,4 @@
-/** What an aggregate is: an entry of their table, and a call of it that operators feed with rows. */
+/** Aggregate interfaces: the definition of an aggregate function, a bound call, and the state of one group. */
 
 import type { Slice } from '../../lib/slice.ts'
 import type { Expression, Frame } from '../expression/expression.ts'
@@ -22,35 +22,35 @@ export interface Aggregate {
   readonly order: readonly AggregateOrder[]
 }
 
-/** The result of one group as it grows. */
+/** The running state of an aggregate for one group. */
 export interface Accumulator {
   add(row: Tuple, frame: Frame): void
-  /** There are no more rows. False when the slice is over: call it again, and result() once it is true. */
+  /** Ends the input. Returns false if the time slice ran out: call it again. Once true, call result(). */
   finish(slice: Slice): boolean
   result(): Value
-  /** Memory that it takes, about. */
+  /** The approximate memory in use. */
   readonly bytes: number
 }
 
-/** Takes the arguments' values, one call for each row that counts. */
+/** The transition state of an aggregate. It receives the argument values of each qualifying row. */
 export interface Collector {
-  /** NULLs come only to those that want them. */
+  /** `value` is NULL only if the aggregate sets `takesNulls`. */
   add(value: Value, second: Value): void
   result(): Value
-  /** What it holds beside itself, about. */
+  /** The approximate memory that it retains, beyond the object itself. */
   readonly heldBytes: number
 }
 
 export interface AggregateFunction {
-  /** All that it can be called by. */
+  /** The name and its aliases. */
   readonly names: readonly string[]
   readonly signatures: readonly Signature[]
-  /** Rows whose first argument is NULL count, too. */
+  /** Whether rows whose first argument is NULL are included. */
   readonly takesNulls: boolean
-  /** Does the order of the rows show in the result? */
+  /** Whether the result depends on the order of the rows. */
   readonly dependsOnOrder: boolean
-  /** Its first argument comes in its own order; WITHIN GROUP (ORDER BY …) says it. */
+  /** An ordered-set aggregate: its first argument arrives sorted, as WITHIN GROUP (ORDER BY …) specifies. */
   readonly isOrderedSet: boolean
-  /** A maker of collectors, one for each group. */
+  /** Returns a factory that creates one collector per group. */
   readonly collectors: (call: Pick<Aggregate, 'type' | 'args'>) => () => Collector
 }

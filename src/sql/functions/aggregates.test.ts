@@ -1,4 +1,4 @@
-/** Aggregates give what PostgreSQL gives; those that it does not have, what their names say. */
+/** Tests of aggregates: they match PostgreSQL, and those that it lacks match their usual definitions. */
 
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
@@ -114,7 +114,7 @@ test('aggregates that PostgreSQL does not have', async () => {
 test('Q11: what a median holds is counted, and given back', async () => {
   const median =
     'SELECT MEDIAN(LENGTH(REPEAT(text, 2))), MODE() WITHIN GROUP (ORDER BY REPEAT(text, 1000)) FROM many'
-  // More often than the node has room for: nothing would be left for the last query.
+  // Repeat beyond the node's memory budget, so that a leak would make the last query fail.
   for (let run = 0; run < 5; run++) await assert.rejects(node.rows(median), { code: 'QUERY_TOO_LARGE' })
   assert.deepEqual(await node.rows('SELECT MEDIAN(id) FROM many'), [[9_999.5]])
 })

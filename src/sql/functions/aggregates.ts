@@ -1,4 +1,4 @@
-/** The table of aggregates. */
+/** The table of aggregate functions. */
 
 import { must } from '../../lib/assert.ts'
 import { MAX_PRECISION } from '../types/decimal.ts'
@@ -40,7 +40,7 @@ import {
   slope,
 } from './statistics.ts'
 
-/** AVG of decimals has at least so many digits behind the point. */
+/** The minimum scale of AVG over decimals. */
 const MEAN_SCALE = 16
 
 type Call = Pick<Aggregate, 'type' | 'args'>
@@ -51,7 +51,7 @@ interface Nature {
   readonly isOrderedSet?: boolean
 }
 
-/** Names and signatures as those of functions are written. */
+/** Names and signatures use the same notation as those of scalar functions. */
 function define(
   called: string,
   signatures: string | readonly Signature[],
@@ -71,7 +71,7 @@ function scaleOf(type: SqlType | undefined): number {
   return type?.kind === 'decimal' ? type.scale : 0
 }
 
-/** A decimal with at least so many digits behind the point. */
+/** A decimal result type with at least the given scale. */
 function decimalOf(scale: number): Result {
   return ([type]) => ({ kind: 'decimal', precision: MAX_PRECISION, scale: Math.max(scaleOf(type), scale) })
 }
@@ -192,7 +192,7 @@ export const aggregateFunctions: readonly AggregateFunction[] = [
   define('last_value', 'any -> first', () => () => new LastValue(), list),
   define('nth_value', 'any whole -> first', () => () => new ValueAt(), list),
   define('approx_distinct', 'any -> bigint', () => () => new DistinctEstimate()),
-  // What is merged first shows a little in the result.
+  // The order in which values are merged affects the result slightly.
   define('approx_median', 'double -> double', () => () => new PercentileEstimate(0.5), {
     dependsOnOrder: true,
   }),

@@ -1,4 +1,4 @@
-/** Operators of numbers: exact for integers and decimals, where what does not fit is an error (Q4). */
+/** Arithmetic and bitwise operators. Integer and decimal results are exact, and overflow is an error (Q4). */
 
 import { SqlFailure } from '../errors/failure.ts'
 import type { CallExpression } from '../expression/expression.ts'
@@ -18,7 +18,9 @@ import type { Decimal, Integer, Value } from '../types/value.ts'
 import { type Compile, define, type SqlFunction, signature, strict } from './function.ts'
 import { FUNCTION } from './numbers.ts'
 
-/** A quotient has at least so many digits behind the point, a product at most so many more than it needs. */
+/**
+ * A quotient has at least QUOTIENT_SCALE. A product's scale is capped at PRODUCT_SCALE, or at an operand's if larger.
+ */
 const QUOTIENT_SCALE = 16
 const PRODUCT_SCALE = 20
 
@@ -26,7 +28,7 @@ interface Arithmetic {
   readonly whole: (a: Integer, b: Integer) => Integer
   readonly decimal: (a: Decimal, b: Decimal, scale: number) => Decimal
   readonly double: (a: number, b: number) => number
-  /** Digits behind the point of the result. */
+  /** The scale of the result, given the scales of the operands. */
   readonly scale: (a: number, b: number) => number
 }
 
@@ -78,7 +80,7 @@ function nonZero(value: number): number {
 function divideDecimals(a: Decimal, b: Decimal, scale: number): Decimal {
   if (b.units === 0n) throw new SqlFailure('DIVISION_BY_ZERO')
   const shift = scale + 1 + b.scale - a.scale
-  // One digit more than asked for; the rest decides nothing unless that digit is a half, and then it is one.
+  // One extra digit is enough: if it is 5, the quotient rounds away from zero whatever follows.
   return rescale({ units: (a.units * powerOfTen(shift)) / b.units, scale: scale + 1 }, scale)
 }
 
@@ -132,10 +134,10 @@ function negation({ kind }: SqlType): (...values: never[]) => Value {
   return (value: Integer) => checkRange(subtractIntegers(0, value), kind as IntegerKind)
 }
 
-/** `wrap` leaves of a distance what is less than the width, as PostgreSQL does. */
+/** `wrap` masks a shift count, as PostgreSQL does. */
 type Bits = (a: bigint, b: bigint, wrap: bigint) => bigint
 
-/** Of whole numbers as 16, 32 or 64 bits, which is what their type has. */
+/** Operates on integers of 16, 32 or 64 bits, according to their type. */
 function bitwise(evaluate: Bits): Compile {
   return (call, args) => {
     const width = WIDTHS[call.type.kind as IntegerKind]

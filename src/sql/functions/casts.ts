@@ -1,4 +1,4 @@
-/** CAST and TRY_CAST. */
+/** The cast functions: CAST and TRY_CAST. */
 
 import { must } from '../../lib/assert.ts'
 import { SqlFailure } from '../errors/failure.ts'
@@ -24,7 +24,7 @@ const cast: Compile = (call, [arg]) => {
   }
 }
 
-/** Into a column of whole numbers: a fraction is refused where CAST would round it. */
+/** The assignment cast to an integer column. It refuses a fraction, which CAST would round. */
 const castWhole: Compile = (call, args) => {
   const round = cast(call, args)
   const operand = must(args[0], 'operand')
@@ -42,7 +42,7 @@ function hasFraction(value: Value): boolean {
   return value.units % powerOfTen(value.scale) !== 0n
 }
 
-/** NULL where a cast fails; what fails below it still does. */
+/** Returns NULL if the cast fails. Errors in the operand still propagate. */
 const tryCast: Compile = (call, [arg]) => {
   const operand = must(arg, 'operand')
   const [from, to] = typesOf(call)
@@ -58,7 +58,7 @@ const tryCast: Compile = (call, [arg]) => {
   }
 }
 
-/** The name of a type, known before any row. */
+/** The name of the argument's type, which is known at compile time. */
 const typeOf: Compile = (call) => {
   const name = typeText(must(call.args[0], 'operand').type)
   return () => name

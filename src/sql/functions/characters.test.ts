@@ -1,4 +1,4 @@
-/** Parts of texts are found where the runtime finds them. */
+/** Tests that substring search agrees with the runtime's indexOf(). */
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -9,7 +9,7 @@ test('parts of any length are found first where they stand first', () => {
   const random = new SeededRandom(7)
   let found = 0
   for (let run = 0; run < 500; run++) {
-    // Few letters in runs that repeat: beginnings of the part are everywhere.
+    // Repeated runs of few letters put prefixes of the needle everywhere.
     const unit = Array.from({ length: 1 + random.below(5) }, () => 'ab'.charAt(random.below(2))).join('')
     const other = random.below(2) === 0 ? '' : 'b'
     const text = (unit.repeat(30) + other).repeat(10)

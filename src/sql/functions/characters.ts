@@ -1,4 +1,4 @@
-/** Texts as characters: what JavaScript keeps in two halves is one. */
+/** String helpers that count code points: a surrogate pair is one character. */
 
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../errors/failure.ts'
@@ -23,21 +23,21 @@ export function lengthOf(text: string): number {
   return length
 }
 
-/** The characters from `from` up to, without, `to`; both count from 0. */
+/** The characters in the zero-based, half-open range [from, to). */
 export function sliceOf(text: string, from: number, to: number): string {
   if (isSimple(text)) return text.slice(from, to)
   const start = skip(text, 0, from)
   return text.slice(start, skip(text, start, to - from))
 }
 
-/** Where the text goes on behind `count` characters from `from` on. */
+/** The offset that lies `count` characters after `from`. */
 function skip(text: string, from: number, count: number): number {
   let at = from
   for (let left = count; left > 0 && at < text.length; left--) at += isPair(text, at) ? 2 : 1
   return at
 }
 
-/** A text of so many code units, which `unitAt` tells from the first to the last. */
+/** Builds a string of `length` code units. It calls `unitAt` in ascending order. */
 export function textOfUnits(length: number, unitAt: (at: number) => number): string {
   const bytes = Buffer.allocUnsafe(2 * length)
   for (let at = 0; at < length; at++) {
@@ -53,13 +53,13 @@ export function detachedText(text: string): string {
   return ` ${text}`.slice(1)
 }
 
-/** Where a part begins that is found first from some place on; -1 when there is none. */
+/** Returns the offset of the first match at or after `from`, or -1. */
 export type Find = (text: string, from: number) => number
 
-/** Longer ones the runtime may compare with each character of a text. */
+/** For longer needles, the runtime's search can take quadratic time. */
 export const SHORT_PART = 64
 
-/** Finds `part` in a time that grows with both texts and no faster (Knuth, Morris and Pratt). */
+/** Searches for `needle` in linear time (Knuth-Morris-Pratt). */
 export function finderOf(part: string): Find {
   if (part.length <= SHORT_PART) return (text, from) => text.indexOf(part, from)
   let borders: Int32Array | null = null
@@ -75,14 +75,14 @@ export function finderOf(part: string): Find {
   }
 }
 
-/** How much of the beginning of `part` matches a text that goes on with `unit`, when `matched` did before it. */
+/** The length of the matched prefix of `needle` after `unit`, given that it was `matched` before. */
 function matchNext(part: string, borders: Int32Array, matched: number, unit: number): number {
   let length = matched
   while (length > 0 && part.charCodeAt(length) !== unit) length = borders[length - 1] as number
   return part.charCodeAt(length) === unit ? length + 1 : length
 }
 
-/** For each beginning of `part` the longest shorter one that it ends with. */
+/** The KMP failure function: for each prefix, the length of its longest proper prefix that is also a suffix. */
 function bordersOf(part: string): Int32Array {
   const borders = new Int32Array(part.length)
   for (let at = 1; at < part.length; at++) {
@@ -91,13 +91,14 @@ function bordersOf(part: string): Int32Array {
   return borders
 }
 
-/** Are the code units at `at` and behind it one character? */
+/** Whether the code units at `at` and `at + 1` form one character. */
 export function isPair(text: string, at: number): boolean {
   return (text.charCodeAt(at) & 0xfc00) === 0xd800 && (text.charCodeAt(at + 1) & 0xfc00) === 0xdc00
 }
 
 /**
- * Refuses what is longer than any row. Every result is looked at; who makes much of little does so before it is made.
+ * Refuses a string that is longer than any row. Every result is checked, but a function that can expand its input
+ * greatly must also check before it allocates.
  */
 export function checkLength(length: number): void {
   if (length > limits.sqlTextLength) throw new SqlFailure('TEXT_TOO_LONG', [`${limits.sqlTextLength}`])

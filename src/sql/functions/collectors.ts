@@ -1,4 +1,4 @@
-/** Counts, sums, means and extremes as they grow. */
+/** Collectors for COUNT, SUM, AVG, MIN and MAX. */
 
 import { kept } from '../executor/kept-values.ts'
 import { sizeOfValue } from '../types/codec.ts'
@@ -22,7 +22,7 @@ export class Count implements Collector {
   }
 }
 
-/** Overflow of the whole sum is an error, not that of a part. */
+/** Overflow is an error only in the final sum, not in a partial sum. */
 export class SumOfIntegers implements Collector {
   readonly heldBytes = 0
   #sum: number | bigint | null = null
@@ -40,7 +40,7 @@ export class SumOfIntegers implements Collector {
     return this.#sum === null ? null : addIntegers(0, this.#sum)
   }
 
-  /** Of any size. */
+  /** The sum, without a range check. */
   get total(): number | bigint | null {
     return this.#sum
   }
@@ -83,7 +83,7 @@ export class SumOfDecimals implements Collector {
   }
 }
 
-/** Of integers and doubles: a double. */
+/** The mean of integers or doubles, as a double. */
 export class Mean implements Collector {
   readonly heldBytes = 0
   readonly #sum: SumOfIntegers | SumOfDoubles

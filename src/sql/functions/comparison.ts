@@ -1,4 +1,4 @@
-/** =, <, IN and their like. Both sides have types whose values compare as they are. */
+/** Comparison operators: =, <, IN and others. The binder has already coerced both sides to comparable types. */
 
 import { must } from '../../lib/assert.ts'
 import type { CallExpression, Evaluate, Expression, Frame } from '../expression/expression.ts'
@@ -12,7 +12,7 @@ type Present = NonNullable<Value>
 type Test = (a: Present, b: Present) => boolean
 type Operator = '=' | '<>' | '<' | '<=' | '>' | '>='
 
-/** Of these JavaScript's own operators say what SQL does, order included. */
+/** For these types, JavaScript's equality and ordering operators agree with SQL. */
 const PLAIN = new Set<TypeKind>([
   'boolean',
   'smallint',
@@ -23,7 +23,7 @@ const PLAIN = new Set<TypeKind>([
   'timestamp',
   'datetime',
 ])
-/** Of these at least === does. */
+/** For these types, only === agrees with SQL. */
 const TEXTS = new Set<TypeKind>(['text', 'file', 'uuid', 'json'])
 
 const plain: Readonly<Record<Operator, Test>> = {
@@ -58,17 +58,17 @@ function testOf({ kind }: SqlType, operator: Operator): Test {
   return (TEXTS.has(kind) ? texts : others)[operator]
 }
 
-/** How two values of a type are known to be the same. */
+/** Returns the equality test for a type. */
 export function isEqual(type: SqlType): Test {
   return testOf(type, '=')
 }
 
-/** The filter of most queries, a column against a value, takes no closure for either. */
+/** The most common filter, a column compared with a value, calls no closure for either operand. */
 function comparison(operator: Operator): Compile {
   return (call, args) => {
     const [left, right] = call.args as [Expression, Expression]
     const test = testOf(left.type, operator)
-    // What long ones cost is counted in the closures of the arguments.
+    // Long values are excluded, because the closures of the arguments charge for them.
     if (left.kind === 'column' && right.kind === 'value' && !LONG_KINDS.has(left.type.kind)) {
       const { column } = left
       const { index } = right
@@ -92,10 +92,10 @@ function comparison(operator: Operator): Compile {
   }
 }
 
-/** Compiled statements are cached, so their closures keep no longer text. */
+/** Compiled statements are cached, so their closures must not retain a longer string. */
 const KEPT_LENGTH = 512
 
-/** Rows of tables compare a text as it lies there, which takes a third of reading it. */
+/** A stored row compares text in its encoded form, which takes a third of the time of decoding it. */
 function isText(column: number, index: number): Evaluate {
   let text = ''
   let encoded = Buffer.alloc(0)
@@ -126,10 +126,10 @@ const isDistinct: Compile = (call, args) => {
   }
 }
 
-/** From so many values on a list is looked up, not gone through. */
+/** From this length on, an IN list uses a hash set instead of a linear search. */
 const SET_FROM = 8
 
-/** Does IN find a value in its list without going through it? */
+/** Whether this IN call uses a hash set. */
 export function isLookup({ args }: CallExpression): boolean {
   const { kind } = must(args[0], 'operand').type
   return (
@@ -167,7 +167,7 @@ function isUnhashed(value: Value): value is string {
   return typeof value === 'string' && value.length > HASHED_LENGTH
 }
 
-/** The set is made once for the values of an execution, which are never changed, and lives as long as they do. */
+/** The set is built once per execution, whose values are immutable, and lives as long as they do. */
 function isInValues(operand: Evaluate, indexes: readonly number[]): Evaluate {
   const lists = new WeakMap<readonly Value[], { readonly set: Set<Value>; readonly long: string[] }>()
   return (row, frame) => {
@@ -192,7 +192,7 @@ function isAmong(text: string, others: readonly string[], { moment }: Frame): bo
   })
 }
 
-/** GREATEST and LEAST leave out NULLs. */
+/** GREATEST and LEAST ignore NULLs. */
 function extreme(sign: 1 | -1): Compile {
   return (_call, args) => (row, frame) => {
     let best: Value = null

@@ -1,4 +1,4 @@
-/** Q8: functions are charged for the time and memory that they take. */
+/** Tests that functions are charged for the time and memory that they use (Q8). */
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

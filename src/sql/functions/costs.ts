@@ -1,10 +1,9 @@
 /**
- * Q8: what functions cost. Replicas must agree on what is too much, so work is counted and never timed.
+ * The cost model of functions (Q8). Replicas must agree on what exceeds a limit, so work is counted and never timed.
  *
  * The base cost is in steps. Below cluster version 10 a write has `limits.sqlSteps` of them. From then on the cost
- * meter is charged STEP_COST for each, plus surcharges for the calls that take longer than that. The figures are
- * measured on the slowest arguments (costs.test.ts). Entries in the log depend on them, so they change only with a new
- * cluster version.
+ * meter is charged STEP_COST for each, plus surcharges for the calls that take longer than that. The costs are measured
+ * on the slowest arguments (costs.test.ts). Log entries depend on them, so they change only with a new cluster version.
  */
 
 import { must } from '../../lib/assert.ts'
@@ -20,16 +19,16 @@ import { functionOf } from './table.ts'
 /** Units of the cost meter for one step. */
 export const STEP_COST = 2
 
-/** Of most functions and operators, casts between types that are kept alike included. */
+/** Steps for most functions and operators, including casts between types with the same representation. */
 const CALL = 120
 
-/** Of those that make a DECIMAL. */
+/** Steps for a call that returns a DECIMAL. */
 const DECIMAL = 500
 
-/** Of each argument. */
+/** Steps for each argument. */
 const ARGUMENT = 16
 
-/** Of those that are compared with each other, by their types: bringing them to one scale or length takes longer. */
+/** Steps for each compared argument, by type. Normalizing decimals and intervals takes longer. */
 const COMPARED: ReadonlyMap<TypeKind, number> = new Map([
   ['decimal', 150],
   ['interval', 550],
@@ -37,7 +36,7 @@ const COMPARED: ReadonlyMap<TypeKind, number> = new Map([
 const COMPARED_OTHERS = 80
 const COMPARING: ReadonlySet<number> = new Set([FUNCTION.in, FUNCTION.greatest, FUNCTION.least])
 
-/** Of calls that take longer, whatever they are given. */
+/** Steps for the calls that are slower regardless of their arguments. */
 const CALLS = byNumber({
   300: [
     15, 17, 20, 21, 22, 23, 24, 25, 40, 41, 42, 43, 44, 45, 50, 51, 65, 107, 108, 114, 116, 117, 118, 119,
@@ -55,14 +54,14 @@ const CALLS = byNumber({
     11, 19, 130, 131, 207, 210, 223, 224, 226, 237, 238, 239, 240, 241, 242, 243, 294, 295, 296, 297, 298,
   ],
   5000: [36, 52, 53, 54, 221, 225, 233, 234, 235, 236, 260, 261, 262, 263, 265, 268, 269, 346, 347, 348, 349],
-  // What fails has an error made for it.
+  // A failed cast has to construct an error.
   12000: [12],
 })
 
-/** Of each character of a text, JSON value or byte string that most functions are given. */
+/** Steps for each character of a text, JSON or bytes argument, for most functions. */
 const CHARACTER = 2
 
-/** The same of functions that take longer with it. */
+/** Steps for each character, for the slower functions. */
 const CHARACTERS = byNumber({
   5: [107, 118, 119, 120, 121, 129, 311, 312, 313],
   10: [
@@ -82,7 +81,7 @@ function byNumber(groups: Readonly<Record<number, readonly number[]>>): Readonly
   )
 }
 
-/** Of all calls in an expression, those included that a row may not need; what their arguments cost comes on top. */
+/** Steps for all calls in an expression, even those that a row may skip. Argument lengths are charged separately. */
 export function callSteps(expression: Expression): number {
   if (expression.kind !== 'call') return 0
   const { function: number, args } = expression
@@ -94,23 +93,23 @@ export function callSteps(expression: Expression): number {
   return args.reduce((sum, arg) => sum + each + callSteps(arg), own)
 }
 
-/** For each character that function `number` is given. */
+/** Steps for each character that is passed to function `number`. */
 export function characterSteps(number: number): number {
   return CHARACTERS.get(number) ?? CHARACTER
 }
 
-/** A number of an embedding counts as so many characters, which its text has at least. */
+/** An element of an embedding counts as this many characters, the minimum length of its text. */
 const NUMBER_LENGTH = 4
 
-/** For each character, byte or number of a value of type `kind` that function `number` is given. */
+/** Steps for each character, byte or element of an argument of type `kind` to function `number`. */
 export function lengthSteps(number: number, kind: TypeKind): number {
   return characterSteps(number) * (kind === 'embedding' ? NUMBER_LENGTH : 1)
 }
 
-/** No function is too slow for such texts. */
+/** Every function is fast enough for strings up to this length. */
 const SHORT = 65_536
 
-/** Nothing else happens at a node while a function is at work: it takes no text with which that would be long. */
+/** A function call blocks the event loop, so it refuses a string that would take too long. */
 export function checkGiven(length: number, number: number): void {
   if (length <= SHORT) return
   const most = Math.floor(limits.sqlCallSteps / characterSteps(number))
@@ -145,7 +144,7 @@ const PRINTING: ReadonlySet<number> = new Set([
 const PRINTED_INTEGER = 200
 const PRINTED_VALUE = 2_000
 const PRINTED_NUMBER = 1_100
-/** Measuring and holding a long argument, however short it is. */
+/** The fixed cost of measuring and holding a variable-length argument. */
 const LONG_ARGUMENT = 40
 
 /** Units of the cost meter for all calls in an expression, beyond callSteps(). */

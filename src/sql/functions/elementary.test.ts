@@ -1,11 +1,11 @@
-/** Elementary functions are right to the last digit, or next to it: measured against the runtime, which is, too. */
+/** Tests that elementary functions agree with the runtime's, which are also accurate to about the last digit. */
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { SeededRandom } from '../../lib/random.ts'
 import * as own from './elementary.ts'
 
-/** How many doubles lie between two of one sign, about. */
+/** The approximate distance in ULPs between two doubles of the same sign. */
 function distance(a: number, b: number): number {
   if (Object.is(a, b) || a === b) return 0
   return Math.abs(a - b) / (2 ** -52 * Math.max(Math.abs(a), Math.abs(b), 2 ** -1000))

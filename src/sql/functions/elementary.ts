@@ -1,6 +1,7 @@
 /**
- * Powers, logarithms and angles, right to the last digit as users of PostgreSQL know them, and the same on every node
- * (Q2). A rough result of lib/mathematics.ts is made precise with numbers of twice the digits.
+ * Elementary functions: powers, logarithms and trigonometry. They are accurate to the last digit, as users of
+ * PostgreSQL expect, and identical on every node (Q2). An approximation from lib/mathematics.ts is refined with
+ * double-double arithmetic.
  */
 
 import {
@@ -26,20 +27,20 @@ const TERMS = 30
 const INVERSES: readonly Precise[] = Array.from({ length: TERMS }, (_, n) => divide(ONE, precise(n)))
 /** Smaller terms add nothing to 1. */
 const TERM_MIN = 1e-34
-/** e to more than this is no double, to less than its negative it is 0. */
+/** Above this range e^x overflows a double, and below it e^x is 0. */
 const EXPONENT_MAX = 710
 const EXPONENT_MIN = -746
 
-/** π/2 * 2^1300: the largest doubles need so many digits of it. */
+/** π/2 * 2^1300. Reducing the largest doubles needs this many bits. */
 const LONG_HALF_PI = BigInt(
   '0x1921fb54442d18469898cc51701b839a252049c1114cf98e804177d4c76273644a29410f31c6809bbdf2a33679a748636605614dbe4b' +
     'e286e9fc26adadaa3848bc90b6aecc4bcfd8de89885d34c6fdad617feb96de80d6fdbdc70d7f6b5133f4b5d3e4822f8963fcc9250cca3d' +
     '9c8b67b8400f97142c77e0b31b4906c38aba734d22c7f51fa499ebf06caba47b9475b2c38c5e6ac410aa5773daa520ee12d2cdace186',
 )
 const LONG_BITS = 1300n
-/** What is left of an angle is known to so many bits. */
+/** The precision of a reduced angle, in bits. */
 const REST_BITS = 200n
-/** Angles below it are reduced with two doubles of π/2, and lose nothing. */
+/** Smaller angles are reduced with a double-double π/2, without loss. */
 const SMALL_ANGLE = 1_000
 
 function rounded({ high, low }: Precise): number {
@@ -71,23 +72,23 @@ export function exponential(x: number): number {
   return exponentialOf(precise(x))
 }
 
-/** Of a finite x > 0. */
+/** Requires a finite x > 0. */
 function preciseLogarithm(x: number): Precise {
   let [mantissa, exponent] = splitExponent(x)
-  // Around 1, so that nothing cancels out near it.
+  // Center the mantissa on 1, to avoid cancellation near 1.
   if (mantissa < Math.SQRT1_2) {
     mantissa *= 2
     exponent--
   }
   const rough = logarithm(mantissa)
   const power = powerOfE(precise(-rough))
-  // x * e^-rough is 1 and a little: its logarithm is what the rough one lacks.
+  // x * e^-rough is close to 1, and its logarithm is the error of the approximation.
   const little = subtract(multiply(precise(scaleExponent(mantissa, power.exponent)), power.value), ONE)
   const rest = subtract(little, precise((little.high * little.high) / 2))
   return add(add(precise(rough), rest), multiply(LN2, precise(exponent)))
 }
 
-/** A logarithm of x > 0; of infinity it is infinite. */
+/** Returns a logarithm function for x > 0. The logarithm of infinity is infinity. */
 function logarithmTo(base: Precise): (x: number) => number {
   return (x) => (Number.isFinite(x) ? rounded(divide(preciseLogarithm(x), base)) : x)
 }
@@ -104,7 +105,7 @@ export function logarithmOfBase(base: number, x: number): number {
 /** x^y for a finite x > 0 and a finite y. */
 export function positivePower(x: number, y: number): number {
   const { high, low } = preciseLogarithm(x)
-  // Beyond it the product of halves would overflow, and the result is 0 or infinite anyway.
+  // Beyond this the double-double product would overflow, and the result is 0 or infinite anyway.
   if (Math.abs(y) > 1e20) return high === 0 ? 1 : high > 0 === y > 0 ? Number.POSITIVE_INFINITY : 0
   return exponentialOf(multiply({ high, low }, precise(y)))
 }
@@ -115,7 +116,7 @@ export function cubeRoot(x: number): number {
   return x < 0 ? -root : root
 }
 
-/** x less some quarter turns, and how many, of which the last two bits count. */
+/** Argument reduction: x minus a multiple of π/2, and that multiple, of which only two bits matter. */
 function reduced(x: number): { readonly rest: Precise; readonly quarters: number } {
   if (Math.abs(x) < SMALL_ANGLE) {
     const quarters = Math.round(x / HALF_PI.high)
@@ -143,7 +144,7 @@ interface Waves {
   readonly cosine: Precise
 }
 
-/** Of a finite x. */
+/** Requires a finite x. */
 function wavesOf(x: number): Waves {
   const { rest, quarters } = reduced(x)
   const { sine, cosine } = seriesOf(rest)
@@ -196,7 +197,7 @@ function angleOf(y: Precise, x: Precise): Precise {
   if (x.high === 0) return y.high === 0 ? precise(0) : y.high > 0 ? HALF_PI : negate(HALF_PI)
   const rough = arcTangent(y.high / x.high)
   const { sine: sin, cosine: cos } = wavesOf(rough)
-  // What the rough angle lacks has this tangent, which is as small as the angle.
+  // This is the tangent of the approximation's error, which is so small that it equals the error.
   const little = divide(subtract(multiply(y, cos), multiply(x, sin)), add(multiply(x, cos), multiply(y, sin)))
   return add(precise(rough), little)
 }
@@ -232,9 +233,9 @@ export function inverseCosine(x: number): number {
   return rounded(subtract(add(HALF_PI, HALF_PI), half))
 }
 
-/** e^x and e^-x joined. */
+/** Combines e^x / 2 and e^-x / 2 with `join`. */
 function hyperbolic(x: number, join: (up: Precise, down: Precise) => Precise): number {
-  // Half of e^x may be a double where e^x is none.
+  // e^x / 2 may fit in a double even if e^x overflows.
   const size = subtract(precise(Math.abs(x)), LN2)
   const up = powerOfE(size)
   if (size.high > 40) return scaleExponent(rounded(up.value), up.exponent)

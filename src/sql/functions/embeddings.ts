@@ -1,4 +1,4 @@
-/** Embeddings: lists of numbers, and how far two of them are from each other. */
+/** Embedding functions: the vector constructor and distances between vectors. */
 
 import { SqlFailure } from '../errors/failure.ts'
 import type { SqlType } from '../types/sql-type.ts'
@@ -17,7 +17,7 @@ const dot: Pair = (a, b) => {
   return sum
 }
 
-/** 1 minus the cosine of the angle: 0 for the same direction, 2 for the opposite. A vector of zeros has none. */
+/** 1 minus the cosine of the angle: 0 for the same direction, 2 for the opposite, NaN for a zero vector. */
 const cosineDistance: Pair = (a, b) => 1 - dot(a, b) / Math.sqrt(dot(a, a) * dot(b, b))
 
 const euclideanDistance: Pair = (a, b) => {

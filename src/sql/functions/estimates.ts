@@ -1,4 +1,4 @@
-/** Aggregates that take little memory, however many values come, and are nearly right. */
+/** Approximate aggregates, which use little memory for any input size: HyperLogLog and t-digest. */
 
 import { HalfSipHash } from '../../lib/half-sip-hash.ts'
 import { identityOf } from '../executor/identity.ts'
@@ -7,7 +7,7 @@ import type { Value } from '../types/value.ts'
 import type { Collector } from './aggregate.ts'
 import { between, betweenValues, checkShare } from './ordered-values.ts'
 
-/** So many bits of a hash choose a register: the error is 1.04 / sqrt(4096), less than 2 %. */
+/** The hash bits that select a register. The error is 1.04 / sqrt(4096), less than 2 %. */
 const REGISTER_BITS = 12
 const REGISTERS = 2 ** REGISTER_BITS
 const HASHES = 2 ** 32
@@ -16,7 +16,7 @@ const MEAN_FACTOR = 0.7213 / (1 + 1.079 / REGISTERS)
 
 const hasher = new HalfSipHash(Buffer.from('distinct'))
 
-/** How many different values there are, by HyperLogLog (Flajolet and others). */
+/** Estimates the number of distinct values with HyperLogLog (Flajolet et al.). */
 export class DistinctEstimate implements Collector {
   readonly heldBytes = REGISTERS
   readonly #registers = new Uint8Array(REGISTERS)
@@ -24,7 +24,7 @@ export class DistinctEstimate implements Collector {
   add(value: Value): void {
     const hash = hasher.hash(Buffer.from(String(identityOf(value))))
     const register = hash >>> (32 - REGISTER_BITS)
-    // The bit behind the rest ends the zeros of a hash that has nothing else.
+    // A sentinel bit bounds the run of zeros when the rest of the hash is 0.
     const rank = Math.clz32((hash << REGISTER_BITS) | (1 << (REGISTER_BITS - 1))) + 1
     if (rank > (this.#registers[register] as number)) this.#registers[register] = rank
   }
@@ -37,18 +37,18 @@ export class DistinctEstimate implements Collector {
       if (rank === 0) empty++
     }
     const found = (MEAN_FACTOR * REGISTERS * REGISTERS) / sum
-    // Of few values the registers that none has met say more.
+    // Small range correction: linear counting of the empty registers is more accurate.
     if (found <= 2.5 * REGISTERS && empty > 0) return Math.round(REGISTERS * Math.log(REGISTERS / empty))
-    // Of many, some share their hashes.
+    // Large range correction, for hash collisions.
     return Math.round(
       found <= HASHES / 30 ? found : -HASHES * Math.log(1 - Math.min(found / HASHES, 0.999_999)),
     )
   }
 }
 
-/** Values that are held before they are merged; up to so many the result is exact. */
+/** The number of values buffered before a merge. Below this count the result is exact. */
 const HELD = 1_024
-/** The more, the smaller are the groups: a billion values make about 800. */
+/** Higher values give smaller centroids. A billion values make about 800 of them. */
 const FINENESS = 100
 const NUMBER_BYTES = 8
 const GROUP_BYTES = 40
@@ -59,8 +59,8 @@ interface Group {
 }
 
 /**
- * A share of many numbers by a t-digest (Dunning): neighbours are merged into groups, which are large in the middle and
- * single values at both ends.
+ * Estimates a percentile with a t-digest (Dunning). Neighbouring values are merged into centroids, which are large in
+ * the middle and single values at both ends.
  */
 export class PercentileEstimate implements Collector {
   #share: number | null
@@ -68,7 +68,7 @@ export class PercentileEstimate implements Collector {
   #groups: readonly Group[] = []
   #count = 0
 
-  /** Without a share it is the second argument. */
+  /** If `fraction` is null, the aggregate's second argument supplies it. */
   constructor(share: number | null = null) {
     this.#share = share
   }
@@ -127,7 +127,7 @@ export class PercentileEstimate implements Collector {
   }
 }
 
-/** Not between an infinity and another number. */
+/** An infinity cannot be averaged with a different number. */
 function hasMiddle(one: number, other: number): boolean {
   return one === other || (Number.isFinite(one) && Number.isFinite(other))
 }

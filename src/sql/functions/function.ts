@@ -1,4 +1,4 @@
-/** What the table of functions says of each, and how its rows are written down. */
+/** Function definitions: the entries of the function table, and helpers for declaring them. */
 
 import { must } from '../../lib/assert.ts'
 import type { CallExpression, Evaluate } from '../expression/expression.ts'
@@ -6,49 +6,52 @@ import type { SqlType, TypeKind } from '../types/sql-type.ts'
 import type { Value } from '../types/value.ts'
 
 /**
- * What a parameter takes: a type; `whole`: any integer type as it is; `any`: anything as it is; `shown`: anything, as
- * text; `same`: all of these get the one type that holds them.
+ * What a parameter accepts: a type; `whole`, any integer type, without a cast; `any`, any type, without a cast;
+ * `shown`, any type, cast to text; or `same`, which casts all such arguments to their common type.
  */
 export type Parameter = TypeKind | 'whole' | 'any' | 'shown' | 'same'
 
 export interface Signature {
   readonly parameters: readonly Parameter[]
-  /** How many of them must be given. */
+  /** The number of required parameters. */
   readonly required: number
-  /** The last parameter may come more than once. */
+  /** Whether the last parameter may repeat. */
   readonly isVariadic: boolean
-  /** As written, for messages and documents. */
+  /** The signature as declared, for messages and documentation. */
   readonly text: string
   readonly result: Result
 }
 
-/** The type of a result, by those of the arguments after their casts, and by their values. */
+/** Computes the result type from the argument types after casting, and from constant argument values. */
 export type Result = (types: readonly SqlType[], constant: Constant) => SqlType
 
-/** The value of an argument, where the statement says it: a plan holds for this value only. */
+/** Returns an argument's value if it is known at bind time. The plan is then valid only for that value. */
 export type Constant = (argument: number) => Value | undefined
 
-/** When two calls with the same arguments give the same: always, within one statement, or never. */
+/** When equal arguments give equal results: always (immutable), within a statement (stable) or never (volatile). */
 export type Stability = 'always' | 'moment' | 'never'
 
-/** Turns a call into a closure. `args` are those of its arguments. */
+/** Compiles a call into a closure. `args` are the closures of its arguments. */
 export type Compile = (call: CallExpression, args: readonly Evaluate[]) => Evaluate
 
 export interface SqlFunction {
-  /** Permanent: programs in the log carry it. A changed result is a new number. */
+  /** Must never change: write plans in the log carry it. A function with a different result needs a new number. */
   readonly number: number
-  /** In small letters; operators by their signs. */
+  /** The name in lower case, or the symbol of an operator. */
   readonly name: string
-  /** All that it can be called by; none for forms that only syntax makes, like CASE. */
+  /** The name and its aliases. Empty for special forms such as CASE, which cannot be called by name. */
   readonly names: readonly string[]
   readonly signatures: readonly Signature[]
-  /** Q2: the same bytes on every Node version, so it may stand in a program. */
+  /** Q2: the result is identical on every Node version, so the function may appear in a write plan. */
   readonly isFrozen: boolean
   readonly stability: Stability
   readonly compile: Compile
 }
 
-/** `text whole [whole] -> text`: [optional], many*; the result is a type, or `first`: that of the first argument. */
+/**
+ * Parses a signature such as `text whole [whole] -> text`. [x] is optional and x* repeats. The result is a type, or
+ * `first` for the type of the first argument.
+ */
 export function signature(text: string, result?: Result): Signature {
   const [left = '', right = ''] = text.split('->').map((part) => part.trim())
   const words = left === '' ? [] : left.split(/\s+/)
@@ -75,7 +78,7 @@ export function isWhole({ kind }: SqlType): boolean {
   return WHOLE.includes(kind)
 }
 
-/** The widest of some integer types. */
+/** The widest of the given integer types. */
 function widestOf(types: readonly SqlType[]): SqlType {
   const widest = Math.max(...types.map(({ kind }) => WHOLE.indexOf(kind)))
   return { kind: must(WHOLE[widest], 'integer type') } as SqlType
@@ -87,7 +90,7 @@ interface Nature {
   readonly stability?: Stability
 }
 
-/** A row of the table. Names, and signatures, stand in one text, separated by commas. */
+/** Defines an entry of the function table. `called` and `signatures` are comma-separated lists. */
 export function define(
   number: number,
   called: string,
@@ -109,10 +112,10 @@ export function define(
   }
 }
 
-/** Made by syntax alone. */
+/** Marks a function that only special syntax can produce. */
 export const form = { isForm: true } as const
 
-/** The closure of a function that is NULL when any argument is. */
+/** Compiles a strict function, which returns NULL if any argument is NULL. */
 export function strict(evaluate: (...args: never[]) => Value): Compile {
   const call = evaluate as (...args: Value[]) => Value
   return (_call, args) => {
@@ -144,7 +147,7 @@ export function strict(evaluate: (...args: never[]) => Value): Compile {
   }
 }
 
-/** The closure of a function that sees NULLs: it gets all values at once. */
+/** Compiles a function that handles NULLs itself. It receives all arguments in one array. */
 export function general(evaluate: (values: readonly Value[], call: CallExpression) => Value): Compile {
   return (call, args) => (row, frame) =>
     evaluate(

@@ -1,4 +1,4 @@
-/** Functions give what PostgreSQL gives. */
+/** Tests that functions return the same results as PostgreSQL. */
 
 import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
@@ -6,7 +6,7 @@ import { test } from 'node:test'
 import { checkExpressions, shown } from '../../testing/sql/expressions.ts'
 import { keywords } from '../parser/words.ts'
 
-/** What the runtime's own search takes many seconds for. */
+/** The runtime's own substring search takes many seconds on these. */
 const LONG_TEXT = "REPEAT('a', 200000)"
 const LONG_PART = "(REPEAT('a', 50000) || 'b' || REPEAT('a', 50000))"
 

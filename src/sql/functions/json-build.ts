@@ -1,4 +1,4 @@
-/** Makes JSON of values, and changes it. */
+/** JSON functions that build and modify values. */
 
 import { must } from '../../lib/assert.ts'
 import { SqlFailure } from '../errors/failure.ts'
@@ -20,7 +20,7 @@ import {
   wholeOf,
 } from './json-text.ts'
 
-/** Numbers and truth values as themselves, times in ISO 8601, all else as text. */
+/** Numbers and booleans stay as they are, timestamps use ISO 8601, and everything else becomes a string. */
 export function jsonText(value: Value, type: SqlType): string {
   if (value === null) return 'null'
   switch (type.kind) {
@@ -46,7 +46,7 @@ export function jsonText(value: Value, type: SqlType): string {
   }
 }
 
-/** Closures over the types of their arguments. */
+/** Compiles a builder that receives each argument as JSON text, converted according to its type. */
 function building(make: (texts: readonly string[], values: readonly Value[]) => string): Compile {
   return (call, args) => {
     const types = call.args.map(({ type }) => type)
@@ -83,12 +83,12 @@ const toJson: Compile = (call, args) => {
   return strict((value: Value) => jsonText(value, type))(call, args)
 }
 
-/** `text` with something else in place of a part. */
+/** Replaces a span of `text` with `other`. */
 function exchange(text: string, { start, end }: Part, other: string): string {
   return text.slice(0, start) + other + text.slice(end)
 }
 
-/** Puts a member or element before the bracket that ends the container, or before its first. */
+/** Inserts a member or element at the end of the container, or at the start if `isFirst`. */
 function insert(text: string, of: Part, member: string, isFirst: boolean): string {
   const isEmpty = membersOf(text, of).next().done === true
   const at = isFirst ? of.start + 1 : of.end - 1
@@ -96,7 +96,7 @@ function insert(text: string, of: Part, member: string, isFirst: boolean): strin
   return exchange(text, { start: at, end: at }, added)
 }
 
-/** What is not there is made when the container is, and `isMade`. */
+/** Creates a missing member or element only if its container exists and `createMissing` is set. */
 function set(text: string, path: string, value: string, isMade = true): string {
   const steps = pathOf(path)
   const last = steps.at(-1)
@@ -123,7 +123,7 @@ function textsOf(text: string, isKept: (member: Member) => boolean): string {
   return isObject ? `{${kept.join(',')}}` : `[${kept.join(',')}]`
 }
 
-/** Without a member of that name, or the elements that are that text. */
+/** Removes the object member with that name, or the array elements that equal that string. */
 function removeKey(text: string, name: string): string {
   const whole = wholeOf(text)
   const isObject = jsonKind(text, whole) === 'object'
@@ -138,7 +138,7 @@ function removeElement(text: string, index: Integer): string {
   return found === null ? text : textsOf(text, ({ start }) => start !== found.start)
 }
 
-/** Members of the second replace those of the first; arrays are joined, and anything else counts as an element. */
+/** Merges objects, where `b` wins, and concatenates arrays. Any other value counts as one element. */
 function join(a: string, b: string): string {
   const [first, second] = [wholeOf(a), wholeOf(b)]
   if (jsonKind(a, first) === 'object' && jsonKind(b, second) === 'object') {

@@ -1,4 +1,4 @@
-/** @> and <@: does one JSON value hold another? */
+/** JSON containment operators: @> and <@. */
 
 import {
   exactNumber,
@@ -13,11 +13,11 @@ import { SqlFailure } from '../errors/failure.ts'
 import type { Evaluate } from '../expression/expression.ts'
 import { type Compile, define, type SqlFunction } from './function.ts'
 
-/** Elements of arrays are looked for one by one unless they are plain; this bounds it. */
+/** Non-scalar array elements are searched for one by one, so the number of steps is limited. */
 class Search {
   steps = 0
 
-  /** Objects hold what has none but their members, arrays what has none but their elements, in any order. */
+  /** An object or array contains another if it has all of the other's members or elements, in any order. */
   holds(whole: Json, part: Json): boolean {
     if (++this.steps > limits.sqlJsonSteps) throw new SqlFailure('JSON_TOO_LARGE', [`${limits.sqlJsonSteps}`])
     if (Array.isArray(whole) && Array.isArray(part)) return this.#holdsElements(whole, part)
@@ -46,7 +46,7 @@ function isPlain(value: Json): boolean {
   return value === null || typeof value !== 'object' || value instanceof JsonNumber
 }
 
-/** Equal for equal plain values: 1 and 1.0 are one number. */
+/** Equal scalars have equal keys: 1 and 1.0 are the same number. */
 function markOf(value: Json): string {
   return writeJson(exactNumber(value) ?? value)
 }
@@ -54,7 +54,7 @@ function markOf(value: Json): string {
 /** What one step of a search costs (costs.ts). */
 const STEP = 700
 
-/** `whole`: which argument holds the other. */
+/** `whole` is the index of the containing argument. */
 function contains(whole: 0 | 1): Compile {
   return (_call, args) => {
     const [first, second] = args as [Evaluate, Evaluate]
@@ -63,7 +63,7 @@ function contains(whole: 0 | 1): Compile {
       if (texts[0] === null || texts[1] === null) return null
       const [outer, part] = [readJson(texts[whole] as string), readJson(texts[1 - whole] as string)]
       const search = new Search()
-      // An array holds a plain value that is one of its elements.
+      // An array contains a scalar that is one of its elements.
       const result = search.holds(outer, Array.isArray(outer) && isPlain(part) ? [part] : part)
       frame.moment.spend?.(STEP * search.steps)
       return result

@@ -1,10 +1,10 @@
-/** Lists of texts: paths through JSON values as PostgreSQL writes them, and arrays given as text. */
+/** Parsers for lists in strings: JSON paths in PostgreSQL's array syntax, and arrays passed as text. */
 
 import { SqlFailure } from '../errors/failure.ts'
 import { isJson } from '../types/json.ts'
 import { membersOf, textOf, wholeOf } from './json-text.ts'
 
-/** {a,"b,c",0}: an array of texts as PostgreSQL writes it, which paths are. */
+/** Parses a path, which is a PostgreSQL text array such as {a,"b,c",0}. */
 export function pathOf(text: string): readonly string[] {
   const array = text.trim()
   const last = array.length - 1
@@ -29,7 +29,7 @@ function malformed(text: string): SqlFailure {
   return new SqlFailure('INVALID_TEXT', ['a path like {a,b}', text])
 }
 
-/** Up to the quote that ends it; without one it is no step, and what stands behind it is none either. */
+/** Reads up to the closing quote, and throws if there is none. */
 function readQuoted(array: string, from: number): { readonly step: string; readonly end: number } {
   const parts: string[] = []
   let start = from

@@ -1,4 +1,4 @@
-/** Parts of JSON texts are those that parsing the whole gives. */
+/** Tests that scanning JSON text finds the same values as parsing it. */
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -11,7 +11,7 @@ function pick<Kind>(random: Random, all: readonly Kind[]): Kind {
   return all[random.below(all.length)] as Kind
 }
 
-/** With spaces wherever they may stand, and names that come twice. */
+/** Generates JSON with whitespace wherever it is allowed, and with duplicate keys. */
 function randomJson(random: Random, depth: number): string {
   const space = (): string => pick(random, ['', '', ' ', '\n\t'])
   const value = (): string => {
@@ -29,7 +29,7 @@ function randomJson(random: Random, depth: number): string {
   return `${space()}${value()}${space()}`
 }
 
-/** Undefined: nothing is there. */
+/** Returns undefined if the path does not exist. */
 function follow(json: unknown, path: readonly Step[]): unknown {
   let found = json
   for (const step of path) {

@@ -1,6 +1,6 @@
 /**
- * Finds parts of JSON values in their text, which is valid. Nothing is parsed that is not asked for, and whatever is
- * asked for takes a time that grows with the text alone.
+ * JSON scanner: locates values in valid JSON text. It parses only what is requested, and every operation is linear in
+ * the length of the text.
  */
 
 import { endOfString } from '../types/json.ts'
@@ -11,7 +11,7 @@ export interface Part {
 }
 
 export interface Member extends Part {
-  /** As it stands in the text, with its quotes; '' in an array. */
+  /** The key as written, with its quotes; '' in an array. */
   readonly key: string
 }
 
@@ -22,7 +22,7 @@ const OBJECT_END = 0x7d
 const ARRAY = 0x5b
 const ARRAY_END = 0x5d
 
-/** All but spaces are greater; behind the text there is nothing, which is none. */
+/** Only whitespace is at or below this code. Past the end, charCodeAt() is NaN, which ends a loop too. */
 const SPACE = 0x20
 
 function skipSpace(text: string, from: number): number {
@@ -31,7 +31,7 @@ function skipSpace(text: string, from: number): number {
   return at
 }
 
-/** Behind the value that begins at `from`. */
+/** The offset just after the value that starts at `from`. */
 function endOfValue(text: string, from: number): number {
   let depth = 0
   for (let at = from; at < text.length; at++) {
@@ -41,7 +41,7 @@ function endOfValue(text: string, from: number): number {
       if (depth === 0) return at + 1
     } else if (unit === OBJECT || unit === ARRAY) depth++
     else if (unit === OBJECT_END || unit === ARRAY_END) {
-      // The bracket belongs to what holds the number or word before it.
+      // This bracket closes the container of a preceding number or keyword.
       if (depth === 0) return at
       if (--depth === 0) return at + 1
     } else if (depth === 0 && (unit === COMMA || unit <= SPACE)) return at
@@ -49,7 +49,7 @@ function endOfValue(text: string, from: number): number {
   return text.length
 }
 
-/** Its end is looked for when somebody asks for it. */
+/** The span of the whole document. Its end is computed on demand. */
 class Whole implements Part {
   readonly #text: string
   readonly start: number
@@ -68,13 +68,13 @@ export function wholeOf(text: string): Part {
   return new Whole(text)
 }
 
-/** Where the next member or element begins, behind one that ends at `from`; or the bracket behind the last. */
+/** The offset of the next member or element after one that ends at `from`, or of the closing bracket. */
 function nextOf(text: string, from: number): number {
   const at = skipSpace(text, from)
   return text.charCodeAt(at) === COMMA ? skipSpace(text, at + 1) : at
 }
 
-/** Behind the colon that follows a key. */
+/** The offset of the value that follows a key and its colon. */
 function behindKey(text: string, end: number): number {
   return skipSpace(text, skipSpace(text, end) + 1)
 }
@@ -84,7 +84,7 @@ function isEnd(text: string, at: number): boolean {
   return unit === OBJECT_END || unit === ARRAY_END || at >= text.length
 }
 
-/** The members of the object or array at `start`; of anything else none. */
+/** Yields the members of the object or array at `start`, and nothing for a scalar. */
 export function* membersOf(text: string, { start }: Part): Generator<Member> {
   const isObject = text.charCodeAt(start) === OBJECT
   if (!isObject && text.charCodeAt(start) !== ARRAY) return
@@ -106,27 +106,27 @@ export function plainText(quoted: string): string {
   return quoted.includes('\\') ? (JSON.parse(quoted) as string) : quoted.slice(1, -1)
 }
 
-/** A string without its quotes; null is NULL. */
+/** Returns a value as SQL text. A string loses its quotes, and JSON null becomes NULL. */
 export function textOf(text: string, part: Part | null): string | null {
   if (part === null) return null
   const found = text.slice(part.start, part.end)
   return found === 'null' ? null : found.startsWith('"') ? plainText(found) : found
 }
 
-/** A step of a path: the name of a member, or the place of an element, which may be given as text. */
+/** A step of a path: a member name or an array index, which may be given as text. */
 export type Step = string | number
 
-/** Negative places count from the end; NaN is none. */
+/** Negative indexes count from the end. Returns NaN if the step is not an index. */
 function placeOf(step: Step): number {
   if (typeof step === 'number') return step
   return /^\s*[+-]?\d{1,9}\s*$/.test(step) ? Number(step) : Number.NaN
 }
 
-/** Goes through a value once, however deep a path leads: each value is skipped, or searched, but never both. */
+/** Follows a path of any depth in one pass: each value is either skipped or searched, never both. */
 class Search {
   readonly #text: string
   readonly #path: readonly Step[]
-  /** What was found last: where it begins, -1 when nothing was, and ends. */
+  /** The span of the last match. #start is -1 if there is none. */
   #start = -1
   #end = -1
 
@@ -140,8 +140,8 @@ class Search {
   }
 
   /**
-   * Finds what the path from its step `depth` on leads to in the value at `start`. Gives where that value ends, but
-   * where nobody `needsEnd` it may stop before.
+   * Follows the path from step `depth` in the value at `start`. Returns the end of that value, but may stop earlier
+   * unless `needsEnd` is set.
    */
   go(start: number, depth: number, needsEnd: boolean): number {
     const step = this.#path[depth]
@@ -154,7 +154,7 @@ class Search {
     return this.#keep(step === undefined ? start : -1, end, end)
   }
 
-  /** Of members with one key the last counts. */
+  /** If keys are duplicated, the last one wins. */
   #member(start: number, name: string, depth: number): number {
     const text = this.#text
     let foundStart = -1
@@ -174,10 +174,10 @@ class Search {
     return this.#keep(foundStart, foundEnd, at + 1)
   }
 
-  /** Which is the last but two is known at the end: until then each might be. */
+  /** A negative index is resolved only at the end of the array, so every element is a candidate until then. */
   #element(start: number, place: number, depth: number, needsEnd: boolean): number {
     const text = this.#text
-    /** Of as many as may count, each in the place of one that is too far from the end by now. */
+    /** A ring buffer with the matches in the last -position elements. */
     const starts: number[] = []
     const ends: number[] = []
     let at = skipSpace(text, start + 1)
@@ -192,7 +192,7 @@ class Search {
       } else at = endOfValue(text, at)
       at = nextOf(text, at)
     }
-    // The oldest of them stands where the next would.
+    // The oldest entry is in the slot that would be written next.
     const slot = place < 0 ? index % -place : 0
     const isThere = index + place >= 0
     return this.#keep(isThere ? (starts[slot] ?? -1) : -1, ends[slot] ?? -1, at + 1)
@@ -205,7 +205,7 @@ class Search {
   }
 }
 
-/** Null: the path leads to nothing. */
+/** Returns null if the path does not exist. */
 export function partAlong(text: string, path: readonly Step[], from = 0): Part | null {
   const search = new Search(text, path)
   search.go(skipSpace(text, from), 0, false)

@@ -1,4 +1,4 @@
-/** Functions and operators of JSON values, and those that KalamDB has for them. */
+/** JSON functions and operators, including those of KalamDB. */
 
 import { must } from '../../lib/assert.ts'
 import { SqlFailure } from '../errors/failure.ts'
@@ -25,13 +25,13 @@ function jsonOf(text: string, part: Part | null): string | null {
   return part === null ? null : text.slice(part.start, part.end)
 }
 
-/** Numbers and texts behind the document. */
+/** Converts the arguments after the document into path steps. */
 function stepsOf(values: readonly Value[]): readonly Step[] | null {
   if (values.includes(null)) return null
   return values.map((value) => (typeof value === 'string' ? value : Number(value)))
 }
 
-/** A function of the part that lies at the end of the path. */
+/** Compiles a function of the value at the end of a path. */
 function along(evaluate: (text: string, part: Part) => Value): ReturnType<typeof general> {
   return general(([document, ...rest]) => {
     const steps = stepsOf(rest)
@@ -47,7 +47,7 @@ function ofKind(kind: string, evaluate: (text: string) => Value): ReturnType<typ
   )
 }
 
-/** The keys of an object, the texts among the elements of an array, or the one text that it is. */
+/** The keys of an object, the string elements of an array, or the value itself if it is a string. */
 function namesIn(text: string): ReadonlySet<string> {
   const whole = wholeOf(text)
   const kind = jsonKind(text, whole)
@@ -76,7 +76,7 @@ function arrayLength(text: string): number {
   return must(countOf(text, whole), 'length')
 }
 
-/** As a JSON array of texts. */
+/** Returns the keys as a JSON array of strings. */
 function objectKeys(text: string, part: Part): string | null {
   if (jsonKind(text, part) !== 'object') return null
   const keys = new Set(Array.from(membersOf(text, part), ({ key }) => key))
@@ -92,7 +92,7 @@ const getText = strict((text: string, step: Value) =>
 const getAlong = strict((text: string, path: string) => jsonOf(text, partAlong(text, pathOf(path))))
 const getTextAlong = strict((text: string, path: string) => textOf(text, partAlong(text, pathOf(path))))
 
-/** Only what is written as a whole number is one. */
+/** Accepts only numbers that are written as integers. */
 function wholeNumber(text: string): Integer | null {
   return /^-?\d+$/.test(text) ? readInteger(text) : null
 }

@@ -1,11 +1,11 @@
 /**
- * Small and capital letters. The runtime's own tables grow with Unicode, and replicas must agree (Q2); these are the
- * mappings of Unicode 17.0 from one character to one, as PostgreSQL has them.
+ * Unicode case mapping. The runtime's tables change with each Unicode version, but replicas must agree (Q2). These are
+ * the simple one-to-one mappings of Unicode 17.0, as in PostgreSQL.
  */
 
 import { textOfUnits } from './characters.ts'
 
-/** Runs of characters: the first, how many more, their distance, and how far the other letter is; in base 36. */
+/** Each run is, in base 36: first code point, count of further ones, stride, and offset to the other case. */
 const TO_LOWER =
   '5c.m.1.w 60.6.1.w 74.n.2.1 8g.0.1.-5j 8i.2.2.1 8p.7.2.1 96.m.2.1 ag.0.1.-3d ah.2.2.1 ap.0.1.5u ' +
   'aq.1.2.1 au.0.1.5q av.0.1.1 ax.1.1.5p az.0.1.1 b2.0.1.27 b3.0.1.5m b4.0.1.5n b5.0.1.1 b7.0.1.5p ' +
@@ -56,14 +56,14 @@ const TO_UPPER =
 interface Letters {
   /** By code unit. */
   readonly units: Uint16Array
-  /** By code point, of characters that are two units. */
+  /** By code point, for surrogate pairs. */
   readonly pairs: ReadonlyMap<number, number>
 }
 
 const lowerLetters = lettersOf(TO_LOWER, 'A', 32)
 const upperLetters = lettersOf(TO_UPPER, 'a', -32)
 
-/** Those of ASCII begin at `first`. */
+/** The ASCII letters start at `first`. */
 function lettersOf(runs: string, first: string, distance: number): Letters {
   const mapping = mappingOf(runs)
   const units = Uint16Array.from({ length: 0x10000 }, (_none, unit) => mapping.get(unit) ?? unit)
@@ -105,7 +105,7 @@ function mapped(text: string, { units, pairs }: Letters): string {
   })
 }
 
-/** Of those beyond ASCII: signs, spaces and marks, which end a word as a blank does. */
+/** Non-ASCII symbols, spaces and punctuation, which end a word as a space does. */
 const BETWEEN_WORDS =
   /^[\u0080-\u00a9\u00ab-\u00b4\u00b6-\u00b9\u00bb-\u00bf\u00d7\u00f7\u2000-\u206f\u3000-\u303f\uff00-\uff0f]/
 

@@ -1,6 +1,6 @@
 /**
- * LIKE and ILIKE. A pattern is cut at its % into pieces; each is looked for from where the one before it ended, in a
- * time that grows with the text and no faster.
+ * LIKE and ILIKE. A pattern is split at % into pieces. Each piece is searched for from the end of the previous match,
+ * in time linear in the text.
  */
 
 import { must } from '../../lib/assert.ts'
@@ -15,10 +15,10 @@ import { FUNCTION } from './numbers.ts'
 
 /** Stands for _ among the characters of a piece. */
 const ANY = -1
-/** How often pieces with _ may compare each character of a text: what people write does so once or twice. */
+/** The limit on comparisons per text character for pieces with _. Ordinary patterns need one or two. */
 const COMPARED_MAX = 16
 
-/** What a pattern costs more (costs.ts) for each character of it and of a text. */
+/** The extra steps (costs.ts) for each character of the pattern and of the text. */
 function stepsOf(pattern: string): number {
   if (pattern.includes('_')) return 2 * COMPARED_MAX
   return pattern.length > SHORT_PART ? COMPARED_MAX : 0
@@ -27,21 +27,21 @@ function stepsOf(pattern: string): number {
 interface Piece {
   /** Code units, or ANY for a whole character. */
   readonly units: readonly number[]
-  /** The same as text, when there is no ANY; else ''. */
+  /** The piece as a string, or '' if it contains ANY. */
   readonly text: string
 }
 
 type Matcher = (text: string) => boolean
 
-/** How many characters the pieces of a pattern may still compare, all together. */
+/** The number of character comparisons left for all pieces of a pattern. */
 interface Budget {
   left: number
 }
 
-/** Where a piece ends that is found first from `from` on; -1 when there is none. */
+/** Returns the end of the first match of a piece at or after `from`, or -1. */
 type FindEnd = (text: string, from: number, budget: Budget) => number
 
-/** The pieces of a pattern, which stand between its %. */
+/** Splits a pattern at %. */
 function piecesOf(pattern: string, mark: string): readonly Piece[] {
   const pieces: Piece[] = []
   let units: number[] = []
@@ -92,14 +92,14 @@ export function matcherOf(pattern: string, mark: string): Matcher {
   }
 }
 
-/** What a text must begin with to match; '' when that is nothing, or the pattern has escapes. */
+/** The prefix that every match starts with. It is '' if there is none, or if the pattern has escapes. */
 export function beginningOf(pattern: Value): string {
   if (typeof pattern !== 'string' || pattern.includes('\\')) return ''
   const end = pattern.search(/[%_]/)
   return end === -1 ? pattern : pattern.slice(0, end)
 }
 
-/** Where the piece ends that begins at `from`; else the negative number of characters that were compared. */
+/** Returns the end of the piece if it matches at `from`; otherwise minus the number of characters compared. */
 function matchAt(text: string, from: number, { units }: Piece): number {
   let at = from
   for (const unit of units) {
@@ -110,7 +110,7 @@ function matchAt(text: string, from: number, { units }: Piece): number {
   return at
 }
 
-/** Where the piece begins that ends the text; -1 when it does not. */
+/** Returns the start of the piece if it matches at the end of the text; otherwise -1. */
 function matchBefore(text: string, { units }: Piece): number {
   let at = text.length
   for (let i = units.length - 1; i >= 0; i--) {
@@ -131,7 +131,7 @@ function endFinderOf(piece: Piece): FindEnd {
   }
 }
 
-/** Of a piece with _. */
+/** Searches for a piece that contains _. */
 function findAny(text: string, from: number, piece: Piece, budget: Budget): number {
   for (let at = from; at < text.length; at += isPair(text, at) ? 2 : 1) {
     const end = matchAt(text, at, piece)
@@ -192,7 +192,7 @@ function sizeOf(pattern: string): number {
   return size
 }
 
-/** text, pattern, and the character that takes % and _ their meaning. */
+/** The arguments are the text, the pattern and the escape character. */
 function like(fold: (text: string) => string): Compile {
   const patterns = new Patterns(fold)
   return (_call, args) => {

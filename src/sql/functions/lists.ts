@@ -1,4 +1,4 @@
-/** Aggregates that join what they are given, as text or value by value. */
+/** Collectors that concatenate their input into text or JSON, or fold it with an operator. */
 
 import type { SqlType } from '../types/sql-type.ts'
 import type { Integer, Value } from '../types/value.ts'
@@ -6,15 +6,15 @@ import type { Collector } from './aggregate.ts'
 import { checkLength } from './characters.ts'
 import { jsonText } from './json-build.ts'
 
-/** So many parts become one text at once: V8 would join all of them in one go at the end, which takes long. */
+/** Parts are joined in chunks of this size, because one join at the end would block for too long. */
 const JOINED_PARTS = 256
-/** What a part takes until then. */
+/** The memory of a part until it is joined. */
 const PART_BYTES = 32
 
 interface Form {
-  /** Around all parts. */
+  /** The opening and closing delimiters. */
   readonly ends: readonly [string, string]
-  /** Before each part but the first. */
+  /** Precedes each part except the first. */
   readonly separator: (second: Value) => string
   readonly part: (value: Value, second: Value) => string
 }
@@ -62,13 +62,13 @@ export function jsonArray(type: SqlType): Form {
   return { ends: ['[', ']'], separator: () => ',', part: (value) => jsonText(value, type) }
 }
 
-/** Of keys and values. */
+/** Builds a JSON object from keys and values. */
 export function jsonObject(type: SqlType): Form {
   const part = (key: Value, value: Value): string => `${JSON.stringify(key)}:${jsonText(value, type)}`
   return { ends: ['{', '}'], separator: () => ',', part }
 }
 
-/** What one operator makes of all values: AND, OR, bits. */
+/** Folds all values with one operator: logical or bitwise. */
 export class Folded<Kind extends boolean | Integer> implements Collector {
   readonly heldBytes = 0
   readonly #join: (a: Kind, b: Kind) => Kind

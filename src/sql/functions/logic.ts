@@ -1,4 +1,4 @@
-/** Forms that look at no more of their arguments than their result needs: AND, OR, CASE, COALESCE … */
+/** Logical and conditional forms with short-circuit evaluation: AND, OR, CASE, COALESCE and others. */
 
 import { must } from '../../lib/assert.ts'
 import type { Evaluate, Frame } from '../expression/expression.ts'
@@ -7,7 +7,7 @@ import { isEqual } from './comparison.ts'
 import { type Compile, define, form, type SqlFunction } from './function.ts'
 import { FUNCTION } from './numbers.ts'
 
-/** AND and OR of any number of conditions: `decisive` ends them, NULL is remembered. */
+/** AND or OR of any number of conditions. `decisive` ends the evaluation; otherwise any NULL yields NULL. */
 function connective(decisive: boolean): Compile {
   return (_call, args) => {
     const [first, second] = args
@@ -32,7 +32,7 @@ function connective(decisive: boolean): Compile {
   }
 }
 
-/** when, then, when, then, …, otherwise. */
+/** The arguments are: when, then, when, then, …, else. */
 const compileCase: Compile = (_call, args) => (row, frame) => {
   let at = 0
   for (; at + 1 < args.length; at += 2) {
@@ -41,7 +41,7 @@ const compileCase: Compile = (_call, args) => (row, frame) => {
   return run(args, at, row, frame)
 }
 
-/** operand, when, then, when, then, …, otherwise. */
+/** The arguments are: operand, when, then, when, then, …, else. */
 const compileSwitch: Compile = (call, args) => {
   const type = must(call.args[0], 'operand').type
   const isSame = isEqual(type)
@@ -79,7 +79,7 @@ const nullIf: Compile = (call, args) => {
   }
 }
 
-/** A test of one value that is never NULL. */
+/** Compiles a predicate on one value. Its result is never NULL. */
 function test(holds: (value: Value) => boolean): Compile {
   return (_call, [arg]) => {
     const operand = must(arg, 'operand')

@@ -1,4 +1,4 @@
-/** Functions of numbers. What is not exact in IEEE arithmetic comes from lib/mathematics.ts (Q2). */
+/** Mathematical functions. Operations that IEEE 754 does not define exactly come from lib/mathematics.ts (Q2). */
 
 import { power } from '../../lib/mathematics.ts'
 import { SqlFailure } from '../errors/failure.ts'
@@ -35,10 +35,10 @@ import {
 import { type Compile, define, type Result, type SqlFunction, signature, strict } from './function.ts'
 import { FUNCTION } from './numbers.ts'
 
-/** Where a rounded double still has digits to round. */
+/** The maximum number of significant digits of a double. */
 const DIGITS_MAX = 17
 
-/** Refuses what has no result, and overflow of finite numbers. */
+/** Compiles a function of doubles. Domain errors and overflow of finite arguments throw. */
 function real(evaluate: (x: number, y: number) => number): Compile {
   return strict((x: number, y = 0) => {
     const result = evaluate(x, y)
@@ -72,7 +72,7 @@ function powerOf(x: number, y: number): number {
   return x < 0 && y % 2 !== 0 ? -size : size
 }
 
-/** Halves go to the even neighbour, as in PostgreSQL. */
+/** Rounds half to even, as in PostgreSQL. */
 export function roundDouble(x: number): number {
   const floor = Math.floor(x)
   const rest = x - floor
@@ -80,7 +80,7 @@ export function roundDouble(x: number): number {
   return rest > 0.5 ? floor + 1 : floor
 }
 
-/** `x` with so many digits behind the point; halves of its shortest digits are rounded away from zero. */
+/** Rounds the shortest decimal form of `x` to `digits` decimal places, half away from zero. */
 function roundDigits(x: number, digits: Integer): number {
   const count = Math.max(-400, Math.min(400, Number(digits)))
   if (!Number.isFinite(x) || count > 400) return x
@@ -106,14 +106,14 @@ type Rounding = (value: Decimal, scale: number) => Decimal
 const truncated: Rounding = ({ units, scale }, to) =>
   to >= scale ? rescale({ units, scale }, to) : { units: units / powerOfTen(scale - to), scale: to }
 
-/** Towards the greater (1) or smaller (-1) whole number. */
+/** Rounds up (1) or down (-1) to an integer. */
 function whole(value: Decimal, sign: 1n | -1n): Decimal {
   const { units } = truncated(value, 0)
   const rest = value.units - units * powerOfTen(value.scale)
   return { units: rest * sign > 0n ? units + sign : units, scale: 0 }
 }
 
-/** To `digits` behind the point, or before it when negative; then in the scale of the result's type. */
+/** Rounds to `digits` after the point, or before it if negative, then rescales to the result type. */
 function decimalRounding(round: Rounding): Compile {
   return (call, args) => {
     const { type } = call
@@ -127,7 +127,7 @@ function decimalRounding(round: Rounding): Compile {
   }
 }
 
-/** As many digits as are asked for, where the statement says how many and 38 have room for them. */
+/** The result has the requested scale if that is known at bind time and fits into 38 digits. */
 const roundedType: Result = ([type], constant) => {
   const digits = constant(1)
   const { precision, scale } = type as Extract<SqlType, { readonly kind: 'decimal' }>
@@ -154,7 +154,7 @@ function leastMultiple(a: Integer, b: Integer): Integer {
 
 const FACTORIAL_MAX = 33
 
-/** Without what is left. */
+/** Divides and discards the remainder. */
 function wholeQuotient(a: Decimal, b: Decimal): Decimal {
   if (b.units === 0n) throw new SqlFailure('DIVISION_BY_ZERO')
   const units = (a.units * powerOfTen(b.scale)) / (b.units * powerOfTen(a.scale))
@@ -169,7 +169,7 @@ function factorial(n: Integer): Decimal {
   return { units, scale: 0 }
 }
 
-/** The same for whatever kind of number the argument is. */
+/** Selects the implementation by the numeric type of the call. */
 function ofNumber(
   integer: (value: Integer) => Integer,
   decimal: (value: Decimal) => Decimal,

@@ -1,4 +1,4 @@
-/** Functions that take the Moment of their statement: its time, its user, ids that come once. */
+/** Functions that read the StatementContext: the current time, the current user and unique ids. */
 
 import { sha1Hex } from '../../lib/sha1.ts'
 import { SqlFailure } from '../errors/failure.ts'
@@ -9,7 +9,7 @@ import type { Value } from '../types/value.ts'
 import { type Compile, define, type SqlFunction } from './function.ts'
 import { FUNCTION } from './numbers.ts'
 
-/** KalamDB's name for all there is. */
+/** KalamDB's name for the only database. */
 export const CATALOG = 'kalam'
 
 function ofMoment(evaluate: (moment: Moment) => Value): Compile {
@@ -22,7 +22,7 @@ function uuidOf(bytes: Buffer, version: number): string {
   return readUuid(bytes)
 }
 
-/** 48 bits of time, in ms, before the unique ones. */
+/** A 48-bit timestamp in milliseconds, followed by the unique bytes. */
 function stamped(moment: Moment): Buffer {
   const bytes = Buffer.alloc(16)
   bytes.writeUIntBE(Math.floor(moment.nowMicros / 1000), 0, 6)
@@ -30,7 +30,7 @@ function stamped(moment: Moment): Buffer {
   return bytes
 }
 
-/** The last 74 bits of the unique ones, around version and variant. */
+/** Places the last 74 unique bits around the version and variant fields. */
 function uuidV7(moment: Moment): string {
   const bytes = stamped(moment)
   const tail = bytes.readBigUInt64BE(8)
@@ -52,7 +52,7 @@ function ulid(moment: Moment): string {
   return text
 }
 
-/** Bits that look like chance, the same on every replica. */
+/** Pseudorandom bytes that are the same on every replica. */
 function scattered(moment: Moment): Buffer {
   return Buffer.from(sha1Hex(stamped(moment)), 'hex').subarray(0, 16)
 }

@@ -1,4 +1,4 @@
-/** Numbers of the functions that binder and planner name. Permanent, as all numbers of functions are. */
+/** Function numbers that the binder and planner refer to. Like all function numbers, they must never change. */
 
 export const FUNCTION = {
   and: 1,

@@ -1,4 +1,4 @@
-/** Aggregates that pick values by their places: the first one, the one in the middle, the one that comes most often. */
+/** Positional and ordered-set aggregates: first, last and nth value, percentiles and mode. */
 
 import { SqlFailure } from '../errors/failure.ts'
 import { kept } from '../executor/kept-values.ts'
@@ -9,10 +9,10 @@ import type { Collector } from './aggregate.ts'
 import { isEqual } from './comparison.ts'
 import { joinIntervals, negatedInterval, scaleInterval } from './times.ts'
 
-/** What a place in a list of values takes. */
+/** The memory of one array slot. */
 const PLACE_BYTES = 8
 
-/** `place` counts from 1; without one it is the second argument. */
+/** `position` is one-based. If it is null, the aggregate's second argument supplies it. */
 export class ValueAt implements Collector {
   readonly #place: number | null
   #value: Value = null
@@ -56,16 +56,16 @@ export class LastValue implements Collector {
   }
 }
 
-/** Makes the result of values in their order, of which there is one at least; `share` lies between 0 and 1. */
+/** Computes the result from a non-empty sorted array. `fraction` is between 0 and 1. */
 type Choose = (values: readonly Value[], share: number) => Value
 
-/** Takes values in their order. */
+/** Requires sorted input. */
 export class Percentile implements Collector {
   readonly #choose: Choose
   readonly #values: Value[] = []
   #share: number | null
 
-  /** Without a share it is the second argument. */
+  /** If `fraction` is null, the aggregate's second argument supplies it. */
   constructor(choose: Choose, share: number | null = null) {
     this.#choose = choose
     this.#share = share
@@ -92,13 +92,13 @@ export function checkShare(share: number): number {
   throw new SqlFailure('OUT_OF_RANGE', [`percentile value ${share}`])
 }
 
-/** What lies at the share, between two values where none does. */
+/** PERCENTILE_CONT: the value at the fraction, interpolated between its neighbours. */
 export function betweenValues(values: readonly Value[], share: number): number {
   const { low, high, part } = neighbours(values, share)
   return between(low as number, high as number, part)
 }
 
-/** Equal infinities have no distance that could be taken a part of. */
+/** Equal bounds are a special case, because the difference of two infinities is NaN. */
 export function between(low: number, high: number, part: number): number {
   return low === high ? low : low + part * (high - low)
 }
@@ -112,25 +112,25 @@ export function betweenIntervals(values: readonly Value[], share: number): Inter
   )
 }
 
-/** The values before and behind the share, and how much of the way between them lies before it. */
+/** The values on either side of the fraction, and its relative position between them. */
 function neighbours(values: readonly Value[], share: number): { low: Value; high: Value; part: number } {
   const place = share * (values.length - 1)
   const before = Math.floor(place)
   return { low: values[before] as Value, high: values[Math.ceil(place)] as Value, part: place - before }
 }
 
-/** The first value that has the share before it, itself included. */
+/** PERCENTILE_DISC: the first value whose cumulative share reaches the fraction. */
 export function valueBehind(values: readonly Value[], share: number): Value {
   return values[Math.max(Math.ceil(share * values.length), 1) - 1] as Value
 }
 
-/** The most frequent of values that come in their order; of several the first. */
+/** The most frequent value of a sorted input. On a tie, the first one wins. */
 export class Mode implements Collector {
   readonly heldBytes = 0
   readonly #isSame: ReturnType<typeof isEqual>
   #best: Value = null
   #bestCount = 0
-  /** The first of the equal values that came last, and how many they are. */
+  /** The first value and the length of the current run of equal values. */
   #last: Value = null
   #count = 0
 

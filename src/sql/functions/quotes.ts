@@ -1,4 +1,4 @@
-/** Texts as they stand in SQL: QUOTE_LITERAL and its like. */
+/** Quoting functions: QUOTE_LITERAL, QUOTE_NULLABLE and QUOTE_IDENT. */
 
 import { keywords } from '../parser/words.ts'
 import { define, general, type SqlFunction, strict } from './function.ts'

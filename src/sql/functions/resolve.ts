@@ -1,7 +1,7 @@
 /**
- * Which signature a call means, by PostgreSQL's rules: the most arguments that fit exactly, then the most that become
- * the preferred type of their kind; a text literal is text where it may be. What is still open is decided by the order
- * of the table.
+ * Overload resolution by PostgreSQL's rules. It prefers the signature with the most exact matches, then the most
+ * conversions to a preferred type, then text for string literals. The order of the function table breaks any remaining
+ * tie.
  */
 
 import { isWithin } from '../expression/coerce.ts'
@@ -40,7 +40,7 @@ export function resolve<Kind extends Callable>(
   return left[0] ?? null
 }
 
-/** What the argument at `at` is for. */
+/** The parameter that argument `at` is passed to. */
 export function parameterAt({ parameters, isVariadic }: Signature, at: number): Parameter {
   return parameters[isVariadic ? Math.min(at, parameters.length - 1) : at] as Parameter
 }
@@ -55,13 +55,13 @@ function isTaken(type: SqlType, parameter: Parameter): boolean {
   if (type.kind === 'unknown' || type.kind === parameter) return true
   if (parameter === 'any' || parameter === 'shown' || parameter === 'same') return true
   if (parameter === 'whole') return isWhole(type)
-  // UUID_V7() is a text in KalamDB, and programs go on with it.
+  // UUID_V7() returns text in KalamDB, and applications pass it to text functions.
   if (type.kind === 'uuid' && parameter === 'text') return true
   const wanted = { kind: parameter } as SqlType
   return isWithin(type, wanted) || isCastable(type, wanted, 'implicit')
 }
 
-/** Does every argument have just the type that it is taken for? */
+/** Whether every argument has exactly the type of its parameter. */
 export function isExactly(signature: Signature, types: readonly SqlType[]): boolean {
   return countOf(signature, types, isExact) === types.length
 }

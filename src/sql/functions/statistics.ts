@@ -1,11 +1,12 @@
 /**
- * Variances and their like, in one pass: the sums of squares are those of the distances from the mean (Youngs, Cramer).
+ * Statistical aggregates: variance, covariance and regression, in one pass (Youngs-Cramer). The sums of squares are of
+ * the deviations from the mean.
  */
 
 import type { Value } from '../types/value.ts'
 import type { Collector } from './aggregate.ts'
 
-/** `result` makes it of the sum of squares and the count. */
+/** `result` computes the result from the sum of squares and the count. */
 export class Spread implements Collector {
   readonly heldBytes = 0
   readonly #result: (squares: number, count: number) => Value
@@ -35,13 +36,13 @@ export interface PairSums {
   readonly count: number
   readonly x: number
   readonly y: number
-  /** Of the distances from the means. */
+  /** Sums of products of the deviations from the means. */
   readonly xx: number
   readonly yy: number
   readonly xy: number
 }
 
-/** Of pairs (y, x) without NULL. */
+/** Collects the pairs (y, x) in which neither value is NULL. */
 export class JointSpread implements Collector {
   readonly heldBytes = 0
   readonly #result: (sums: PairSums) => Value
@@ -93,7 +94,7 @@ export function correlation({ xx, yy, xy }: PairSums): number | null {
   return xx === 0 || yy === 0 ? null : Math.max(-1, Math.min(1, xy / Math.sqrt(xx * yy)))
 }
 
-/** Of the straight line that lies nearest to all pairs. */
+/** The slope of the least-squares line. */
 export function slope({ xx, xy }: PairSums): number | null {
   return xx === 0 ? null : xy / xx
 }
@@ -102,7 +103,7 @@ export function intercept({ count, x, y, xx, xy }: PairSums): number | null {
   return xx === 0 ? null : (y - (x * xy) / xx) / count
 }
 
-/** How much of y the line explains. */
+/** The coefficient of determination, R². */
 export function determination({ xx, yy, xy }: PairSums): number | null {
   if (xx === 0) return null
   return yy === 0 ? 1 : (xy * xy) / (xx * yy)

@@ -1,4 +1,4 @@
-/** The one table of functions, by their numbers and names. */
+/** The function table: looks up every function by number or by name. */
 
 import { assert, must } from '../../lib/assert.ts'
 import type { AggregateFunction } from './aggregate.ts'
@@ -20,7 +20,7 @@ import { timeFunctions } from './times.ts'
 import { toCharFunctions } from './to-char.ts'
 import { numberTextFunctions } from './to-char-number.ts'
 
-/** By what they are for. */
+/** The functions grouped by topic. */
 export const functionGroups: readonly {
   readonly title: string
   readonly functions: readonly SqlFunction[]
@@ -59,7 +59,7 @@ export function functionOf(number: number): SqlFunction {
   return must(byNumber.get(number), 'number of a function')
 }
 
-/** Those of one name; operators by their signs. */
+/** The overloads of a name. Operators are named by their symbols. */
 export function functionsNamed(name: string): readonly SqlFunction[] {
   return byName.get(name) ?? []
 }
@@ -68,7 +68,7 @@ export function aggregatesNamed(name: string): readonly AggregateFunction[] {
   return aggregatesByName.get(name) ?? []
 }
 
-/** What can be called, for suggestions. */
+/** All callable names, for suggestions. */
 export function callableNames(): readonly string[] {
   return [...byName.keys(), ...aggregatesByName.keys()].filter((name) => /^[a-z_0-9]+$/.test(name))
 }

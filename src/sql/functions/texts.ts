@@ -1,4 +1,4 @@
-/** Functions of texts. Positions and lengths count characters, from 1. */
+/** String functions. Positions and lengths count characters, and positions start at 1. */
 
 import { md5Hex } from '../../lib/md5.ts'
 import { SqlFailure } from '../errors/failure.ts'
@@ -17,15 +17,15 @@ import { type Compile, define, general, type SqlFunction, strict } from './funct
 import { isWordCharacter, lowerCase, upperCase } from './letters.ts'
 import { FUNCTION } from './numbers.ts'
 
-/** The length of the longest text, and more than any position that matters. */
+/** An upper bound on every string length and every position that matters. */
 const FAR = 2 ** 31
 
-/** An argument that counts characters. */
+/** Clamps an argument that counts characters. */
 function clamp(count: Integer): number {
   return Math.max(-FAR, Math.min(FAR, Number(count)))
 }
 
-/** What lies at `from` and behind it, `count` long: what is before the first character counts, too. */
+/** The range of `count` characters at `from`. Positions before the first character use up `count` too. */
 function span(from: Integer, count: Integer | undefined): readonly [start: number, end: number] {
   if (count !== undefined && count < 0) throw new SqlFailure('NEGATIVE_LENGTH')
   const start = clamp(from) - 1
@@ -48,7 +48,7 @@ function position(text: string, part: string): number {
   return found === -1 ? 0 : lengthOf(text.slice(0, found)) + 1
 }
 
-/** Negative: all but so many at the other end. */
+/** A negative count means all but that many characters at the other end. */
 function left(text: string, count: Integer): string {
   const wanted = clamp(count)
   return sliceOf(text, 0, wanted < 0 ? Math.max(lengthOf(text) + wanted, 0) : wanted)
@@ -104,7 +104,7 @@ function replaceAll(text: string, from: string, to: string): string {
   return parts.join(to)
 }
 
-/** Each character of `from` becomes the one at its place in `to`, or nothing. */
+/** Replaces each character of `from` with the one at the same position in `to`, or removes it. */
 function translate(text: string, from: string, to: string): string {
   const others = charactersOf(to)
   const mapping = new Map<string, string>()
@@ -123,7 +123,7 @@ function overlay(text: string, other: string, from: Integer, count?: Integer): s
   return sliceOf(text, 0, start - 1) + other + sliceOf(text, Math.max(end, 0), FAR)
 }
 
-/** Field `number` of what stands between separators; a negative one counts from the end. */
+/** Returns field `number` of the delimited text. A negative number counts from the end. */
 function splitPart(text: string, separator: string, number: Integer): string {
   const wanted = clamp(number)
   if (wanted === 0) throw new SqlFailure('INVALID_ARGUMENT', ['field position must not be zero'])
@@ -154,7 +154,7 @@ function fieldFromEnd(text: string, find: Find, length: number, number: number):
 function reversed(text: string): string {
   const last = text.length - 1
   return textOfUnits(text.length, (at) => {
-    // The halves of a character stay in their order.
+    // A surrogate pair keeps its order.
     if (isPair(text, last - at)) return text.charCodeAt(last - at + 1)
     return text.charCodeAt(isPair(text, last - at - 1) ? last - at - 1 : last - at)
   })
@@ -166,7 +166,7 @@ function initCap(text: string): string {
   let source = capital
   let isInWord = false
   return textOfUnits(small.length, (at) => {
-    // The second half of a character comes from where the first did.
+    // A low surrogate comes from the same string as its high surrogate.
     if (at === 0 || !isPair(small, at - 1)) {
       source = isInWord ? small : capital
       isInWord = isWordCharacter(small.charAt(at))
@@ -193,7 +193,7 @@ const concatWithSeparator = general(([separator, ...values]) =>
   separator === null ? null : concat(values, separator as string),
 )
 
-/** Negative numbers as the bits of their type. */
+/** Negative numbers are printed in two's complement, in the width of their type. */
 const toHex: Compile = (call, args) => {
   const width = call.args[0]?.type.kind === 'bigint' ? 64 : 32
   return strict((value: Integer) => BigInt.asUintN(width, BigInt(value)).toString(16))(call, args)
@@ -209,7 +209,7 @@ function encodingOf(name: string): 'hex' | 'base64' {
 
 const BLANK = /[\t-\r ]/
 
-/** What is no ASCII becomes a character that no encoding has. */
+/** Non-ASCII characters become NUL, which is invalid in every encoding. */
 function withoutBlanks(text: string): string {
   if (!BLANK.test(text)) return text
   const bytes = Buffer.allocUnsafe(text.length)
