@@ -1,11 +1,11 @@
 /** One thing that is tried again and again: with growing pauses while it fails, and told once until it works again. */
+import { type Backoff, backoffMs } from '../lib/backoff.ts'
 import type { Clock } from '../lib/clock.ts'
 import { errorCode } from '../lib/coded-error.ts'
 import type { Logger } from '../lib/logger.ts'
 import { NOT_WANTED } from './leader-destination.ts'
 
-const FIRST_PAUSE_MS = 5_000
-const PAUSE_MAX_MS = 15 * 60_000
+const BACKOFF: Backoff = { initialMs: 5_000, maxMs: 15 * 60_000 }
 
 export interface AttemptsOptions {
   readonly logger: Logger
@@ -21,7 +21,7 @@ export interface AttemptsOptions {
 
 export class Attempts {
   readonly #options: AttemptsOptions
-  #pauseMs = 0
+  #retries = 0
   #nextMs = 0
   /** Of the failure that was told last; null: it works. */
   #toldCode: string | null = null
@@ -42,7 +42,7 @@ export class Attempts {
   /** Whatever failed before: it may be tried at once. */
   restart(): void {
     this.#nextMs = 0
-    this.#pauseMs = 0
+    this.#retries = 0
   }
 
   /** Null: it worked. NOT_WANTED says nothing of it. */
@@ -54,8 +54,7 @@ export class Attempts {
   #failed(error: Error): void {
     const { logger, clock, place, longestMs, failed } = this.#options
     this.failures++
-    this.#pauseMs = Math.min(Math.max(2 * this.#pauseMs, FIRST_PAUSE_MS), PAUSE_MAX_MS, longestMs)
-    this.#nextMs = clock.monotonicMs() + this.#pauseMs
+    this.#nextMs = clock.monotonicMs() + Math.min(backoffMs(BACKOFF, this.#retries++), longestMs)
     const code = errorCode(error)
     if (code === this.#toldCode) return
     this.#toldCode = code

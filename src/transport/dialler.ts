@@ -2,6 +2,7 @@
  * Keeps one outgoing connection (one lane to one address) alive: dials, waits after a failure, dials again.
  * It knows links only by what happens to them.
  */
+import { backoffMs, withJitter } from '../lib/backoff.ts'
 import type { Clock, Timer } from '../lib/clock.ts'
 import type { Random } from '../lib/random.ts'
 import type { Link } from './link.ts'
@@ -93,10 +94,9 @@ export class Dialler {
 
   #wait(refused: boolean): void {
     const { clock, random } = this.#options
-    const min = refused ? timing.refusedBackoffMinMs : timing.backoffMinMs
-    const max = refused ? timing.refusedBackoffMaxMs : timing.backoffMaxMs
-    // 2^10 times the least wait is beyond every greatest one.
-    const waitMs = Math.min(max, min * 2 ** Math.min(10, this.#failures++)) * (0.5 + random.float() / 2)
+    const initialMs = refused ? timing.refusedBackoffMinMs : timing.backoffMinMs
+    const maxMs = refused ? timing.refusedBackoffMaxMs : timing.backoffMaxMs
+    const waitMs = withJitter(backoffMs({ initialMs, maxMs }, this.#failures++), random.float())
     this.#stage = 'waiting'
     this.#timer = clock.setTimer(waitMs, () => this.#dial())
   }

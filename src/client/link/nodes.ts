@@ -3,12 +3,12 @@
  * or cut off breaks no connection: who waits for it has it probed, and leaves when another one is ready and it is not.
  * A node that is merely busy with a long query is never left.
  */
+import { type Backoff, backoffMs, withJitter } from '../../lib/backoff.ts'
 import { Scope, sleep } from './scope.ts'
 import type { Settings } from './settings.ts'
 
 const PROBE_MS = 500
-const PAUSE_MS_FIRST = 25
-const PAUSE_MS_MAX = 500
+const BACKOFF: Backoff = { initialMs: 25, maxMs: 500 }
 
 export class Nodes {
   readonly all: readonly string[]
@@ -39,7 +39,7 @@ export class Nodes {
   async pause(failures: number, signal: AbortSignal): Promise<void> {
     const rounds = Math.floor(failures / this.all.length)
     if (rounds === 0) return
-    await sleep(Math.min(PAUSE_MS_MAX, PAUSE_MS_FIRST * 2 ** rounds) * (0.5 + Math.random() / 2), signal)
+    await sleep(withJitter(backoffMs(BACKOFF, rounds), Math.random()), signal)
   }
 
   /** Looks after `address` every so often, until it calls `leave` or the result is called. */

@@ -2,6 +2,7 @@
  * Where other nodes may be, by DNS: what SRV records say, else A and AAAA records. It has no timer: it asks when it is
  * asked and that is due. Nothing is decided here and nothing believed: whoever answers at an address proves who it is.
  */
+import { type Backoff, backoffMs } from '../../lib/backoff.ts'
 import type { Clock } from '../../lib/clock.ts'
 import { errorCode } from '../../lib/coded-error.ts'
 import { formatHostPort, parseHostPort } from '../../lib/host-port.ts'
@@ -9,8 +10,7 @@ import { limits } from '../../protocol/limits.ts'
 import type { Address, Network } from '../../transport/network.ts'
 
 /** Between two questions; doubles while the answers stay the same. */
-const ASK_AGAIN_MS = 500
-const ASK_AGAIN_MAX_MS = 5_000
+const LOOKUP_BACKOFF: Backoff = { initialMs: 500, maxMs: 5_000 }
 /** Some servers name a few of many at a time, and records go while a node moves. */
 const FORGET_MS = 30_000
 /** A question without an answer for this long is worth a word. */
@@ -32,7 +32,7 @@ export class Discovery {
   #isAsking = false
   #askedMs = -Infinity
   #nextMs = -Infinity
-  #waitMs = ASK_AGAIN_MS
+  #unchangedLookups = 0
   /** There were SRV records once: a failure is no reason to go by other ones. */
   #hasService = false
   #failure = ''
@@ -109,8 +109,8 @@ export class Discovery {
 
   #askLater(hasNews: boolean): void {
     this.#isAsking = false
-    this.#waitMs = hasNews ? ASK_AGAIN_MS : Math.min(ASK_AGAIN_MAX_MS, 2 * this.#waitMs)
-    this.#nextMs = this.#options.clock.monotonicMs() + this.#waitMs
+    this.#unchangedLookups = hasNews ? 0 : this.#unchangedLookups + 1
+    this.#nextMs = this.#options.clock.monotonicMs() + backoffMs(LOOKUP_BACKOFF, this.#unchangedLookups)
   }
 }
 

@@ -1,9 +1,9 @@
 /** Waiting for a change in this node's replicated state. */
 
+import { type Backoff, backoffMs } from '../../lib/backoff.ts'
 import type { QueryHost, StatementCall } from '../host.ts'
 
-const FIRST_DELAY_MS = 5
-const DELAY_MS_MAX = 200
+const BACKOFF: Backoff = { initialMs: 5, maxMs: 200 }
 
 /** Calls `then` once `isOver` holds or the statement's deadline has passed. */
 export function poll(
@@ -12,9 +12,9 @@ export function poll(
   isOver: () => boolean,
   then: () => void,
 ): void {
-  const look = (delayMs: number): void => {
+  const look = (retries: number): void => {
     if (isOver() || clock.monotonicMs() >= call.options.deadlineMs) then()
-    else clock.setTimer(delayMs, () => look(Math.min(2 * delayMs, DELAY_MS_MAX)))
+    else clock.setTimer(backoffMs(BACKOFF, retries), () => look(retries + 1))
   }
-  look(FIRST_DELAY_MS)
+  look(0)
 }

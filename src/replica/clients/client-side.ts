@@ -4,7 +4,9 @@
  * Its parts count time in which this process ran: a deadline that passed while it stood still says nothing of answers
  * that came meanwhile and were not looked at (R15).
  */
+
 import type { Engine } from '../../engine/types.ts'
+import { type Backoff, backoffMs } from '../../lib/backoff.ts'
 import { RunningTime } from '../../lib/running-time.ts'
 import type { PeerId } from '../../protocol/members.ts'
 import { errorCodeReply } from '../../protocol/reply.ts'
@@ -22,8 +24,7 @@ import { Origin } from './write-forwarder.ts'
  * A session that was not opened in this time is asked for again, later when the leader is far away; doubled up to the
  * maximum, for each question may make an entry.
  */
-const SESSION_MS = 200
-const SESSION_MS_MAX = 3_200
+const SESSION_BACKOFF: Backoff = { initialMs: 200, maxMs: 3_200 }
 
 /** How the client side talks to the leader; each is false when it surely did not get there. */
 export interface LeaderLink {
@@ -63,7 +64,7 @@ export class ClientSide {
   readonly #running: RunningTime
   #leader: PeerId = 0
   #sessionAskedMs = Number.NEGATIVE_INFINITY
-  #sessionMs = SESSION_MS
+  #sessionRetries = 0
 
   constructor(options: ClientSideOptions) {
     this.#options = options
@@ -121,7 +122,7 @@ export class ClientSide {
 
   #askSessionAnew(): void {
     this.#sessionAskedMs = Number.NEGATIVE_INFINITY
-    this.#sessionMs = SESSION_MS
+    this.#sessionRetries = 0
   }
 
   /** Once per turn: forwards writes, starts a read round. The milliseconds after which to call again, or 0. */
@@ -142,9 +143,10 @@ export class ClientSide {
     this.runner.tick(ranMs, this.#options.hasQuorum())
     this.waiters.tick(ranMs)
     if (this.origin.session !== 0 || this.#leader === 0) return
-    if (ranMs - this.#sessionAskedMs < answerMs(this.#sessionMs, this.#rttMs)) return
+    const timeoutMs = answerMs(backoffMs(SESSION_BACKOFF, this.#sessionRetries), this.#rttMs)
+    if (ranMs - this.#sessionAskedMs < timeoutMs) return
     if (!this.#options.link.openSession(this.#leader)) return
-    if (this.#sessionAskedMs > 0) this.#sessionMs = Math.min(this.#sessionMs * 2, SESSION_MS_MAX)
+    if (this.#sessionAskedMs > 0) this.#sessionRetries++
     this.#sessionAskedMs = ranMs
   }
 

@@ -7,6 +7,7 @@
  */
 
 import type { AdminRequest } from '../../api/execute.ts'
+import { type Backoff, backoffMs } from '../../lib/backoff.ts'
 import { isLoopbackHost } from '../../lib/host-port.ts'
 import type { Logger } from '../../lib/logger.ts'
 import type { Member, PeerId } from '../../protocol/members.ts'
@@ -19,9 +20,8 @@ const LOOK_MS = 200
 const SEARCH_AFTER_MS = 1_000
 /** It has been reached at another address for this long before the leader is told. */
 const SETTLED_MS = 1_000
-/** The leader may be new or busy; or run an older program, which takes no such news. Doubles up to the second. */
-const TELL_AGAIN_MS = 500
-const TELL_AGAIN_MAX_MS = 60_000
+/** The leader may be new or busy; or run an older program, which takes no such news. */
+const REPORT_BACKOFF: Backoff = { initialMs: 500, maxMs: 60_000 }
 /** A refusal that lasts is worth a line. */
 const REFUSED_MS = 8_000
 const SAY_AFTER_MS = 5_000
@@ -54,7 +54,7 @@ interface Place {
   /** It is reached at another address than the configured one. */
   hasMoved: boolean
   tellMs: number
-  tellAgainMs: number
+  reportsSent: number
   sayMs: number
 }
 
@@ -117,7 +117,7 @@ export class Whereabouts {
       reachedMs: dialled.length === 0 ? Number.NEGATIVE_INFINITY : nowMs,
       hasMoved: false,
       tellMs: 0,
-      tellAgainMs: TELL_AGAIN_MS,
+      reportsSent: 0,
       sayMs: nowMs + SAY_AFTER_MS,
     }
     this.#places.set(peerId, place)
@@ -179,16 +179,16 @@ export class Whereabouts {
     if (!place.hasMoved) {
       place.hasMoved = true
       place.tellMs = nowMs + SETTLED_MS
-      place.tellAgainMs = TELL_AGAIN_MS
+      place.reportsSent = 0
       const taken = this.#isForAll(name, place.configured, at)
         ? 'its cluster is told'
         : 'only this node uses that'
       logger.info(`${name} does not answer at ${place.configured} and was found at ${at}: ${taken}`)
     }
     if (nowMs < place.tellMs || !hasLeader() || !this.#isForAll(name, place.configured, at)) return
-    const isOld = place.tellAgainMs >= REFUSED_MS
-    place.tellMs = nowMs + place.tellAgainMs
-    place.tellAgainMs = Math.min(TELL_AGAIN_MAX_MS, 2 * place.tellAgainMs)
+    const delayMs = backoffMs(REPORT_BACKOFF, place.reportsSent++)
+    const isOld = delayMs >= REFUSED_MS
+    place.tellMs = nowMs + delayMs
     tellLeader({ kind: 'moveNode', name, peerId, peerAddress: at }, (error) => {
       if (error !== null && isOld) logger.info(`The new address of ${name}, ${at}, was not taken: ${error}`)
     })

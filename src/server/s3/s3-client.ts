@@ -2,8 +2,10 @@
  * Requests to an S3-compatible store: signed, within limits of time and size, and tried again where the store or the
  * way to it failed. What the store refuses becomes an error that tells people what to do.
  */
+
 import { setTimeout as pause } from 'node:timers/promises'
 import { AwsV4Signer } from 'aws4fetch'
+import { type Backoff, backoffMs, withJitter } from '../../lib/backoff.ts'
 import type { Random } from '../../lib/random.ts'
 import { PlaceError } from '../../storage/backup/place-error.ts'
 import type { S3Settings } from './s3-settings.ts'
@@ -35,8 +37,7 @@ export interface S3Answer {
 }
 
 const ANSWER_BYTES_MAX = 16 * 1024 * 1024
-const FIRST_PAUSE_MS = 100
-const PAUSE_MS_MAX = 5_000
+const BACKOFF: Backoff = { initialMs: 100, maxMs: 5_000 }
 const MESSAGE_LENGTH_MAX = 200
 const RANGE_BEHIND_END = 416
 /** The store may do better next time. */
@@ -61,14 +62,14 @@ export class S3Client {
   async call(request: S3Request): Promise<S3Answer> {
     const endMs = performance.now() + request.patience.allMs
     let falseSuccesses = 0
-    for (let pauseMs = FIRST_PAUSE_MS; ; pauseMs = Math.min(2 * pauseMs, PAUSE_MS_MAX)) {
+    for (let retries = 0; ; retries++) {
       const answer = await this.#try(request, endMs).catch((error: Error) => error)
       if (!(answer instanceof Error) && isSuccess(request, answer)) return answer
       const isPassing =
         answer instanceof Error ||
         isTransient(answer) ||
         (answer.status < 300 && ++falseSuccesses < FALSE_SUCCESS_TRIES)
-      const waitMs = pauseMs * (0.5 + this.#random.float() / 2)
+      const waitMs = withJitter(backoffMs(BACKOFF, retries), this.#random.float())
       if (isPassing && performance.now() + waitMs < endMs) await pause(waitMs)
       else if (answer instanceof Error) throw this.#unreachable(answer)
       else throw this.#refused(request, answer)

@@ -4,7 +4,9 @@
  * until then, so a step that fails, or a crash at any point, loses nothing but the step; its files are
  * removed and it is tried again later.
  */
+
 import { assert } from '../../lib/assert.ts'
+import { type Backoff, backoffMs } from '../../lib/backoff.ts'
 import type { Clock, Timer } from '../../lib/clock.ts'
 import { errorCode } from '../../lib/coded-error.ts'
 import type { Disk } from '../disk.ts'
@@ -30,9 +32,10 @@ import type { TableInfo } from './table-format.ts'
 import type { TableSet } from './table-set.ts'
 import { Version } from './version.ts'
 
-const RETRY_MS = 100
-const FLUSH_RETRY_MS_MAX = 5_000
-const COMPACT_RETRY_MS_MAX = 60_000
+const BACKOFF: Record<JobKind, Backoff> = {
+  flush: { initialMs: 100, maxMs: 5_000 },
+  compact: { initialMs: 100, maxMs: 60_000 },
+}
 
 export interface MaintenanceOptions {
   readonly folder: string
@@ -250,9 +253,7 @@ export class Maintenance {
 
   #later(kind: JobKind, error: Error): void {
     this.jobFailures++
-    const max = kind === 'flush' ? FLUSH_RETRY_MS_MAX : COMPACT_RETRY_MS_MAX
-    const delayMs = Math.min(max, RETRY_MS * 2 ** this.#failures[kind])
-    this.#failures[kind]++
+    const delayMs = backoffMs(BACKOFF[kind], this.#failures[kind]++)
     this.#options.warn(`A ${kind} failed and will be tried again`, {
       job: kind,
       error: error.message,
