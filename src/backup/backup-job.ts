@@ -2,6 +2,8 @@
  * Makes the backups of a plan while this node leads: one per period of log time. What lies in the place says when the
  * last one was begun, so a new leader goes on in time, and one whose place is its own makes one at once if that is old.
  */
+
+import type { BackupPlan } from '../api/backup-plan.ts'
 import type { WallTime } from '../engine/keyspace/wall-time.ts'
 import { type Clock, withWallTime } from '../lib/clock.ts'
 import { codedError, errorCode } from '../lib/coded-error.ts'
@@ -17,7 +19,6 @@ import { decodeManifest, manifestTables } from '../storage/store/manifest.ts'
 import { Attempts } from './attempts.ts'
 import { type LeaderPlace, NOT_WANTED, notLeading } from './leader-destination.ts'
 import { type OwnBackup, ownBackups } from './own-backups.ts'
-import type { BackupPlan } from './plan.ts'
 import type { PlacePatrol } from './scrub.ts'
 
 /** Gaps in the archive of the log want a backup at once, but not one right behind the other. */

@@ -1,4 +1,6 @@
 /** Archives the log of a plan about once a minute while this node leads, sooner when much of it waits. */
+
+import type { BackupPlan } from '../api/backup-plan.ts'
 import type { Clock } from '../lib/clock.ts'
 import type { Logger } from '../lib/logger.ts'
 import type { Callback } from '../storage/disk.ts'
@@ -7,7 +9,6 @@ import type { BackupDuty } from './backup-job.ts'
 import type { LeaderPlace } from './leader-destination.ts'
 import type { LogArchiver, Outcome } from './log-archiver.ts'
 import type { OwnBackup } from './own-backups.ts'
-import type { BackupPlan } from './plan.ts'
 
 const INTERVAL_MS = 60_000
 const MUCH_BYTES = 16 * 1024 * 1024

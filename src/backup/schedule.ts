@@ -4,6 +4,7 @@
  */
 
 import { type BackupFigures, NO_BACKUPS } from '../api/backup-metrics.ts'
+import type { BackupPlan } from '../api/backup-plan.ts'
 import { type ExecuteOptions, type Executor, ROOT } from '../api/execute.ts'
 import { stateCommand } from '../engine/kv/kv-command.ts'
 import type { Engine } from '../engine/types.ts'
@@ -12,10 +13,9 @@ import { codedError } from '../lib/coded-error.ts'
 import type { Logger } from '../lib/logger.ts'
 import type { Random } from '../lib/random.ts'
 import { errorMeaning } from '../protocol/errors.ts'
-import type { ReplicaHost } from '../replica/replica-host.ts'
+import type { ReplicaHost } from '../replica/supervisor.ts'
 import type { Callback, Disk } from '../storage/disk.ts'
 import type { Log } from '../storage/log/types.ts'
-import type { BackupPlan } from './plan.ts'
 import { PlannedBackups } from './planned-backups.ts'
 
 const LOOK_MS = 250

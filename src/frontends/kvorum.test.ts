@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
 import type { AdminRequest } from '../api/execute.ts'
-import { learningText } from '../replica/members/answers.ts'
+import { learningText } from '../protocol/membership-answers.ts'
 import { type DoorFixture, openFixture } from '../testing/frontends/door-fixture.ts'
 import { FakeExecutor } from '../testing/frontends/fake-executor.ts'
 

@@ -1,7 +1,7 @@
 /** What a node is made of and told: the seams, the settings, and what it reports upwards. */
 
+import type { BackupPlan } from '../api/backup-plan.ts'
 import type { MachineFigures } from '../api/machine-metrics.ts'
-import type { BackupPlan } from '../backup/plan.ts'
 import type { Shape } from '../engine/keyspace/collections/collection-ids.ts'
 import type { Clock } from '../lib/clock.ts'
 import type { Logger } from '../lib/logger.ts'

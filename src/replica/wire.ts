@@ -7,6 +7,7 @@ import type { Logger } from '../lib/logger.ts'
 import type { PeerId } from '../protocol/members.ts'
 import { decodeMessage, encodeMessage } from '../raft/message-codec.ts'
 import { isBulk, type Message } from '../raft/messages.ts'
+import { decodeJsonFrame, encodeJsonFrame } from '../transport/json-frame.ts'
 import { FrameType, type Lane, type PeerInfo, type Transport } from '../transport/types.ts'
 import type { SnapshotReply, SnapshotRequest } from './durable/snapshot-frames.ts'
 import {
@@ -21,7 +22,6 @@ import {
   type ReadResponse,
   type RefuseReason,
 } from './frames.ts'
-import { decodeJsonFrame, encodeJsonFrame } from './json-frame.ts'
 import { type ClockFrame, decodeClockFrame, encodeClockFrame } from './time/clock-frames.ts'
 
 /** What a frame of another node means here. */

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { resolve } from 'node:path'
 import { test } from 'node:test'
-import type { BackupPlan } from '../backup/plan.ts'
+import type { BackupPlan } from '../api/backup-plan.ts'
 import { SimNetwork } from '../testing/sim/network.ts'
 import { SimNode } from '../testing/sim/node.ts'
 import { SimWorld } from '../testing/sim/world.ts'

@@ -1,6 +1,6 @@
 /** The backups that a node makes by itself, as the configuration has them now. */
 import { resolve } from 'node:path'
-import type { BackupPlan } from '../backup/plan.ts'
+import type { BackupPlan } from '../api/backup-plan.ts'
 import type { NodeSeams } from '../node/node-options.ts'
 import type { BackupTarget } from '../storage/backup/types.ts'
 import type { Callback } from '../storage/disk.ts'

@@ -2,7 +2,7 @@
  * What lies in the place that the operator has configured for backups; no client names one. However many ask, the place
  * is read by one listing at a time: a mount that hangs holds one thread of this process, and no more.
  */
-import type { BackupPlan } from '../../backup/plan.ts'
+import type { BackupPlan } from '../../api/backup-plan.ts'
 import type { BackupListing, ListedBackup } from '../../console/wire.ts'
 import type { Clock } from '../../lib/clock.ts'
 import { listBackups, type StoredBackup } from '../../storage/backup/list-backups.ts'

@@ -5,6 +5,7 @@
  */
 import { type AdminRequest, isJoin, type JoinRequest, type NodeStatus } from '../../api/execute.ts'
 import { parseInteger } from '../../engine/commands/integers.ts'
+import { type Learning, learningIn } from '../../protocol/membership-answers.ts'
 import {
   arrayReply,
   errorCodeReply,
@@ -15,7 +16,6 @@ import {
   simpleReply,
   textReply,
 } from '../../protocol/reply.ts'
-import { type Learning, learningIn } from '../../replica/members/answers.ts'
 import { hostOf } from '../../transport/address.ts'
 import { type Client, localCommand } from '../client.ts'
 import type { Door } from '../door.ts'

@@ -4,8 +4,8 @@
  */
 
 import type { Socket } from 'node:net'
+import type { BackupPlan } from '../../api/backup-plan.ts'
 import type { Executor } from '../../api/execute.ts'
-import type { BackupPlan } from '../../backup/plan.ts'
 import type { Clock } from '../../lib/clock.ts'
 import { limits } from '../../protocol/limits.ts'
 import type { TlsPorts } from '../security/tls-port.ts'

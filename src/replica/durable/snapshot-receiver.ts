@@ -7,9 +7,9 @@ import { assert, must } from '../../lib/assert.ts'
 import type { Clock } from '../../lib/clock.ts'
 import type { PeerId } from '../../protocol/members.ts'
 import type { SnapshotFile, Store } from '../../storage/store/types.ts'
+import { ChunkPace } from '../../transport/chunk-pace.ts'
 import type { Transport } from '../../transport/types.ts'
 import { answerMs } from '../timing.ts'
-import { ChunkPace } from './chunk-pace.ts'
 import type { SnapshotReply, SnapshotRequest } from './snapshot-frames.ts'
 
 /** Without progress for this long, longer when the sender is far away, the last request is made again. */

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { AdminRequest } from '../../api/execute.ts'
+import { LEADER_CHANGED, learningIn, learningText, NO_LEADER } from '../../protocol/membership-answers.ts'
 import { AdminDesk } from './admin-service.ts'
-import { LEADER_CHANGED, learningIn, learningText, NO_LEADER } from './answers.ts'
 
 const add = { kind: 'addNode', name: 'n4', peerAddress: 'n4:9090' } as const
 const removal = { kind: 'removeNode', name: 'n4' } as const

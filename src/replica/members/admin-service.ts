@@ -20,7 +20,7 @@ import {
   NO_LEADER,
   NOT_LEADER,
   UNREACHED,
-} from './answers.ts'
+} from '../../protocol/membership-answers.ts'
 
 const DEADLINE_MS = 65_000
 /** Clients that say nothing else wait ten minutes: they are told how far the node is before that. */

@@ -2,7 +2,7 @@
 
 import { isJoin } from '../../api/execute.ts'
 import type { PeerId } from '../../protocol/members.ts'
-import { type Learning, learningText } from './answers.ts'
+import { type Learning, learningText } from '../../protocol/membership-answers.ts'
 import type { MemberChange } from './repeated-change.ts'
 
 /** A change in which nothing moves ends after this long. */

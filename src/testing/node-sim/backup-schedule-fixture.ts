@@ -1,6 +1,6 @@
 /** Three simulated nodes with a plan for backups, and every backup that their places ever held, for tests. */
 import assert from 'node:assert/strict'
-import type { BackupPlan } from '../../backup/plan.ts'
+import type { BackupPlan } from '../../api/backup-plan.ts'
 import { must } from '../../lib/assert.ts'
 import type { Random } from '../../lib/random.ts'
 import { folderTarget } from '../../storage/backup/folder-target.ts'

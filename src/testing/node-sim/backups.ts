@@ -2,7 +2,7 @@
  * Backups among the faults of a simulated cluster: taken from any node, by programs or by the leader itself, while
  * everything fails, and restored on machines beside it. What a place's machine suffers belongs to them.
  */
-import type { BackupPlan } from '../../backup/plan.ts'
+import type { BackupPlan } from '../../api/backup-plan.ts'
 import type { Random } from '../../lib/random.ts'
 import { SimNetwork } from '../sim/network.ts'
 import type { SimSeams } from '../sim/node.ts'

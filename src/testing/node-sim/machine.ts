@@ -3,8 +3,8 @@
  * node may give up only for a reason that the driver gave it (a failing disk, no space, a removal from the cluster).
  */
 
+import type { BackupPlan } from '../../api/backup-plan.ts'
 import type { AdminRequest } from '../../api/execute.ts'
-import type { BackupPlan } from '../../backup/plan.ts'
 import { must } from '../../lib/assert.ts'
 import { errorCode } from '../../lib/coded-error.ts'
 import type { Logger } from '../../lib/logger.ts'

@@ -2,7 +2,7 @@
 
 import { KvEngine } from '../../engine/engine.ts'
 import { EntryReplay } from '../../node/restore/replay.ts'
-import { ReplicaHost } from '../../replica/replica-host.ts'
+import { ReplicaHost } from '../../replica/supervisor.ts'
 import { idOfBackup } from '../../storage/backup/names.ts'
 import type { BackupTarget } from '../../storage/backup/types.ts'
 import { decodeIdentity, encodeIdentity, finished } from '../../storage/data-folder.ts'

@@ -1,5 +1,5 @@
 /** Known mistakes of clients that wait, planted as those of planted.ts are. */
-import { ReplicaHost } from '../../replica/replica-host.ts'
+import { ReplicaHost } from '../../replica/supervisor.ts'
 import { patch } from '../patch.ts'
 
 export const waitingMistakes = {

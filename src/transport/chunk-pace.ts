@@ -3,7 +3,7 @@
  * wait behind it, so its size follows the speed of the way: far below an election timeout, and no smaller than need be,
  * since each chunk costs a round trip.
  */
-import { limits } from '../../protocol/limits.ts'
+import { limits } from '../protocol/limits.ts'
 
 /** A chunk that was under way for less than this, beside the round trip, is followed by a larger one. */
 const SHORT_MS = 50

@@ -1,8 +1,8 @@
 /** Which peers a member refuses to talk to, and why: the reason goes to both sides' logs. */
 
-import { olderProgram } from '../replica/leader/cluster-version.ts'
-import type { Configuration } from '../replica/members/configuration.ts'
-import type { PeerInfo } from '../transport/types.ts'
+import type { PeerInfo } from '../../transport/types.ts'
+import { olderProgram } from '../leader/cluster-version.ts'
+import type { Configuration } from './configuration.ts'
 
 /**
  * Former members and older programs (R7) are told so, instead of being left to wait for a leader; null = welcome. A
