@@ -109,6 +109,13 @@ describe('layers', () => {
     none(importCycles(sources).map((cycle) => cycle.join(' -> ')))
   })
 
+  test('type imports make no cycles either', () => {
+    // Lua's values, tables and machine are recursive by nature.
+    const exempt = ['lua', 'cli', 'testing', ...NODE]
+    const files = program.filter((file) => !exempt.includes(layerOf(file.path)))
+    none(importCycles(files, true).map((cycle) => cycle.join(' -> ')))
+  })
+
   test('pure layers import no built-in module', () => {
     none(
       program

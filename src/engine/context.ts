@@ -10,12 +10,11 @@ import type { AclRules } from './accounts/acl/rules.ts'
 import { Settings } from './cluster/settings.ts'
 import { EffectsStage, type RecordChange } from './effects/effects.ts'
 import type { NoticeClass } from './effects/notice-classes.ts'
-import type { BeginOptions, FindCommand, RunInner } from './execution.ts'
 import type { CollectionIds } from './keyspace/collections/collection-ids.ts'
 import { HEAD_START_SIZE, idOf } from './keyspace/collections/head.ts'
 import { leaveRows } from './keyspace/collections/removal.ts'
 import { Databases } from './keyspace/databases.ts'
-import { moveExpiryRow } from './keyspace/expiry-index.ts'
+import { type DueKey, moveExpiryRow } from './keyspace/expiry-index.ts'
 import { Presence } from './keyspace/presence.ts'
 import { RecordLookup } from './keyspace/record-lookup.ts'
 import { RecordPad } from './keyspace/record-pad.ts'
@@ -24,13 +23,35 @@ import { WallTime } from './keyspace/wall-time.ts'
 import { IdempotencyTable } from './kv/idempotency.ts'
 import { COST_METER_LEVEL, FIRST_LEVEL } from './level.ts'
 import { ScriptWork } from './scripts/script-work.ts'
+import type { WorkKind } from './state/legacy-limits.ts'
 import { Rows } from './state/rows.ts'
+import type { EngineStore } from './state/store.ts'
 import { KEY_OVERHEAD } from './state/stored-rows.ts'
 import { Tally } from './state/tally.ts'
 import { Work } from './state/work.ts'
 import { Tables } from './tables/tables.ts'
-import type { DueKey, EngineStore } from './types.ts'
 import { ReturnedRows } from './write-plans/returned-rows.ts'
+
+/** How a transaction runs one of its commands; given by the engine, which knows the command table. */
+type RunInner = (context: CommandContext, command: DecodedCommand) => Buffer
+
+/** Finds what clients may send by its name in small letters, 'container|sub' included; given by the engine as well. */
+type FindCommand = (name: string) => CommandSpec | null
+
+/** What distinguishes one execution from another. */
+export interface BeginOptions {
+  spec: CommandSpec
+  database: number
+  nowMs: number
+  stampMs: number
+  revision: number
+  writable: boolean
+  /** A client of this node gave it. */
+  isOwn: boolean
+  work: WorkKind
+  /** Of the account that asked for a read; a write's warrant says them. Null: root. */
+  rules: AclRules | null
+}
 
 /** The one moment of the keyspace that a command sees, and what it changes. */
 export class CommandContext {
@@ -385,6 +406,10 @@ export class CommandContext {
     const id = idOf(before.valueStart(HEAD_START_SIZE))
     const after = bytes === null ? null : new KeyRecord(bytes)
     if (id === 0 || (after !== null && after.type !== RecordType.string && idOf(after.value) === id)) return
-    leaveRows(this, this.databases.idOf(this.database), this.#lookup.record(this.database, key) as KeyRecord)
+    leaveRows(
+      this.rows,
+      this.databases.idOf(this.database),
+      this.#lookup.record(this.database, key) as KeyRecord,
+    )
   }
 }

@@ -16,13 +16,12 @@ import type { SettingName } from './cluster/settings.ts'
 import type { CommandRow } from './commands/command.ts'
 import { declaredKeys } from './commands/command-keys.ts'
 import { commandRow, commandTable, internalCommands } from './commands/command-table.ts'
-import { CommandContext } from './context.ts'
+import { type BeginOptions, CommandContext } from './context.ts'
 import type { Effects } from './effects/effects.ts'
-import type { BeginOptions } from './execution.ts'
 import { CollectionIds } from './keyspace/collections/collection-ids.ts'
 import { LongOrderRead } from './keyspace/collections/long-order-read.ts'
 import { LongRead } from './keyspace/collections/long-read.ts'
-import { encodeDueKey, expiryRangeUntil, parseExpiryRow } from './keyspace/expiry-index.ts'
+import { type DueKey, encodeDueKey, expiryRangeUntil, parseExpiryRow } from './keyspace/expiry-index.ts'
 import type { KeyRange } from './keyspace/keys.ts'
 import type { WallTime } from './keyspace/wall-time.ts'
 import { errorAtLevel } from './legacy-errors.ts'
@@ -36,10 +35,11 @@ import type { NodeSession } from './sessions/session.ts'
 import { ABOVE_WINDOW_REPLY, BELOW_FLOOR_REPLY, CLOSED_SESSION_REPLY, Sessions } from './sessions/sessions.ts'
 import { CommandAborted, costLimitReply } from './state/abort.ts'
 import { workOf } from './state/legacy-limits.ts'
+import type { EngineStore, FetchPlan, RowRange } from './state/store.ts'
 import type { Tally } from './state/tally.ts'
 import type { Tables } from './tables/tables.ts'
 import { tooNew } from './too-new.ts'
-import type { DueKey, Engine, EngineStore, FetchPlan, ReadOutcome, RowRange } from './types.ts'
+import type { Engine, ReadOutcome } from './types.ts'
 import type { ReturnedRows } from './write-plans/returned-rows.ts'
 
 /** Of engines in tests, and of entries that raise the level no further than to one without collections. */
@@ -339,7 +339,7 @@ export class KvEngine implements Engine {
     begin.revision = this.#revision + 1
     begin.writable = writable
     begin.isOwn = isOwn
-    begin.work = workOf(row, writable)
+    begin.work = workOf(row.runsCommands, writable)
     const sinceMs = isOwn ? this.#stopwatchMs() : 0
     context.begin(begin)
     if (isExemptFromMeter(row, command.args)) context.meter.begin(false)

@@ -1,6 +1,6 @@
 /** What a saved state of the engine tells of itself, for those who show it and run no command. */
 import { KvEngine } from './engine.ts'
-import type { EngineStore } from './types.ts'
+import type { EngineStore } from './state/store.ts'
 
 export interface StateFigures {
   readonly revision: number

@@ -10,60 +10,15 @@ import type { SettingName } from './cluster/settings.ts'
 import type { Effects } from './effects/effects.ts'
 import type { LongOrderRead } from './keyspace/collections/long-order-read.ts'
 import type { LongRead } from './keyspace/collections/long-read.ts'
+import type { DueKey } from './keyspace/expiry-index.ts'
 import type { WallTime } from './keyspace/wall-time.ts'
 import type { ScriptCallListener } from './scripts/script-work.ts'
+import type { FetchPlan, RowRange } from './state/store.ts'
 import type { Tally } from './state/tally.ts'
-import type { ValuePrefix } from './state/value-prefix.ts'
 import type { Tables } from './tables/tables.ts'
 import type { ReturnedRows } from './write-plans/returned-rows.ts'
 
-export interface Row {
-  readonly key: ByteString
-  readonly value: Buffer
-}
-
-/** A read of a range, as a command asks for it. */
-export interface RowRange {
-  readonly from: ByteString
-  readonly to: ByteString
-  readonly limit: number
-  /** Longer values may be cut to as many bytes. */
-  readonly valueBytes: number
-}
-
-/** How much of the keys of a fetch is wanted. The first two fields are positions in the list of keys. */
-export interface FetchPlan {
-  /** The keys before this position are wanted as prefixes only. */
-  readonly prefixes: number
-  /** The keys before this position must be fetched; the others are fetched as far as memory allows. */
-  readonly needed: number
-  /** The prefixes of those others are useful, even where there is no memory for their values. */
-  readonly wantsPrefixes: boolean
-  /** Identifies the read that fetches, across its attempts. Left out for a write, which never waits for memory. */
-  readonly reader?: object
-}
-
-/**
- * The store as the engine sees it (storage/store implements it). `get` may throw the store's MISS: the engine lets it
- * pass.
- */
-export interface EngineStore {
-  get(key: ByteString): Buffer | null
-  /** Like get(), but may give only the prefix of the value. A store that has everything in memory needs none. */
-  getPrefix?(key: ByteString): Buffer | ValuePrefix | null
-  /** Rows with from <= key < to, in order, at most `limit`; of values at least the first `valueBytes`. */
-  range(from: ByteString, to: ByteString, limit: number, valueBytes: number): readonly Row[]
-  /** Copies the value; null takes the row away. */
-  put(key: ByteString, value: Buffer | null): void
-  dropRange(from: ByteString, to: ByteString): void
-  /** A store that has everything in memory needs none. */
-  readonly blockingReads?: BlockingReads
-}
-
-/** G5: while `leftMs` is positive, the store waits for the disk instead of missing, and subtracts the time. */
-export interface BlockingReads {
-  leftMs: number
-}
+export type { BlockingReads, FetchPlan, Row, RowRange } from './state/store.ts'
 
 export type ReadOutcome =
   | { readonly kind: 'reply'; readonly reply: Buffer }
@@ -74,14 +29,6 @@ export type ReadOutcome =
   | { readonly kind: 'tick'; readonly reply: Buffer }
   /** Only for who takes turns: the reply is made of rows of the pinned state. */
   | { readonly kind: 'long'; readonly read: LongRead | LongOrderRead }
-
-export interface DueKey {
-  readonly expiryRow: ByteString
-  readonly physicalDatabase: number
-  readonly key: Buffer
-  readonly expiresAt: number
-  readonly modRevision: number
-}
 
 /** The state that lives in memory and in the manifest's meta: databases, counters, revision, stamp, sessions. */
 export interface Engine {

@@ -100,8 +100,8 @@ export function codeOnly(text: string): string {
   return text.replace(BLANKED, (match) => match.replace(/[^\n]/g, ' '))
 }
 
-/** Cycles of value imports; each as the path from a file back to itself. */
-export function importCycles(files: readonly SourceFile[]): string[][] {
+/** Import cycles among `files`, each as the path from a file back to itself. */
+export function importCycles(files: readonly SourceFile[], countsTypes = false): string[][] {
   const byPath = new Map(files.map((file) => [file.path, file]))
   const state = new Map<string, 'open' | 'done'>()
   const cycles: string[][] = []
@@ -113,7 +113,8 @@ export function importCycles(files: readonly SourceFile[]): string[][] {
       return
     }
     state.set(path, 'open')
-    for (const entry of localImports(file)) if (!entry.typeOnly) visit(entry.path, [...trail, path])
+    for (const entry of localImports(file))
+      if (countsTypes || !entry.typeOnly) visit(entry.path, [...trail, path])
     state.set(path, 'done')
   }
   for (const file of files) visit(file.path, [])

@@ -12,7 +12,6 @@ import { KvEngine } from '../engine.ts'
 import { ENGINE_LEVEL, FIRST_LEVEL } from '../level.ts'
 import { checkCommand } from './check-command.ts'
 import { shapeOf } from './command.ts'
-import { commandKeys } from './command-keys.ts'
 import {
   commandRow,
   commandTable,
@@ -20,6 +19,7 @@ import {
   INTERNAL_CODE_MAX,
   internalCommands,
 } from './command-table.ts'
+import { commandKeys } from './key-uses.ts'
 
 /**
  * By engine level. A level that was released is closed: its programs know these commands and end themselves when they

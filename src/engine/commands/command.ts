@@ -14,9 +14,14 @@ import {
 import type { CommandSpec } from '../../protocol/commands.ts'
 import type { WishOf } from '../blocking/wish.ts'
 import type { CommandContext } from '../context.ts'
-import type { Execute } from '../execution.ts'
 import { FIRST_LEVEL } from '../level.ts'
 import { nameWords } from './check-command.ts'
+
+/**
+ * Executes one command; the reply is RESP3 bytes (protocol/reply.ts). A reply that is an error changed
+ * nothing.
+ */
+export type Execute = (context: CommandContext, args: readonly Buffer[]) => Buffer
 
 /** A specification and what executes it; local commands are none of these. */
 export interface CommandRow extends CommandSpec {
@@ -60,7 +65,7 @@ export interface Description {
   readonly flags?: readonly string[]
   /** In the place of those that follow from `does`, `group` and `isFast`. */
   readonly categories?: readonly string[]
-  readonly execute: (context: CommandContext, args: readonly Buffer[]) => Buffer
+  readonly execute: Execute
   /** CommandRow has the meaning. */
   readonly waitsFor?: WishOf
   readonly isNeverRefused?: boolean

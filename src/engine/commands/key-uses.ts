@@ -2,9 +2,59 @@
  * What commands do with their keys, read from their rows: as COMMAND INFO and COMMAND GETKEYSANDFLAGS tell it, and as
  * access rules judge it.
  */
+import type { KeyOption, KeyPlaces } from '../../protocol/command-syntax.ts'
 import type { CommandSpec } from '../../protocol/commands.ts'
+import { optionWord } from './arguments.ts'
 import { nameWords } from './check-command.ts'
-import { commandKeys } from './command-keys.ts'
+import { parseInteger } from './integers.ts'
+
+/** The keys among `args`, which exclude the command's name. */
+export function commandKeys(spec: CommandSpec, args: readonly Buffer[]): Buffer[] {
+  const { name, keys, keyCount, keyOptions, keyWord } = spec
+  if (keyWord !== undefined) return keysBehind(keyWord, args)
+  const placed = argumentsAt(keys, name, args)
+  if (keyOptions !== undefined) return [...placed, ...optionalKeys(spec, keyOptions, args)]
+  return keyCount < 0 ? placed : [...placed, ...countedKeys(args, keyCount)]
+}
+
+/** The key that an option names, of several the last one. Read as the command reads it: access rules judge by it. */
+function optionalKeys(
+  { name, arity }: CommandSpec,
+  options: readonly KeyOption[],
+  args: readonly Buffer[],
+): Buffer[] {
+  let found: Buffer | undefined
+  for (let i = Math.abs(arity) - nameWords(name); i < args.length; i++) {
+    const word = optionWord(args[i] as Buffer)
+    const option = options.find((one) => one.word === word)
+    if (option?.isKey) found = args[i + 1] ?? found
+    i += option?.size ?? 0
+  }
+  return found === undefined ? [] : [found]
+}
+
+export function argumentsAt([first, last, step]: KeyPlaces, name: string, args: readonly Buffer[]): Buffer[] {
+  const found: Buffer[] = []
+  if (first === 0) return found
+  const words = nameWords(name)
+  const end = last < 0 ? args.length + last : last - words
+  for (let i = first - words; i <= end && i < args.length; i += step) found.push(args[i] as Buffer)
+  return found
+}
+
+/** Half of the arguments behind the word. */
+function keysBehind(word: string, args: readonly Buffer[]): Buffer[] {
+  const at = args.findIndex((arg) => optionWord(arg) === word)
+  return at < 0 ? [] : args.slice(at + 1, at + 1 + Math.floor((args.length - at - 1) / 2))
+}
+
+/** As many as the argument at `place` says, behind it. */
+function countedKeys(args: readonly Buffer[], place: number): Buffer[] {
+  const count = parseInteger(args[place] ?? Buffer.alloc(0))
+  const first = place + 1
+  if (typeof count !== 'number' || count <= 0 || count > args.length - first) return []
+  return args.slice(first, first + count)
+}
 
 /** A run of keys that are used alike, as COMMAND INFO tells it. */
 export interface KeySpec {

@@ -18,8 +18,15 @@ import {
   writeU64,
 } from '../../lib/bytes.ts'
 import type { Rows } from '../state/rows.ts'
-import type { DueKey } from '../types.ts'
 import { type KeyRange, RECORD_PREFIX_SIZE } from './keys.ts'
+
+export interface DueKey {
+  readonly expiryRow: ByteString
+  readonly physicalDatabase: number
+  readonly key: Buffer
+  readonly expiresAt: number
+  readonly modRevision: number
+}
 
 const SYSTEM_DATABASE = 0
 const PREFIX = `${bigEndian32(SYSTEM_DATABASE)}\x01`

@@ -14,7 +14,7 @@ import { ByteWriter } from '../../lib/byte-writer.ts'
 import { type ByteString, readU32, readU64, toByteString } from '../../lib/bytes.ts'
 import type { KvIdempotency } from '../../protocol/kv.ts'
 import { limits } from '../../protocol/limits.ts'
-import type { CommandContext } from '../context.ts'
+import type { Rows } from '../state/rows.ts'
 
 const SYSTEM_DATABASE = 0
 const KEY_PREFIX = `${bigEndian32(SYSTEM_DATABASE)}\x02`
@@ -32,6 +32,12 @@ export type Remembered =
   | { readonly kind: 'executed'; readonly reply: Buffer }
   | { readonly kind: 'conflict' }
 
+/** What the table requires of the running command. */
+interface IdempotencyHost {
+  readonly rows: Rows
+  readonly nowMs: number
+}
+
 const FRESH: Remembered = { kind: 'fresh' }
 const CONFLICT: Remembered = { kind: 'conflict' }
 
@@ -46,7 +52,7 @@ export class IdempotencyTable {
   #committedBytes = 0
 
   /** What the table knows of the request, at the time of the command. */
-  recall(context: CommandContext, { key, fingerprint }: KvIdempotency): Remembered {
+  recall(context: IdempotencyHost, { key, fingerprint }: KvIdempotency): Remembered {
     const row = context.rows.get(keyRow(key))
     if (row === null || isOld(context, readU64(row, 0))) return FRESH
     const end = 20 + readU32(row, 16)
@@ -59,7 +65,7 @@ export class IdempotencyTable {
    * kept, or that the table has no room for although it gave up what one command may.
    */
   remember(
-    context: CommandContext,
+    context: IdempotencyHost,
     { key, fingerprint }: KvIdempotency,
     reply: Buffer,
     shortReply: Buffer,
@@ -108,7 +114,7 @@ export class IdempotencyTable {
   }
 
   /** Too many, too large, or the oldest too old. */
-  #isOverdue(context: CommandContext): boolean {
+  #isOverdue(context: IdempotencyHost): boolean {
     if (this.#first === this.#next) return false
     if (this.#next - this.#first >= limits.idempotencyKeys) return true
     if (this.#bytes + ROOM_WANTED > limits.idempotencyBytes) return true
@@ -116,7 +122,7 @@ export class IdempotencyTable {
     return row === null || isOld(context, readU64(row, 0))
   }
 
-  #forgetFirst(context: CommandContext): void {
+  #forgetFirst(context: IdempotencyHost): void {
     const sequence = this.#first++
     const row = context.rows.get(sequenceRow(sequence))
     // Its key was used again after it had grown old.
@@ -127,7 +133,7 @@ export class IdempotencyTable {
   }
 
   /** An old row of the same key: the new one takes its place. */
-  #forgetKey(context: CommandContext, key: Buffer): void {
+  #forgetKey(context: IdempotencyHost, key: Buffer): void {
     const row = context.rows.get(keyRow(key))
     if (row === null) return
     const old = sequenceRow(readU64(row, 8))
@@ -137,7 +143,7 @@ export class IdempotencyTable {
   }
 }
 
-function isOld(context: CommandContext, stampMs: number): boolean {
+function isOld(context: IdempotencyHost, stampMs: number): boolean {
   return stampMs + limits.idempotencyMs <= context.nowMs
 }
 

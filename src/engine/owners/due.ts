@@ -12,7 +12,7 @@ import { ownerAt, TablePlaces } from '../../sql/rows/places.ts'
 import type { TableDefinition } from '../../sql/schema/definition.ts'
 import type { CommandContext } from '../context.ts'
 import type { Rows } from '../state/rows.ts'
-import type { RowRange } from '../types.ts'
+import type { RowRange } from '../state/store.ts'
 import { floorOf } from '../write-plans/forget.ts'
 
 const MINUTE_MS = 60_000

@@ -2,6 +2,8 @@
 import { must } from '../../lib/assert.ts'
 import { grouped } from '../../lib/grouped.ts'
 import { COMPILE_BYTE_COST, TOKEN_BYTES } from '../../lua/compile-statement.ts'
+import { LuaError, LuaExhausted, type LuaFunction } from '../../lua/values.ts'
+import { CostLimitExceeded } from '../../protocol/cost-meter.ts'
 import { limits } from '../../protocol/limits.ts'
 import {
   arrayReply,
@@ -16,9 +18,16 @@ import { command } from '../commands/command.ts'
 import { parseInteger } from '../commands/integers.ts'
 import type { CommandContext } from '../context.ts'
 import { SCRIPTS_LEVEL } from '../level.ts'
+import { CommandAborted } from '../state/abort.ts'
 import { type CompiledScript, compiledScript, dropKeptScripts, legacyCompiledScript } from './compiled.ts'
-import { runScript } from './script-run.ts'
+import { uncaught } from './errors.ts'
+import { openGlobals } from './globals.ts'
+import { ScriptRun } from './script-run.ts'
 import { flushScripts, storedScript, storeScript } from './stored.ts'
+import { ReplyTooLarge, ValueWriter } from './to-reply.ts'
+
+/** The cost of building the globals of a run, in units of the cost meter. */
+const RUN_COST = 30_000
 
 const RUNS = ['noscript', 'stale', 'skip_monitor', 'no_mandatory_keys']
 const row = {
@@ -251,4 +260,49 @@ function run(
 
 function tooLarge(source: Buffer): Buffer {
   return errorCodeReply('TOO_LARGE', `script is ${source.length} bytes, limit is ${limits.scriptBytes}`)
+}
+
+interface ScriptCall {
+  readonly sha: string
+  readonly program: LuaFunction
+  readonly keys: readonly Buffer[]
+  readonly args: readonly Buffer[]
+  /** Commands that write are refused. */
+  readonly isReadOnly: boolean
+}
+
+/** Runs a script and gives its reply; an error that the script did not catch is one, too. */
+function runScript(context: CommandContext, call: ScriptCall): Buffer {
+  context.meter.charge(RUN_COST)
+  const run = new ScriptRun(context, call.isReadOnly)
+  try {
+    return replyOf(run, call)
+  } catch (error) {
+    if (context.rows.miss !== null) throw context.rows.miss
+    // The script may have looped on a PUBLISH that was told 0 for want of the true number.
+    if (error instanceof LuaExhausted || error instanceof CostLimitExceeded) context.scripts.endIfWanting()
+    if (!(error instanceof LuaExhausted || error instanceof ReplyTooLarge)) throw error
+    throw new CommandAborted(limitReply(run, error.message, call.sha))
+  } finally {
+    run.legacy?.end()
+    run.machine.budget.releaseAll()
+  }
+}
+
+function replyOf(run: ScriptRun, { sha, program, keys, args }: ScriptCall): Buffer {
+  const { context, machine } = run
+  openGlobals(run, keys, args)
+  try {
+    const [value] = program.call(machine, [])
+    if (context.rows.miss !== null) throw context.rows.miss
+    return new ValueWriter(machine, context.engineLevel, run.protocol).reply(value)
+  } catch (error) {
+    if (!(error instanceof LuaError) || context.rows.miss !== null) throw error
+    machine.unwind()
+    return uncaught(machine, error, sha)
+  }
+}
+
+function limitReply({ legacy }: ScriptRun, problem: string, sha: string): Buffer {
+  return legacy?.reply(problem, sha) ?? errorReply(`ERR ${problem}; nothing was changed. script: ${sha}`)
 }

@@ -1,6 +1,21 @@
-/** The globals of scripts are protected: names that do not exist are errors, and nothing can be added or changed. */
+/** The globals of a script. Reading an undefined one is an error, and none can be added or changed. */
 import { native } from '../../lua/arguments.ts'
+import { openBase } from '../../lua/lib-base.ts'
+import { bitLibrary } from '../../lua/lib-bit.ts'
+import { cjsonLibrary } from '../../lua/lib-cjson.ts'
+import { cmsgpackLibrary } from '../../lua/lib-cmsgpack.ts'
+import { mathLibrary } from '../../lua/lib-math.ts'
+import { stringLibrary, stringMetatable } from '../../lua/lib-string.ts'
+import { structLibrary } from '../../lua/lib-struct.ts'
+import { tableLibrary } from '../../lua/lib-table.ts'
+import type { Machine } from '../../lua/machine.ts'
 import { LuaTable } from '../../lua/table.ts'
+import type { LuaValue } from '../../lua/values.ts'
+import { redisLibrary } from './redis-library.ts'
+import type { ScriptRun } from './script-run.ts'
+
+/** The cost of converting one argument, in units of the cost meter. */
+const ARGUMENT_COST = 150
 
 const missing = native('__index', (args, machine) => {
   // The level of this function lies above that of the code that asked.
@@ -12,7 +27,31 @@ const guard = new LuaTable()
 guard.set('__index', missing)
 guard.isReadonly = true
 
-export function guardGlobals(globals: LuaTable): void {
+export function openGlobals(run: ScriptRun, keys: readonly Buffer[], args: readonly Buffer[]): void {
+  const { machine } = run
+  const { globals } = machine
+  machine.stringMetatable = stringMetatable
+  openBase(globals)
+  globals.set('string', stringLibrary)
+  globals.set('table', tableLibrary)
+  globals.set('math', mathLibrary)
+  globals.set('bit', bitLibrary)
+  globals.set('cjson', cjsonLibrary())
+  globals.set('cmsgpack', cmsgpackLibrary)
+  globals.set('struct', structLibrary)
+  globals.set('redis', redisLibrary(run))
+  globals.set('KEYS', listOf(machine, keys))
+  globals.set('ARGV', listOf(machine, args))
   globals.metatable = guard
   globals.isReadonly = true
+}
+
+function listOf(machine: Machine, items: readonly Buffer[]): LuaTable {
+  return machine.listOf(
+    items.map((item): LuaValue => {
+      machine.budget.allocate(item.length)
+      machine.budget.charge(ARGUMENT_COST)
+      return item.toString('latin1')
+    }),
+  )
 }

@@ -13,7 +13,8 @@ import { CostLimitExceeded } from '../../protocol/cost-meter.ts'
 import { withCostLimit } from '../../testing/cost/script-meter.ts'
 import { ContextFixture } from '../../testing/engine/context-fixture.ts'
 import { ENGINE_LEVEL } from '../level.ts'
-import { openGlobals, ScriptRun } from './script-run.ts'
+import { openGlobals } from './globals.ts'
+import { ScriptRun } from './script-run.ts'
 
 /** A call may take this many times its charge, and this much longer. Uncharged work on these values takes far more. */
 const SLACK_FACTOR = 10

@@ -6,7 +6,7 @@
  */
 import { bigEndian64 } from '../../lib/big-endian.ts'
 import type { ByteString } from '../../lib/bytes.ts'
-import type { EngineStore } from '../types.ts'
+import type { EngineStore } from '../state/store.ts'
 
 const PART_BYTES = 1024 * 1024
 const PREFIX = '\0\0\0\0\x42'

@@ -3,7 +3,6 @@
  * of its log, must refuse exactly what those versions refused, so neither the numbers nor the texts may change.
  */
 import { errorCodeReply } from '../../protocol/reply.ts'
-import type { CommandRow } from '../commands/command.ts'
 import { CommandAborted } from './abort.ts'
 
 export const LEGACY_LIMITS = {
@@ -23,7 +22,7 @@ const ADVICE = 'nothing was changed: take smaller steps, or go through it with S
 /** plain: a read by itself, which no other replica runs. */
 export type WorkKind = 'plain' | 'command' | 'transaction'
 
-export function workOf({ runsCommands }: CommandRow, writable: boolean): WorkKind {
+export function workOf(runsCommands: boolean, writable: boolean): WorkKind {
   if (runsCommands) return 'transaction'
   return writable ? 'command' : 'plain'
 }

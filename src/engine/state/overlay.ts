@@ -6,7 +6,7 @@
 import type { ByteString } from '../../lib/bytes.ts'
 import { lowerBound } from '../../lib/lower-bound.ts'
 import { StringMap } from '../../lib/string-map.ts'
-import type { EngineStore } from '../types.ts'
+import type { EngineStore } from './store.ts'
 import type { Unpool } from './unpool.ts'
 
 const INDEXED_FROM = 8

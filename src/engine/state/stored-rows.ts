@@ -6,7 +6,7 @@
 import type { ByteString } from '../../lib/bytes.ts'
 import { StringMap } from '../../lib/string-map.ts'
 import type { CostMeter } from '../../protocol/cost-meter.ts'
-import type { EngineStore, FetchPlan, Row, RowRange } from '../types.ts'
+import type { EngineStore, FetchPlan, Row, RowRange } from './store.ts'
 import { Touched } from './touched.ts'
 import { PREFIX_BYTES, prefixOf, ValuePrefix } from './value-prefix.ts'
 

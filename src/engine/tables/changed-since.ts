@@ -19,7 +19,7 @@ import { internalCommand } from '../commands/command.ts'
 import type { CommandContext } from '../context.ts'
 import { ACCOUNTS_LEVEL } from '../level.ts'
 import { hiddenSeq } from '../owners/hidden.ts'
-import type { Row } from '../types.ts'
+import type { Row } from '../state/store.ts'
 import { floorOf } from '../write-plans/forget.ts'
 
 /** The newest version of a row, by its place; of a deleted one what is remembered of it (rows/changes.ts). */

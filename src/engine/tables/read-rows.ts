@@ -15,7 +15,7 @@ import { internalCommand } from '../commands/command.ts'
 import type { CommandContext } from '../context.ts'
 import { SQL_LEVEL } from '../level.ts'
 import { hiddenSeq } from '../owners/hidden.ts'
-import type { Row } from '../types.ts'
+import type { Row } from '../state/store.ts'
 
 /** What one reply may hold. */
 const REPLY_BYTES = 1024 * 1024

@@ -3,8 +3,8 @@
  * it.
  */
 import { checkCommand } from '../../engine/commands/check-command.ts'
-import { commandKeys } from '../../engine/commands/command-keys.ts'
 import { commandTable } from '../../engine/commands/command-table.ts'
+import { commandKeys } from '../../engine/commands/key-uses.ts'
 import { must } from '../../lib/assert.ts'
 import { type LocalCommand, localCommand } from '../client.ts'
 

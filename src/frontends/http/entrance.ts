@@ -10,19 +10,12 @@ import { peerOf } from '../connection/ends.ts'
 import type { Door } from '../door.ts'
 import type { Asker } from '../gate/gate.ts'
 import type { HttpScope } from '../listener.ts'
+import type { Refusal } from '../security/auth-failures.ts'
 import { type Authorized, authorize, saysWho } from '../security/authorization.ts'
 import { isFromConsole } from '../security/console-session.ts'
 import { AS_STRANGER, type Identity } from '../security/identity.ts'
 import type { Cors } from './cors.ts'
-import {
-  bareHost,
-  hasTwoHosts,
-  isCrossSiteChange,
-  isKnownHost,
-  knownHosts,
-  type Refusal,
-  unknownHost,
-} from './safety.ts'
+import { bareHost, hasTwoHosts, isCrossSiteChange, isKnownHost, knownHosts, unknownHost } from './safety.ts'
 
 /** How many good Host headers are remembered. */
 const GOOD_HOSTS = 64

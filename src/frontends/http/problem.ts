@@ -4,7 +4,7 @@
  */
 import type { FastifyReply } from 'fastify'
 import { type ErrorCode, errorMeaning, errors } from '../../protocol/errors.ts'
-import type { Door } from '../door.ts'
+import type { Log } from '../settings/config.ts'
 
 export const PROBLEM_TYPE = 'application/problem+json'
 
@@ -116,8 +116,8 @@ export function rawProblem(code: ErrorCode, reason: string, detail = ''): string
 }
 
 /** Logs what a route threw, unless it is only that the client left before a large answer began. */
-export function logFailure(door: Door, error: Error & { code?: string }): void {
+export function logFailure({ log }: { readonly log: Log }, error: Error & { code?: string }): void {
   if (error.code !== 'ERR_STREAM_PREMATURE_CLOSE') {
-    door.log('error', 'HTTP route failed', { error: error.stack })
+    log('error', 'HTTP route failed', { error: error.stack })
   }
 }

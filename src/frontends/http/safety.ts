@@ -6,17 +6,8 @@
 
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http'
 import { isIP } from 'node:net'
-import type { ErrorCode } from '../../protocol/errors.ts'
-import type { AuthFailure } from '../security/auth-failures.ts'
+import type { Refusal } from '../security/auth-failures.ts'
 import { quoted } from './problem.ts'
-
-/** Why a request is refused: a row of the error table, and what exactly. */
-export interface Refusal {
-  readonly code: ErrorCode
-  readonly detail: string
-  /** What is wrong with the credentials, if they are the reason. */
-  readonly auth?: AuthFailure
-}
 
 const SAFE_METHODS: ReadonlySet<string> = new Set(['GET', 'HEAD', 'OPTIONS'])
 const LOOPBACK_NAMES = ['localhost', 'localhost.localdomain', 'ip6-localhost']

@@ -1,6 +1,5 @@
 /** What can be wrong with credentials, as clients of SQL tell it apart, and how the one error table has it. */
 import type { ErrorCode } from '../../protocol/errors.ts'
-import type { Refusal } from '../http/safety.ts'
 import type { TokenFailure } from './tokens.ts'
 
 export type AuthFailure =
@@ -10,6 +9,14 @@ export type AuthFailure =
   | 'ACCOUNT_LOCKED'
   | 'RATE_LIMIT_EXCEEDED'
   | TokenFailure
+
+/** Why a request is refused: a row of the error table, and what exactly. */
+export interface Refusal {
+  readonly code: ErrorCode
+  readonly detail: string
+  /** What is wrong with the credentials, if they are the reason. */
+  readonly auth?: AuthFailure
+}
 
 const FORMS = "Authorization wants 'Basic' with name and password, or 'Bearer' with one"
 

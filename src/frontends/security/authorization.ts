@@ -7,12 +7,10 @@ import type { Consistency } from '../../api/execute.ts'
 import type { Account } from '../../engine/accounts/account.ts'
 import type { TokenKey } from '../../engine/accounts/token-keys.ts'
 import { hostOf } from '../../transport/address.ts'
-import type { Door } from '../door.ts'
-import type { Refusal } from '../http/safety.ts'
-import { authRefusal, loginRefusal } from './auth-failures.ts'
+import { authRefusal, loginRefusal, type Refusal } from './auth-failures.ts'
 import type { Credentials } from './credentials.ts'
 import { AS_ROOT, type Identity } from './identity.ts'
-import { logIn } from './login.ts'
+import { type AuthContext, logIn } from './login.ts'
 import { STRANGER } from './stranger.ts'
 import {
   type Bearer,
@@ -32,7 +30,7 @@ export type Authorized = (who: Identity | Refusal) => void
  * Where root has no password and nobody ever made a user, there is nobody but root to be, whatever programs send.
  */
 export function authorize(
-  door: Door,
+  door: AuthContext,
   header: string | undefined,
   peer: string,
   kind: TokenKind,
@@ -48,7 +46,7 @@ export function authorize(
 }
 
 function judge(
-  door: Door,
+  door: AuthContext,
   header: string | undefined,
   peer: string,
   kind: TokenKind,
@@ -72,7 +70,7 @@ export function saysWho(header: string): boolean {
 
 /** Who comes in for longer is asked for the password that holds everywhere by now. */
 export function authorizePassword(
-  door: Door,
+  door: AuthContext,
   user: string,
   password: Buffer,
   peer: string,
@@ -89,7 +87,7 @@ export type Signing = readonly [bearer?: Bearer, signedBy?: TokenKey]
 
 /** Tokens for who was let in; an error of the cluster when there is no key to sign them. */
 export function issueTokens(
-  door: Door,
+  door: AuthContext,
   who: Identity,
   done: (issued: Readonly<Record<TokenKind, Token>> | Refusal) => void,
 ): void {
@@ -101,7 +99,7 @@ export function issueTokens(
 }
 
 export function signingFor(
-  { executor, gate, visitors, clock }: Door,
+  { executor, gate, visitors, clock }: AuthContext,
   { principal, verifier }: Identity,
   done: (signing: Signing | Refusal) => void,
 ): void {
@@ -127,7 +125,7 @@ export type Attempts = Pick<Credentials, 'mayTry' | 'wasWrong'>
 
 /** A token; where programs send it, it may be the password of root itself. */
 export function authorizeToken(
-  door: Door,
+  door: AuthContext,
   value: string,
   peer: string,
   kind: Terms['kind'],
@@ -169,7 +167,7 @@ export function authorizeToken(
 }
 
 /** Whether a token that was accepted is still valid: it has not expired, and the key that signed it is still in use. */
-function validityOf(door: Door, token: string, kind: Terms['kind']): () => boolean {
+function validityOf(door: AuthContext, token: string, kind: Terms['kind']): () => boolean {
   const { credentials, tokens, executor, gate, visitors, clock } = door
   const expiresAtMs = Number(claimsOf(token).exp) * 1000
   const keyId = keyIdOf(token)

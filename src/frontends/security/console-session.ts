@@ -8,13 +8,13 @@ import type { IncomingHttpHeaders, IncomingMessage } from 'node:http'
 import { ROOT } from '../../api/execute.ts'
 import { internalCommands } from '../../engine/commands/command-table.ts'
 import { peerOf } from '../connection/ends.ts'
-import type { Door } from '../door.ts'
 import { CONSOLE_HEADER } from '../http/problem.ts'
-import { isCrossSiteChange, type Refusal } from '../http/safety.ts'
-import { authRefusal } from './auth-failures.ts'
+import { isCrossSiteChange } from '../http/safety.ts'
+import { authRefusal, type Refusal } from './auth-failures.ts'
 import { AuthLimiter } from './auth-limiter.ts'
 import { type Attempts, type Authorized, authorizeToken, type Signing } from './authorization.ts'
 import type { Identity } from './identity.ts'
+import type { AuthContext } from './login.ts'
 import { type ConsoleKind, claimsOf } from './tokens.ts'
 
 const MINUTE_MS = 60_000
@@ -60,7 +60,7 @@ export function isFromConsole(headers: IncomingHttpHeaders): boolean {
 }
 
 export class ConsoleSessions {
-  readonly #door: Door
+  readonly #door: AuthContext
   readonly #ended = new Set<string>()
   /** Any page can make a browser send wrong tickets: that must not keep its machine from giving passwords. */
   readonly #ticketAttempts: Attempts
@@ -68,7 +68,7 @@ export class ConsoleSessions {
   /** Logouts in the log are heard only while there are streams: listening slows down every write. */
   #stopListening: (() => void) | null = null
 
-  constructor(door: Door) {
+  constructor(door: AuthContext) {
     const limiter = new AuthLimiter()
     this.#door = door
     this.#ticketAttempts = {

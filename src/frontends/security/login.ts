@@ -2,12 +2,31 @@
  * A name and a password (R19): whatever the protocol, they are judged, limited and logged in one way. Root's are known
  * to the node; accounts are asked of the cluster, which may take a while.
  */
-import type { Consistency } from '../../api/execute.ts'
+import type { Consistency, Executor, Session } from '../../api/execute.ts'
+import type { Clock } from '../../lib/clock.ts'
 import type { ErrorCode } from '../../protocol/errors.ts'
 import { hostOf } from '../../transport/address.ts'
-import type { Door } from '../door.ts'
+import type { Gate } from '../gate/gate.ts'
+import type { Log } from '../settings/config.ts'
+import type { Credentials } from './credentials.ts'
 import { AS_ROOT, type Identity } from './identity.ts'
 import { STRANGER } from './stranger.ts'
+import type { StreamChecks } from './stream-checks.ts'
+import type { Tokens } from './tokens.ts'
+
+/** The parts of the frontends' shared state that authentication uses. */
+export interface AuthContext {
+  readonly executor: Executor
+  readonly clock: Clock
+  readonly log: Log
+  readonly gate: Gate
+  readonly credentials: Credentials
+  readonly tokens: Tokens
+  readonly streamChecks: StreamChecks
+  readonly visitors: Session
+  readonly newcomer: Identity
+  readonly hasPassword: boolean
+}
 
 /** Names of root, who has no account. */
 const ROOT_NAMES: readonly string[] = ['default', 'root']
@@ -17,7 +36,7 @@ const ROOT_NAMES: readonly string[] = ['default', 'root']
  * each request brings the password; what it asks is judged again anyway.
  */
 export function logIn(
-  door: Door,
+  door: AuthContext,
   peer: string,
   user: string,
   password: Buffer,

@@ -14,13 +14,13 @@ import type { Door } from '../door.ts'
 import type { Claim, Waiter } from '../http/answers/answer-share.ts'
 import type { HttpClient } from '../http/http-client.ts'
 import { errorMessage, nameOf } from '../http/live/messages.ts'
-import type { Refusal } from '../http/safety.ts'
+import type { Refusal } from '../security/auth-failures.ts'
 import { authorize } from '../security/authorization.ts'
 import { AS_STRANGER, type Identity, watchStanding } from '../security/identity.ts'
 import { ROOT_USER } from '../security/tokens.ts'
 import { MessageRate } from './message-rate.ts'
 import { RefusedSubscription, readRequest, type Subscription, UnreadableMessage } from './requests.ts'
-import { Subscribed } from './subscribed.ts'
+import { Subscribed, type SubscriptionSocket } from './subscribed.ts'
 import { Watched } from './watched.ts'
 
 const LOGIN_MS = 3_000
@@ -46,7 +46,7 @@ export interface SocketParts {
   readonly session: Session
 }
 
-export class SocketConnection implements Flushable {
+export class SocketConnection implements Flushable, SubscriptionSocket {
   readonly #door: Door
   readonly #parts: SocketParts
   readonly #subscriptions = new Map<string, Subscribed | Watched>()
@@ -120,7 +120,7 @@ export class SocketConnection implements Flushable {
     if (socket.writableLength >= ROOM_BYTES) webSocket.pause()
   }
 
-  forget(subscription: Subscribed | Watched): void {
+  forget(subscription: { readonly id: string }): void {
     if (this.#subscriptions.get(subscription.id) === subscription) this.#subscriptions.delete(subscription.id)
   }
 

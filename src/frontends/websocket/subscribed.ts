@@ -3,15 +3,22 @@ import type { ExecuteOptions } from '../../api/execute.ts'
 import type { LiveError, LiveRequest, LiveSubscription } from '../../api/live.ts'
 import type { Door } from '../door.ts'
 import { LiveFeed, type LiveOutput } from '../http/live/feed.ts'
-import type { SocketConnection } from './connection.ts'
+
+/** What a subscription or a watch requires of its WebSocket connection. */
+export interface SubscriptionSocket {
+  readonly hasRoom: boolean
+  send(message: Buffer | string): void
+  close(code: number, reason: string): void
+  forget(subscription: { readonly id: string }): void
+}
 
 export class Subscribed implements LiveOutput {
   readonly id: string
-  readonly #connection: SocketConnection
+  readonly #connection: SubscriptionSocket
   #live: LiveSubscription | null = null
   #isClosed = false
 
-  constructor(connection: SocketConnection, id: string) {
+  constructor(connection: SubscriptionSocket, id: string) {
     this.#connection = connection
     this.id = id
   }

@@ -16,7 +16,7 @@ import { parseQuery } from '../http/v1/query.ts'
 import { rangeOf } from '../http/v1/range.ts'
 import { compactedJson, eventJson, progressJson, takeEvents } from '../http/v1/watch-events.ts'
 import { type Identity, watchStanding } from '../security/identity.ts'
-import type { SocketConnection } from './connection.ts'
+import type { SubscriptionSocket } from './subscribed.ts'
 
 const PARAMETERS: ReadonlySet<string> = new Set(['key', 'prefix', 'start', 'end', 'after', 'db'])
 const PROGRESS_MS = 15_000
@@ -30,7 +30,7 @@ export interface Asker {
 export class Watched {
   readonly id: string
   readonly #door: Door
-  readonly #connection: SocketConnection
+  readonly #connection: SubscriptionSocket
   #watch: Watch | null = null
   #beat: Timer | null = null
   /** Of the account. */
@@ -39,7 +39,7 @@ export class Watched {
   #goesOn = false
   #isClosed = false
 
-  constructor(door: Door, connection: SocketConnection, id: string) {
+  constructor(door: Door, connection: SubscriptionSocket, id: string) {
     this.#door = door
     this.#connection = connection
     this.id = id

@@ -4,7 +4,7 @@
  */
 import { KvEngine } from '../../engine/engine.ts'
 import { ENGINE_LEVEL } from '../../engine/level.ts'
-import type { EngineStore } from '../../engine/types.ts'
+import type { EngineStore } from '../../engine/state/store.ts'
 import type { Member } from '../../protocol/members.ts'
 import {
   type ApplyFailure,

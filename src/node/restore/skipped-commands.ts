@@ -2,13 +2,13 @@
  * Commands that an operator leaves out of a replay because they crash the applier (R21), and their descriptions. A
  * description names commands, keys and tables. It never contains other arguments, which may be values or passwords.
  */
-import { commandKeys, PROGRAM_CODES } from '../../engine/commands/command-keys.ts'
+import { PROGRAM_CODES } from '../../engine/commands/command-keys.ts'
 import { findCommandRow, internalCommands } from '../../engine/commands/command-table.ts'
+import { commandKeys } from '../../engine/commands/key-uses.ts'
 import type { Engine } from '../../engine/types.ts'
 import { codedError } from '../../lib/coded-error.ts'
 import type { DecodedCommand } from '../../protocol/commands.ts'
-import type { Entry } from '../../protocol/entry.ts'
-import { EntryKind } from '../../protocol/entry.ts'
+import { type Entry, EntryKind } from '../../protocol/entry.ts'
 import { decodeKv } from '../../protocol/kv.ts'
 import { decodeOnce } from '../../protocol/once.ts'
 import { decodeStamp } from '../../protocol/runs.ts'

@@ -3,7 +3,7 @@
 import { ACCOUNTS, decodeAccount, nameAt } from '../../engine/accounts/account.ts'
 import { AUDIT, decodeRecord } from '../../engine/accounts/audit.ts'
 import type { KeyRange } from '../../engine/keyspace/keys.ts'
-import type { Row } from '../../engine/types.ts'
+import type { Row } from '../../engine/state/store.ts'
 import type { SystemTableName } from '../../sql/schema/system-tables.ts'
 import type { QueryHost } from '../host.ts'
 import { type SystemRow, timestampOf } from '../system/system-row.ts'

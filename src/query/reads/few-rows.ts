@@ -5,8 +5,8 @@
 
 import type { ExecuteOptions } from '../../api/execute.ts'
 import { internalCommands } from '../../engine/commands/command-table.ts'
+import type { Row } from '../../engine/state/store.ts'
 import { decodeRows, keysToRead, rangeToRead } from '../../engine/tables/read-rows.ts'
-import type { Row } from '../../engine/types.ts'
 import { areKeys, keyRanges } from '../../sql/executor/key-ranges.ts'
 import type { Frame } from '../../sql/expression/expression.ts'
 import type { TableSource } from '../../sql/planner/plan.ts'

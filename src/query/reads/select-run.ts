@@ -2,7 +2,7 @@
 
 import type { RowSink } from '../../api/sql.ts'
 import type { KeyRange } from '../../engine/keyspace/keys.ts'
-import type { Row } from '../../engine/types.ts'
+import type { Row } from '../../engine/state/store.ts'
 import { must } from '../../lib/assert.ts'
 import type { Slice } from '../../lib/slice.ts'
 import { limits } from '../../protocol/limits.ts'

@@ -1,6 +1,6 @@
 /** SELECT and VALUES. */
 
-import type { Row } from '../../engine/types.ts'
+import type { Row } from '../../engine/state/store.ts'
 import { assert } from '../../lib/assert.ts'
 import { Places } from '../../sql/executor/operator.ts'
 import { Pipeline } from '../../sql/executor/pipeline.ts'

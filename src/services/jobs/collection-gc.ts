@@ -9,7 +9,7 @@ import type { ExecuteDone } from '../../api/execute.ts'
 import { internalCommands } from '../../engine/commands/command-table.ts'
 import { encodeRemoval, removalStep } from '../../engine/keyspace/collections/removal.ts'
 import { REMOVALS } from '../../engine/keyspace/collections/row-keys.ts'
-import type { Row } from '../../engine/types.ts'
+import type { Row } from '../../engine/state/store.ts'
 import type { OwnCommand } from '../../replica/clients/pending.ts'
 import type { Store } from '../../storage/store/types.ts'
 

@@ -9,10 +9,10 @@ import { resolve } from '../functions/resolve.ts'
 import { aggregatesNamed, callableNames, functionsNamed } from '../functions/table.ts'
 import type { ExpressionSyntax, OrderSyntax } from '../parser/query-syntax.ts'
 import { typeText } from '../types/print.ts'
-import type { Binder } from './bind.ts'
 import { callOf, castArguments, isGiven, resultOf } from './call.ts'
 import type { Expression } from './expression.ts'
 import { refuseKnown } from './refusals.ts'
+import type { Binder } from './scope.ts'
 
 const ASCENDING = { isDescending: false, nullsFirst: null }
 

@@ -5,12 +5,12 @@ import { listOf } from '../functions/json-path.ts'
 import { FUNCTION } from '../functions/numbers.ts'
 import { functionOf } from '../functions/table.ts'
 import type { ExpressionSyntax } from '../parser/query-syntax.ts'
-import type { Binder } from './bind.ts'
 import { compared } from './call.ts'
 import { BOOLEAN, condition, UNKNOWN } from './coerce.ts'
 import type { Expression } from './expression.ts'
 import { assume } from './inputs.ts'
 import { refusalOf } from './refusals.ts'
+import type { Binder } from './scope.ts'
 
 type RowSyntax = Extract<ExpressionSyntax, { readonly kind: 'array' | 'row' }>
 

@@ -26,7 +26,7 @@ import { BOOLEAN, coerce, condition, TEXT } from './coerce.ts'
 import type { Expression } from './expression.ts'
 import { chargeNodes, nodesOf } from './plan-size.ts'
 import { refusalOf } from './refusals.ts'
-import type { Scope } from './scope.ts'
+import type { Binder, Scope } from './scope.ts'
 
 type Of<Kind extends ExpressionSyntax['kind']> = Extract<ExpressionSyntax, { readonly kind: Kind }>
 
@@ -35,7 +35,7 @@ type Of<Kind extends ExpressionSyntax['kind']> = Extract<ExpressionSyntax, { rea
  * the type of a column, and resolveUnknown() to text.
  */
 export function bind(syntax: ExpressionSyntax, scope: Scope): Expression {
-  return new Binder(scope).bind(syntax)
+  return new ExpressionBinder(scope).bind(syntax)
 }
 
 /** Binds the condition of WHERE, HAVING, CHECK or FILTER. `what` names the clause for errors. */
@@ -49,9 +49,8 @@ function conditionOf(expression: Expression, what: string, at: number): Expressi
   throw new SqlFailure('NOT_A_CONDITION', [what, kind], at)
 }
 
-export class Binder {
+class ExpressionBinder implements Binder {
   readonly scope: Scope
-  /** False in WHERE and in the arguments of an aggregate. */
   readonly takesAggregates: boolean
   /** The number of duplicated nodes: x BETWEEN 1 AND 2 uses x twice. */
   #copies = 0
@@ -118,12 +117,10 @@ export class Binder {
     return conditionOf(this.bind(syntax), what, syntax.at)
   }
 
-  /** Returns a binder for the arguments of an aggregate, which may not contain aggregates. */
   inner(): Binder {
-    return new Binder(this.scope, false)
+    return new ExpressionBinder(this.scope, false)
   }
 
-  /** Accounts for one more occurrence of `expression` in the result, and returns it. */
   copy(expression: Expression, at: number): Expression {
     const nodes = nodesOf(expression)
     this.#copies += nodes

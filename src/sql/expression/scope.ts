@@ -1,6 +1,7 @@
 /** Scopes: name resolution for expressions. */
 
 import type { Aggregate } from '../functions/aggregate.ts'
+import type { ExpressionSyntax } from '../parser/query-syntax.ts'
 import { DELETED_COLUMN, livingColumns, SEQ_COLUMN, type TableDefinition } from '../schema/definition.ts'
 import type { Expression } from './expression.ts'
 import type { Inputs } from './inputs.ts'
@@ -15,6 +16,21 @@ export interface Scope {
   readonly inputs: Inputs
   /** Returns the expression that stands for an aggregate's result. Null where aggregates are not allowed. */
   readonly aggregate: ((aggregate: Aggregate) => Expression) | null
+}
+
+/** Binds the parts of one expression within a scope. bind.ts implements it. */
+export interface Binder {
+  readonly scope: Scope
+  /** False where no aggregate may appear: in WHERE, and in the arguments of an aggregate. */
+  readonly takesAggregates: boolean
+  bind(syntax: ExpressionSyntax): Expression
+  condition(syntax: ExpressionSyntax, what: string): Expression
+  /** A binder for the arguments of an aggregate. */
+  inner(): Binder
+  /** Returns `expression` for one more use in the result, and counts its nodes against the limit on copies. */
+  copy(expression: Expression, at: number): Expression
+  /** Counts the items of a list that was given as one value against the limit on parameters. */
+  countListed(count: number, at: number): void
 }
 
 /** The scope of one table: its columns by id, including system columns. `alias` is '' if there is none. */

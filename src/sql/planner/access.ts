@@ -3,13 +3,17 @@
  * read: the whole condition is judged on each row.
  */
 
+import type { Direction } from '../executor/row-order.ts'
 import { comparisonOf, conjunctsOf } from '../expression/conditions.ts'
 import type { Expression } from '../expression/expression.ts'
 import { FUNCTION } from '../functions/numbers.ts'
 import type { IndexDefinition, TableDefinition } from '../schema/definition.ts'
 import type { SqlType } from '../types/sql-type.ts'
 import { isSameForm } from '../types/widening.ts'
-import type { SortKey } from './plan.ts'
+
+export interface SortKey extends Direction {
+  readonly expression: Expression
+}
 
 export interface Bound {
   readonly value: Expression

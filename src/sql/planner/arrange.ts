@@ -4,8 +4,9 @@ import { SqlFailure } from '../errors/failure.ts'
 import { isSameExpression } from '../expression/conditions.ts'
 import type { Expression } from '../expression/expression.ts'
 import type { Inputs } from '../expression/inputs.ts'
+import type { SortKey } from './access.ts'
 import { placeExpression } from './grouping.ts'
-import type { SelectPlan, SortKey } from './plan.ts'
+import type { SelectPlan } from './plan.ts'
 
 export type Arranged = Pick<SelectPlan, 'items' | 'order' | 'distinct' | 'isSortedLast'>
 

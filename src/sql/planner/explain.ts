@@ -5,8 +5,8 @@ import type { Expression } from '../expression/expression.ts'
 import { printAggregate, printName, printOver } from '../expression/print.ts'
 import { DELETED_COLUMN, SEQ_COLUMN, type TableDefinition } from '../schema/definition.ts'
 import type { Value } from '../types/value.ts'
-import type { Access, Bound } from './access.ts'
-import type { Grouping, SelectPlan, SortKey } from './plan.ts'
+import type { Access, Bound, SortKey } from './access.ts'
+import type { Grouping, SelectPlan } from './plan.ts'
 
 type Print = (expression: Expression) => string
 

@@ -1,11 +1,10 @@
 /** What the planner makes of a SELECT: plain data that is kept and executed many times, each time with other inputs. */
 
-import type { Direction } from '../executor/row-order.ts'
 import type { Expression } from '../expression/expression.ts'
 import type { Aggregate } from '../functions/aggregate.ts'
 import type { TableDefinition } from '../schema/definition.ts'
 import type { SqlType } from '../types/sql-type.ts'
-import type { Access } from './access.ts'
+import type { Access, SortKey } from './access.ts'
 
 export interface OutputColumn {
   readonly name: string
@@ -41,10 +40,6 @@ export interface Grouping {
   readonly having: Expression | null
   /** MIN or MAX of what the access orders rows by: the first that has a value says it. */
   readonly isFirst: boolean
-}
-
-export interface SortKey extends Direction {
-  readonly expression: Expression
 }
 
 /** `value` expressions stand for what `taken` gives, which is computed once for each execution. */

@@ -11,7 +11,7 @@ import type { Expression } from '../expression/expression.ts'
 import { chargeNodes, nodesOf } from '../expression/plan-size.ts'
 import type { Scope } from '../expression/scope.ts'
 import type { ExpressionSyntax, OrderSyntax } from '../parser/query-syntax.ts'
-import type { SortKey } from './plan.ts'
+import type { SortKey } from './access.ts'
 import type { PlannedItem } from './select-list.ts'
 
 export function groupKey(syntax: ExpressionSyntax, items: readonly PlannedItem[], scope: Scope): Expression {

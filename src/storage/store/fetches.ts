@@ -5,8 +5,8 @@
  * bytes. The keys that it may need next are loaded up to AHEAD_BYTES. While all fetches together hold more than
  * SHARED_BYTES, those of reads wait, except those of the oldest read. The applier never waits.
  */
+import type { FetchPlan } from '../../engine/state/store.ts'
 import { PREFIX_BYTES } from '../../engine/state/value-prefix.ts'
-import type { FetchPlan } from '../../engine/types.ts'
 import { assert } from '../../lib/assert.ts'
 import type { ByteString } from '../../lib/bytes.ts'
 import type { Clock } from '../../lib/clock.ts'

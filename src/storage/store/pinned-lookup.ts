@@ -6,7 +6,7 @@ import type { ByteString } from '../../lib/bytes.ts'
 import type { Slice } from '../../lib/slice.ts'
 import type { Block } from './block.ts'
 import { hashKey } from './hash.ts'
-import type { StatePin } from './pinned-state.ts'
+import type { PinnedSources } from './state.ts'
 import { AHEAD_BYTES, type Table } from './table.ts'
 import type { VisitValue } from './types.ts'
 import { lookup, type Missing } from './version.ts'
@@ -22,7 +22,7 @@ interface HeldBlock extends Missing {
 type Found = { readonly value: Buffer | null } | Missing
 
 export class PinnedLookup {
-  readonly #pin: StatePin
+  readonly #pin: PinnedSources
   readonly #keys: readonly ByteString[]
   readonly #visit: VisitValue
   #at = 0
@@ -30,7 +30,7 @@ export class PinnedLookup {
   #held: HeldBlock[] = []
   #heldUntil = 0
 
-  constructor(pin: StatePin, keys: readonly ByteString[], visit: VisitValue) {
+  constructor(pin: PinnedSources, keys: readonly ByteString[], visit: VisitValue) {
     this.#pin = pin
     this.#keys = keys
     this.#visit = visit

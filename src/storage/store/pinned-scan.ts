@@ -6,11 +6,10 @@ import type { ByteString } from '../../lib/bytes.ts'
 import type { Slice } from '../../lib/slice.ts'
 import type { Block } from './block.ts'
 import { PinnedMemtableSource } from './pinned-memtable-source.ts'
-import type { StatePin } from './pinned-state.ts'
 import { ReverseRunSource } from './reverse-run-source.ts'
 import { RowView } from './row-view.ts'
 import { RunSource } from './run-source.ts'
-import type { BlockReader } from './state.ts'
+import type { BlockReader, PinnedSources } from './state.ts'
 import type { Table } from './table.ts'
 import { MISS, type ScanRange, type VisitPlaced } from './types.ts'
 import { type Missing, runParts } from './version.ts'
@@ -31,7 +30,7 @@ interface HeldBlock extends Missing {
 }
 
 export class PinnedScan {
-  readonly #pin: StatePin
+  readonly #pin: PinnedSources
   readonly #visit: VisitPlaced
   readonly #from: ByteString
   readonly #to: ByteString | null
@@ -49,7 +48,7 @@ export class PinnedScan {
   /** Keys without a row that were walked over. */
   deleted = 0
 
-  constructor(pin: StatePin, { from, to, reverse }: ScanRange, visit: VisitPlaced) {
+  constructor(pin: PinnedSources, { from, to, reverse }: ScanRange, visit: VisitPlaced) {
     this.#pin = pin
     this.#visit = visit
     this.#from = from

@@ -10,7 +10,6 @@ import { PREFIX_BYTES, prefixOf, ValuePrefix } from '../../engine/state/value-pr
 import type { ByteString } from '../../lib/bytes.ts'
 import { StringMap } from '../../lib/string-map.ts'
 import type { Memtable } from './memtable.ts'
-import type { State } from './state.ts'
 import { PASSING_BYTES } from './warm-blocks.ts'
 
 export class PinnedKey {
@@ -47,11 +46,16 @@ export class PinnedKey {
   }
 }
 
+/** The part of the store's state that pins read. */
+interface MemtableReader {
+  valueIn(memtable: Memtable, key: ByteString): Buffer | null | undefined
+}
+
 export class Pins {
-  readonly #state: State
+  readonly #state: MemtableReader
   #keys = new StringMap<PinnedKey>()
 
-  constructor(state: State) {
+  constructor(state: MemtableReader) {
     this.#state = state
   }
 

@@ -36,6 +36,15 @@ export interface SealedMemtable {
 /** Gives a block or throws MISS. */
 export type BlockReader = (table: Table, index: number) => Block
 
+/** What a scan or lookup of a pinned state reads. */
+export interface PinnedSources {
+  readonly index: number
+  readonly memtables: readonly Memtable[]
+  readonly version: Version
+  readonly drops: DropSet
+  readonly gaps: Gaps
+}
+
 export class State {
   active = new Memtable()
   /** Oldest first. */

@@ -3,7 +3,7 @@
  * from there costs a tenth of one that is loaded. All lie in one buffer, which the next read overwrites. While reads
  * are slow the loop stands still for them, so the next misses are loaded beside it.
  */
-import type { BlockingReads } from '../../engine/types.ts'
+import type { BlockingReads } from '../../engine/state/store.ts'
 import type { Clock } from '../../lib/clock.ts'
 import type { DiskFile } from '../disk.ts'
 

@@ -29,7 +29,7 @@ import {
 } from '../../engine/keyspace/collections/row-keys.ts'
 import { type KeyRange, RECORD_PREFIX_SIZE } from '../../engine/keyspace/keys.ts'
 import { KeyRecord, RecordType } from '../../engine/keyspace/records.ts'
-import type { Row } from '../../engine/types.ts'
+import type { Row } from '../../engine/state/store.ts'
 import { readBigEndian32 } from '../../lib/big-endian.ts'
 import type { ByteString } from '../../lib/bytes.ts'
 import { judgeOrder } from './stored-order.ts'

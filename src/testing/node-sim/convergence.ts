@@ -2,7 +2,7 @@
  * The second half of a run: everything is healed, and then everything must come right. Pending commands are answered,
  * membership changes complete, every node answers, all states become equal, and the histories are judged.
  */
-import type { Row } from '../../engine/types.ts'
+import type { Row } from '../../engine/state/store.ts'
 import { fromByteString } from '../../lib/bytes.ts'
 import { crc32 } from '../../lib/crc32.ts'
 import { judgeCollections } from '../engine/stored-collections.ts'

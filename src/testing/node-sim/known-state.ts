@@ -1,6 +1,6 @@
 /** All rows of a cluster as they were behind one entry, by what was written up to there. */
 import type { KeyRange } from '../../engine/keyspace/keys.ts'
-import type { Row } from '../../engine/types.ts'
+import type { Row } from '../../engine/state/store.ts'
 import type { ByteString } from '../../lib/bytes.ts'
 
 export type Change =

@@ -8,7 +8,7 @@ import {
   newAccount,
   type Role,
 } from '../../engine/accounts/account.ts'
-import type { EngineStore } from '../../engine/types.ts'
+import type { EngineStore } from '../../engine/state/store.ts'
 
 export class TestAccount {
   readonly name: string

@@ -2,8 +2,8 @@
  * A store in memory for tests of the engine and of whatever sits on it: same answers as storage/store, with
  * misses on demand. A key that missed stays readable after fetch() until release(), as a pinned block would.
  */
+import type { EngineStore, RowRange } from '../../engine/state/store.ts'
 import { prefixOf, type ValuePrefix } from '../../engine/state/value-prefix.ts'
-import type { EngineStore, RowRange } from '../../engine/types.ts'
 import type { ByteString } from '../../lib/bytes.ts'
 import { lowerBound } from '../../lib/lower-bound.ts'
 import type { Random } from '../../lib/random.ts'

@@ -5,7 +5,7 @@ import type { Work } from '../../state/work.ts'
 import type { KeyRange } from '../keys.ts'
 import type { CollectionIds } from './collection-ids.ts'
 import type { Head } from './head.ts'
-import { leaveAll } from './removal.ts'
+import { leaveAll } from './removal-mark.ts'
 import { collectionPrefix, RowKind, rowKey } from './row-keys.ts'
 
 /** What collections take from the engine. */

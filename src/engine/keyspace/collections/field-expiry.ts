@@ -3,7 +3,7 @@
  * arguments of the internal command that removes them, one for each row.
  */
 import { type ByteString, fromByteString, toByteString } from '../../../lib/bytes.ts'
-import type { Row } from '../../types.ts'
+import type { Row } from '../../state/store.ts'
 import { collectionPrefix, fieldOfExpiry, RowKind, rowKey } from './row-keys.ts'
 
 /** A field as its row of the index names it. */

@@ -5,7 +5,7 @@
 import { bulkReply } from '../../../protocol/reply.ts'
 import { FRAME_BYTES, ReplyWriter } from '../../../protocol/reply-writer.ts'
 import type { CommandContext } from '../../context.ts'
-import type { Row } from '../../types.ts'
+import type { Row } from '../../state/store.ts'
 import type { KeyRange } from '../keys.ts'
 import { RecordType } from '../records.ts'
 import type { Collection } from './collection.ts'

@@ -3,35 +3,26 @@
  * they are to be removed, and the leader proposes them in slices. An id that has rows is named by exactly one record or
  * one such row.
  */
-import type { ByteString } from '../../../lib/bytes.ts'
-import { fromByteString, toByteString } from '../../../lib/bytes.ts'
-import type { Row } from '../../types.ts'
+import { type ByteString, fromByteString, toByteString } from '../../../lib/bytes.ts'
+import type { Rows } from '../../state/rows.ts'
+import type { Row } from '../../state/store.ts'
 import type { Databases } from '../databases.ts'
 import type { KeyRange } from '../keys.ts'
-import { type KeyRecord, RecordType, readU48, writeU48 } from '../records.ts'
-import type { CollectionHost } from './collection-rows.ts'
+import { type KeyRecord, RecordType } from '../records.ts'
 import { eachEntry, HASH_ENTRY, readFieldRest, rowOfText } from './entries.ts'
 import { decodeHead, type Head } from './head.ts'
 import { entryEnd, LIST_ORDER, STREAM_ORDER } from './order-form.ts'
-import {
-  collectionPrefix,
-  fieldExpiryKey,
-  placeOfRow,
-  RowKind,
-  removalKey,
-  removalOf,
-  rowKey,
-} from './row-keys.ts'
+import { decodeMark, encodeMark, leaveAll, type Mark } from './removal-mark.ts'
+import { collectionPrefix, fieldExpiryKey, placeOfRow, RowKind, removalOf, rowKey } from './row-keys.ts'
 
 /** So many rows that a record names go with it. */
 const AT_ONCE = 8
 /** Of the keys that one command removes, about. */
 const COMMAND_BYTES = 256 * 1024
-const MARK_SIZE = 14
 const NOTHING = Buffer.alloc(0)
 
 /** Leaves nothing behind of the collection that `record` holds. */
-export function leaveRows({ rows }: CollectionHost, physicalDatabase: number, record: KeyRecord): void {
+export function leaveRows(rows: Rows, physicalDatabase: number, record: KeyRecord): void {
   if (record.type === RecordType.string) return
   const head = decodeHead(record.type, record.value)
   if (head.id === 0) return
@@ -52,17 +43,6 @@ export function leaveRows({ rows }: CollectionHost, physicalDatabase: number, re
   } else {
     leaveAll(rows, physicalDatabase, head, head.entries === null && head.expiring > 0)
   }
-}
-
-/** Says that all rows of an id are to be removed, which no record names any more. */
-export function leaveAll(
-  rows: CollectionHost['rows'],
-  physicalDatabase: number,
-  head: Pick<Head, 'id' | 'rows'>,
-  isExpiring = false,
-): void {
-  const mark = encodeMark({ rows: head.rows, kind: 0, number: 0, isExpiring })
-  rows.put(removalKey(physicalDatabase, head.id), mark)
 }
 
 /** Rows of long elements or entries, where nothing else is left of a list or stream. */
@@ -94,33 +74,6 @@ function fieldsIn(
     expiries.push(fieldExpiryKey(expiresAt, physicalDatabase, id, name))
   })
   return { values, expiries }
-}
-
-/** Where the removal of a collection's rows stands: all before the place are gone. */
-interface Mark {
-  readonly rows: number
-  readonly kind: number
-  readonly number: number
-  /** It is a hash some of whose fields expire: their rows of the expiry index go with its buckets. */
-  readonly isExpiring: boolean
-}
-
-function encodeMark({ rows, kind, number, isExpiring }: Mark): Buffer {
-  const out = Buffer.allocUnsafe(MARK_SIZE)
-  writeU48(out, 0, rows)
-  out[6] = kind
-  writeU48(out, 7, number)
-  out[13] = isExpiring ? 1 : 0
-  return out
-}
-
-function decodeMark(value: Buffer): Mark {
-  return {
-    rows: readU48(value, 0),
-    kind: value[6] as number,
-    number: readU48(value, 7),
-    isExpiring: value[13] === 1,
-  }
 }
 
 /** What to look at next, and where to go on behind it; null = the collection is gone then. */
@@ -182,7 +135,8 @@ export function removeLeftRows({ rows, databases }: RemovalHost, args: readonly 
   if (isThere) for (const key of keys) rows.putIndex(toByteString(key), null)
 }
 
-interface RemovalHost extends CollectionHost {
+interface RemovalHost {
+  readonly rows: Rows
   readonly databases: Databases
 }
 

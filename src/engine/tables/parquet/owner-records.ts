@@ -23,7 +23,7 @@ import {
 } from '../../../sql/rows/places.ts'
 import type { TableDefinition } from '../../../sql/schema/definition.ts'
 import type { CommandContext } from '../../context.ts'
-import type { Row } from '../../types.ts'
+import type { Row } from '../../state/store.ts'
 
 export interface OwnerFolder {
   /** His files have numbers from `first` on, with gaps: all owners in a table share their numbers. */

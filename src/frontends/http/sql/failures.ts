@@ -6,7 +6,7 @@ import type { Effect, StatementError } from '../../../api/sql.ts'
 import { type ErrorCode, errorMeaning, errors } from '../../../protocol/errors.ts'
 import type { SqlErrorName, SqlFailure } from '../../../sql/errors/failure.ts'
 import { placeOf } from '../../../sql/parser/place.ts'
-import type { Refusal } from '../safety.ts'
+import type { Refusal } from '../../security/auth-failures.ts'
 import type { EnvelopeError } from './envelope.ts'
 
 export interface Failure {

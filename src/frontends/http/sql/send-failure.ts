@@ -1,6 +1,6 @@
 /** Answers with a failure in KalamDB's envelope. */
 import type { FastifyReply } from 'fastify'
-import type { Refusal } from '../safety.ts'
+import type { Refusal } from '../../security/auth-failures.ts'
 import { errorEnvelope } from './envelope.ts'
 import { type Failure, refusalFailure } from './failures.ts'
 

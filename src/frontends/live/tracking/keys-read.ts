@@ -2,8 +2,8 @@
  * The keys that a command reads, for CLIENT TRACKING: those of read commands, also inside transactions. What a
  * transaction reads and then changes itself is outdated with its own reply.
  */
-import { commandKeys } from '../../../engine/commands/command-keys.ts'
 import { commandRow, internalCommands } from '../../../engine/commands/command-table.ts'
+import { commandKeys } from '../../../engine/commands/key-uses.ts'
 import { toByteString } from '../../../lib/bytes.ts'
 import type { Command } from '../../../protocol/commands.ts'
 import { decodeInner } from '../../../protocol/transaction.ts'
