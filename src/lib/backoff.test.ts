@@ -1,3 +1,4 @@
+/** The delays of exponential backoff, and their jitter. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { backoffMs, withJitter } from './backoff.ts'
