@@ -1,21 +1,21 @@
 /**
- * Append-only memory for the records of one memtable, shared with the thread that flushes it. A record never
- * moves and never changes, so a view of it stays valid for as long as it is referenced. Records lie in order
- * of writing, chunk after chunk: of two records of a key the later one is the newer.
+ * Arena: append-only memory for the records of one memtable, shared with the thread that flushes it. A record never
+ * moves or changes, so a view of it stays valid while it is referenced. Records are stored in write order, chunk after
+ * chunk, so the later of two records with the same key is the newer one.
  *
  * Record (8-byte aligned):   0  8  version (log index of its entry)
  *                            8  4  key length
- *                           12  4  value length; 0xffffffff = the key is deleted
+ *                           12  4  value length; 0xffffffff = tombstone
  *                           16  -  key, value, padding to 8
  *
- * A place is chunk * 2^22 + offset / 8: below 2^31, so that places fit into an Int32Array.
+ * A record's address is chunk * 2^22 + offset / 8. It is below 2^31, so addresses fit into an Int32Array.
  */
 import { assert, must } from '../../lib/assert.ts'
 import type { ByteString } from '../../lib/bytes.ts'
 import { align8, readU32, readU64, writeU32, writeU64 } from '../../lib/bytes.ts'
 
 const HEADER_SIZE = 16
-/** The length of a key lies so far in front of it. */
+/** The key length is stored this many bytes before the key. */
 const KEY_LENGTH_BEHIND = 8
 const DELETED = 0xffffffff
 const PLACE_BITS = 22
@@ -23,19 +23,19 @@ const PLACE_MASK = 2 ** PLACE_BITS - 1
 const CHUNKS_MAX = 2 ** (31 - PLACE_BITS)
 const FIRST_CHUNK = 64 * 1024
 /**
- * All that a place can name, and what glibc always maps for itself and unmaps when it goes: smaller chunks come from
- * its heap, where what lies between them keeps their memory for good. Untouched ends of chunks take no memory.
+ * The largest chunk that an address can cover. glibc always maps and unmaps blocks of this size separately; smaller
+ * ones come from its heap, where fragmentation keeps their memory forever. The untouched end of a chunk uses no memory.
  */
 const CHUNK = 32 * 1024 * 1024
 /** A record above this size gets a chunk of its own. */
 const OWN_CHUNK = CHUNK / 4
-/** Below this length a loop over code units beats the call into native code. */
+/** Below this length, a loop over code units is faster than a call into native code. */
 const SHORT_KEY = 48
 
-/** As many as make numbers below 2^41. */
+/** The bytes in an abbreviated key: as many as keep the number below 2^41. */
 export const MARK_BYTES = 5
 
-/** One chunk as a job gets it: records lie back to back in the first `used` bytes. */
+/** A chunk as passed to a job. Records are stored back to back in the first `used` bytes. */
 export interface ArenaChunk {
   readonly memory: SharedArrayBuffer
   readonly used: number
@@ -51,7 +51,7 @@ export class Arena {
     return this.#bytes
   }
 
-  /** Copies the record in and returns its place; `value` null marks the key deleted. */
+  /** Copies the record into the arena and returns its address. A null `value` is a tombstone. */
   append(version: number, key: ByteString, value: Buffer | null): number {
     const valueSize = value === null ? 0 : value.length
     const size = align8(HEADER_SIZE + key.length + valueSize)
@@ -72,7 +72,7 @@ export class Arena {
     return readU64(this.chunkOf(place), (place & PLACE_MASK) * 8)
   }
 
-  /** Whether the record is one of `key`. */
+  /** Whether the record has this key. */
   isKey(place: number, key: ByteString): boolean {
     const chunk = this.chunkOf(place)
     const start = keyStart(place)
@@ -85,7 +85,7 @@ export class Arena {
     return recordKey(this.chunkOf(place), (place & PLACE_MASK) * 8)
   }
 
-  /** How many bytes the keys of two records begin with alike, at most `most`; they do in the first `known`. */
+  /** The length of the common prefix of two records' keys, at most `most`. The first `known` bytes are equal. */
   shared(a: number, b: number, known: number, most: number): number {
     const chunkA = this.chunkOf(a)
     const chunkB = this.chunkOf(b)
@@ -97,27 +97,27 @@ export class Arena {
     return at
   }
 
-  /** The keys of two records compared: negative, 0 or positive. */
+  /** Compares the keys of two records; the result is negative, 0 or positive. */
   order(a: number, b: number): number {
     const shared = this.shared(a, b, 0, SHORT_KEY)
     if (shared < SHORT_KEY) return this.mark(a, shared) - this.mark(b, shared)
     return this.chunkOf(a).compare(this.chunkOf(b), keyStart(b), this.keyEnd(b), keyStart(a), this.keyEnd(a))
   }
 
-  /** The next MARK_BYTES of the key behind its first `from` as a number: it orders as they do. */
+  /** Abbreviated key: the ABBREVIATION_BYTES bytes from offset `from`, as a number with the same sort order. */
   mark(place: number, from: number): number {
     const chunk = this.chunkOf(place)
     const start = keyStart(place)
     const length = this.keyEnd(place) - start
     let mark = 0
-    // A key that ends stands before those that go on.
+    // A key sorts before the longer keys that it is a prefix of.
     for (let at = from; at < from + MARK_BYTES; at++) {
       mark = mark * 257 + (at < length ? (chunk[start + at] as number) + 1 : 0)
     }
     return mark
   }
 
-  /** A view of the value; null when the record marks its key deleted. */
+  /** A view of the value, or null for a tombstone. */
   value(place: number): Buffer | null {
     return recordValue(this.chunkOf(place), (place & PLACE_MASK) * 8)
   }
@@ -130,7 +130,7 @@ export class Arena {
     }))
   }
 
-  /** Where in its chunk the key of the record ends. */
+  /** The offset in its chunk at which the record's key ends. */
   keyEnd(place: number): number {
     const start = keyStart(place)
     return start + readU32(this.chunkOf(place), start - KEY_LENGTH_BEHIND)
@@ -158,12 +158,12 @@ export class Arena {
   }
 }
 
-/** Where in its chunk the key of the record at `place` begins. */
+/** The offset in its chunk at which the key of the record at `address` begins. */
 export function keyStart(place: number): number {
   return (place & PLACE_MASK) * 8 + HEADER_SIZE
 }
 
-/** Size of the record at `offset` of a chunk, with padding: where the next one begins. */
+/** The size of the record at `offset` in a chunk, including padding. */
 export function recordSize(chunk: Buffer, offset: number): number {
   const valueSize = readU32(chunk, offset + 12)
   return align8(HEADER_SIZE + readU32(chunk, offset + 8) + (valueSize === DELETED ? 0 : valueSize))
@@ -185,7 +185,7 @@ export function recordValue(chunk: Buffer, offset: number): Buffer | null {
   return chunk.subarray(start, start + size)
 }
 
-/** Writes the bytes of `key` at `offset`; the caller made room. */
+/** Writes the bytes of `key` at `offset`. The caller ensures that they fit. */
 export function writeKey(target: Buffer, offset: number, key: ByteString): void {
   if (key.length > SHORT_KEY) {
     target.write(key, offset, 'latin1')

@@ -1,33 +1,33 @@
 /**
- * The block cache of a node (R20): checked blocks of tables, at most `capacity` bytes of them. Replacement is
- * second chance: blocks leave in the order they came, but one that was used meanwhile goes round again. A
- * table keeps its own slots, so a hit costs no hashing.
+ * Block cache (R20): holds up to `capacity` bytes of verified SSTable blocks. Eviction is second chance (CLOCK): blocks
+ * leave in insertion order, but one that was used since then is requeued. Each SSTable has its own slot array, so a hit
+ * needs no hashing.
  */
 import { must } from '../../lib/assert.ts'
 import type { Block } from './block.ts'
 
-/** A cached block in the circle of all of them. */
+/** A cached block, linked into a circular list. */
 interface Entry {
   readonly slots: CacheSlots
   readonly index: number
   readonly block: Block
   used: boolean
-  /** Neighbours: the circle's head stands between the newest (next) and the oldest (previous). */
+  /** The list's head sits between the newest entry (next) and the oldest (previous). */
   next: Entry
   previous: Entry
 }
 
-/** One table's cached blocks by block number. */
+/** The cached blocks of one SSTable, by block number. */
 export type CacheSlots = (Entry | undefined)[]
 
-/** A block above this share of the capacity is not cached: it would push out everything else. */
+/** A block larger than capacity / SHARE_MAX is not cached, because it would evict too much. */
 const SHARE_MAX = 8
 
 export class BlockCache {
   readonly #capacity: number
   readonly #head: Entry
   #bytes = 0
-  /** Lookups that found their block, and those that did not. */
+  /** Lookup counters. */
   hits = 0
   misses = 0
 
@@ -64,12 +64,12 @@ export class BlockCache {
     this.#bytes += size
   }
 
-  /** Whether a block of `size` bytes would be added without one leaving. */
+  /** Whether a block of `size` bytes can be added without an eviction. */
   hasRoom(size: number): boolean {
     return this.#bytes + size <= this.#capacity && !this.#isTooLarge(size)
   }
 
-  /** Forgets every block of a table. */
+  /** Evicts every block of an SSTable. */
   drop(slots: CacheSlots): void {
     for (const entry of slots) if (entry !== undefined) this.#remove(entry)
     slots.length = 0

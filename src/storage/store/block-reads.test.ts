@@ -1,24 +1,24 @@
-/** How many blocks a lookup reads from the disk: counted, so that the machine has no part in it. */
+/** Tests of how many blocks a lookup reads from disk. Reads are counted, so machine speed does not matter. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { patch } from '../../testing/patch.ts'
 import { StoreFixture } from '../../testing/storage/store-fixture.ts'
 import { Table } from './table.ts'
 
-/** All records fit into one table. */
+/** All records fit into one SSTable. */
 const BYTES = 16 * 1024 * 1024
 const RECORDS = 20_000
 const LOOKUPS = 10_000
-/** Prime to the number of records: neighbours are not asked for one after the other. */
+/** Coprime to the number of records, so that adjacent keys are not looked up in sequence. */
 const STEP = 7_919
 const VALUE = Buffer.alloc(128, 'v')
 
-/** Ordered as their numbers are. */
+/** Keys sort in the order of their numbers. */
 function keyOf(number: number): string {
   return `key${String(number).padStart(8, '0')}`
 }
 
-/** Blocks that are read for `lookups` keys; those with even numbers are there, and nothing is in memory. */
+/** Counts the blocks read for `lookups` keys. Even-numbered keys exist, and nothing is in memory. */
 function blocksFor(lookups: number, numberOf: (place: number) => number): number {
   const fixture = new StoreFixture({ memtableBytes: BYTES, tableBytes: BYTES, blockCacheBytes: 0 })
   const store = fixture.open()

@@ -1,11 +1,11 @@
 /**
- * A block: the unit of reading and caching of a table, about BLOCK_BYTES, or one larger record alone.
+ * SSTable block: the unit of reading and caching. It holds about BLOCK_BYTES, or a single larger record.
  *
- *    0  -      records in key order: key length, key, version, value length + 1 (0 = the key is deleted),
- *              value; lengths and version are varints
+ *    0  -      records in key order: key length, key, version, value length + 1 (0 = tombstone), value;
+ *              lengths and version are varints
  *    -  4 * n  offset of each record, for binary search
  *    -  4      n
- *    -  4      CRC-32 of all before; the table's index holds it too: no other block can pass for this one
+ *    -  4      CRC-32 of the preceding bytes; the index repeats it, so a misplaced block is detected
  */
 import { assert } from '../../lib/assert.ts'
 import type { ByteString } from '../../lib/bytes.ts'
@@ -14,7 +14,7 @@ import { crc32 } from '../../lib/crc32.ts'
 import type { RowView } from './row-view.ts'
 import { ByteWriter } from './varint.ts'
 
-/** A block is ended when it reaches this size. Whoever reads one goes by the index: tables may have others. */
+/** A block ends when it reaches this size. Readers use the index, because SSTables may have other sizes. */
 export const BLOCK_BYTES = 4 * 1024
 /** A longer value gets a block of its own. */
 export const LARGE_BYTES = 2 * BLOCK_BYTES
@@ -33,7 +33,7 @@ export class BlockBuilder {
     return this.#writer.size + 4 * this.#offsets.length + TRAILER_SIZE
   }
 
-  /** Keys must ascend; `value` null marks the key deleted. */
+  /** Keys must be added in ascending order. A null `value` is a tombstone. */
   add(key: ByteString, version: number, value: Buffer | null): void {
     const writer = this.#writer
     this.#offsets.push(writer.size)
@@ -57,14 +57,14 @@ export class BlockBuilder {
   }
 }
 
-/** The checksum over a block read from a file, or null when the block contradicts itself. */
+/** The checksum of a block read from a file, or null if it does not match the block's trailer. */
 export function blockChecksum(bytes: Buffer): number | null {
   if (bytes.length < TRAILER_SIZE) return null
   const crc = crc32(bytes.subarray(0, bytes.length - 4))
   return crc === readU32(bytes, bytes.length - 4) ? crc : null
 }
 
-/** A checked block. Position: index of a record, 0 <= position < count. */
+/** A verified block. A position is the index of a record: 0 <= position < count. */
 export class Block {
   readonly bytes: Buffer
   readonly count: number
@@ -91,14 +91,14 @@ export class Block {
     return this.#varint(this.#afterKey(position))
   }
 
-  /** A view of the value; null when the record marks its key deleted. */
+  /** A view of the value, or null for a tombstone. */
   value(position: number): Buffer | null {
     this.#varint(this.#afterKey(position))
     const size = this.#varint(this.#at)
     return size === 0 ? null : this.bytes.subarray(this.#at, this.#at + size - 1)
   }
 
-  /** Lets `view` stand for the record; false, without that, when it marks its key deleted. */
+  /** Points `view` at the record. For a tombstone, returns false and leaves `view` unchanged. */
   view(position: number, view: RowView): boolean {
     const keySize = this.#varint(this.#offset(position))
     const keyStart = this.#at

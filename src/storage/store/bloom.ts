@@ -1,6 +1,6 @@
 /**
- * Blocked bloom filter of one table: a key's six bits lie in one 64-byte line, so a probe costs one cache
- * miss. About 10 bits per key give close to 1.3 % false positives. Part of the table format.
+ * Bloom filter of one SSTable. It is a blocked filter: a key's six bits are in one 64-byte line, so a probe costs one
+ * cache miss. About 10 bits per key give close to 1.3 % false positives. It is part of the SSTable format.
  */
 import { mix32 } from './hash.ts'
 
@@ -8,7 +8,7 @@ const LINE_BYTES = 64
 const BITS_PER_KEY = 10
 const SECOND = 0x9e3779b9
 
-/** The filter of keys given by their hashKey; empty for no keys. */
+/** Builds the filter from the hashKey() of each key. The filter of no keys is empty. */
 export function buildFilter(hashes: Int32Array): Buffer {
   const lines = Math.ceil((hashes.length * BITS_PER_KEY) / (LINE_BYTES * 8))
   const filter = Buffer.alloc(lines * LINE_BYTES)
@@ -27,7 +27,7 @@ export function buildFilter(hashes: Int32Array): Buffer {
   return filter
 }
 
-/** False: no key with this hash is in the table. */
+/** Returns false only if the SSTable has no key with this hash. */
 export function mayContain(filter: Buffer, hash: number): boolean {
   if (filter.length === 0) return false
   const line = lineOf(hash, filter.length / LINE_BYTES)

@@ -1,4 +1,4 @@
-/** What the next compaction reads, and the specs of jobs: pure functions of a version. */
+/** Compaction planning: pure functions that choose the next compaction's inputs and build job specs. */
 import { must } from '../../lib/assert.ts'
 import type { ByteString } from '../../lib/bytes.ts'
 import { pickGroup } from './compaction-policy.ts'
@@ -9,25 +9,25 @@ import type { SealedMemtable } from './state.ts'
 import type { OutputPlan } from './table-writer.ts'
 import type { Run, TablePart, Version } from './version.ts'
 
-/** Output of one compaction job, in tables: it bounds how long a flush waits for it. */
+/** The output of one compaction job, in SSTables. It bounds how long a flush waits for the job. */
 const OUTPUT_TABLES = 2
-/** The smallest size class of runs, as a share of a memtable. */
+/** The smallest size class of runs is the memtable size divided by this. */
 const UNIT_SHARE = 64
 /**
- * A table is rewritten for drops alone when they hide this share of it, or when there are more drops than
- * this.
+ * An SSTable is rewritten just for range tombstones if they hide this share of it, or if there are more than
+ * DROPS_TARGET of them.
  */
 const DROPPED_SHARE = 0.25
 const DROPS_AIM = 16
 
 export interface CompactionPlan {
   readonly group: RunGroup
-  /** Per run of the group, newest first. */
+  /** One range for each run of the group, newest first. */
   readonly inputs: readonly InputRange[]
   readonly outputBytes: number
 }
 
-/** File numbers set aside for one job. */
+/** File numbers reserved for one job. */
 export interface Reservation {
   readonly firstNumber: number
   readonly numbers: number
@@ -44,7 +44,7 @@ export interface SpecOptions extends Reservation {
   readonly tableBytes: number
 }
 
-/** The next thing worth doing; null when all is well. */
+/** Returns the next worthwhile compaction, or null if none is needed. */
 export function planCompaction(
   version: Version,
   sizes: PlanSizes,
@@ -57,8 +57,8 @@ export function planCompaction(
 }
 
 /**
- * The newest runs without a damaged table: a merge ends at damage, and what is behind it is left as it is. Runs that
- * are being merged into one that is damaged wait with it.
+ * The newest runs that have no damaged SSTable. A compaction would fail at the damage, so the damaged run and older
+ * ones are left alone, as are runs that are being merged into the damaged one.
  */
 function wholeRuns(runs: readonly Run[]): readonly Run[] {
   let count = runs.findIndex(({ parts }) => parts.some(({ table }) => table.isDamaged))
@@ -67,7 +67,7 @@ function wholeRuns(runs: readonly Run[]): readonly Run[] {
   return runs.slice(0, count)
 }
 
-/** All of the newer runs; of the one they are merged into, what is not below their first key. */
+/** The inputs are all of the newer runs, and the target run from their lowest key on. */
 function groupInputs(version: Version, group: RunGroup): InputRange[] {
   const runs = version.runs.slice(group.first, group.last + 1)
   const newer = runs.slice(0, -1)
@@ -81,7 +81,7 @@ function lowest(keys: readonly ByteString[]): ByteString {
   return must(keys.toSorted()[0], 'run to merge')
 }
 
-/** A table with much in it that was dropped is rewritten in its place. */
+/** Plans an in-place rewrite of an SSTable that is largely hidden by range tombstones. */
 function planCleaning(version: Version, outputBytes: number): CompactionPlan | null {
   const { drops, runs } = version.manifest
   if (drops.length === 0) return null
@@ -112,7 +112,10 @@ export function flushSpec(sealed: SealedMemtable, version: Version, options: Spe
   }
 }
 
-/** Only drops of the durable manifest count: later ones are applied again after a crash, records are not. */
+/**
+ * Uses only the range tombstones of the durable manifest. After a crash later ones are applied again, but removed
+ * records would not come back.
+ */
 export function compactSpec(plan: CompactionPlan, version: Version, options: SpecOptions): CompactSpec {
   const { group, inputs, outputBytes } = plan
   const { manifest } = version

@@ -1,19 +1,19 @@
 /**
- * Which runs to merge. Runs are stacked by age, newest first. Small runs gather until FAN_OUT of one size
- * class lie next to each other, then they become one run; when all newer runs together reach the size of the
- * oldest one, everything is merged into it. A merge goes through the key space in stretches of bounded size;
- * runs with `mergeInto` are in the middle of that and are finished before anything else is done with them.
+ * Compaction policy (size-tiered): chooses the sorted runs to merge. Runs are ordered by age, newest first. When
+ * FAN_OUT adjacent runs are in one size class, they are merged into one. When the newer runs together reach the size of
+ * the oldest, everything is merged into it. A compaction proceeds through the key space in steps of bounded size. Runs
+ * with `mergeInto` set are partly compacted, and are finished before they join another compaction.
  *
- * Bounds (docs/internals/store.md): at most FAN_OUT - 1 settled runs per size class, space at most about
- * twice the live data, each record rewritten about once per size class between its flush and the oldest run.
+ * Bounds (docs/internals/store.md): at most FAN_OUT - 1 settled runs per size class; space at most about twice the live
+ * data; each record is rewritten about once per size class between its flush and the oldest run.
  */
 import type { RunGroup } from './manifest-edits.ts'
 
-/** Runs of one class that are merged together; a class spans this factor of size. */
+/** How many runs of one size class are merged together; also the size ratio between classes. */
 const FAN_OUT = 4
-/** The oldest run takes in everything when newer runs reach this share of it. */
+/** Everything is merged into the oldest run when the newer runs reach this multiple of its size. */
 const SPACE_RATIO = 1
-/** With this many runs flushes wait for compactions: reads must not get arbitrarily slow. */
+/** With this many runs, flushes wait for compactions, so that reads cannot get arbitrarily slow. */
 export const RUNS_MAX = 32
 
 export interface RunSize {
@@ -23,8 +23,8 @@ export interface RunSize {
 }
 
 /**
- * The next group to work on, the newest (the smallest, as a rule) first; null when all is well. `reclaiming`: space is
- * short, so everything is merged into one run as soon as there are two: what was deleted goes for good.
+ * Returns the next group to compact, preferring the newest (usually the smallest), or null if there is none.
+ * `reclaiming` means that disk space is short: any two or more runs are merged into one, which purges deleted data.
  */
 export function pickGroup(runs: readonly RunSize[], unitBytes: number, reclaiming = false): RunGroup | null {
   const merging = runs.findIndex((run) => run.mergeInto !== 0)
@@ -36,7 +36,7 @@ export function pickGroup(runs: readonly RunSize[], unitBytes: number, reclaimin
   return { first: merging, last: runs.findIndex((run) => run.id === target) }
 }
 
-/** Looks at the first `count` runs. */
+/** Considers only the first `count` runs. */
 function pickSettled(runs: readonly RunSize[], count: number, unitBytes: number): RunGroup | null {
   const settled = runs.slice(0, count)
   const oldest = settled.at(-1)
@@ -48,10 +48,7 @@ function pickSettled(runs: readonly RunSize[], count: number, unitBytes: number)
   return pickClass(settled, unitBytes)
 }
 
-/**
- * FAN_OUT neighbours of one class. A run counts at least as the class of what is newer: it is merged with
- * that.
- */
+/** Finds FAN_OUT adjacent runs of one size class. A run counts as at least the class of any newer run. */
 function pickClass(runs: readonly RunSize[], unitBytes: number): RunGroup | null {
   let current = -1
   let first = 0

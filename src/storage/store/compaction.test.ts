@@ -1,4 +1,4 @@
-/** Bounds: how many runs there are, how often a record is rewritten, how much space dead records take. */
+/** Tests of compaction bounds: the number of runs, write amplification and space amplification. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { SeededRandom } from '../../lib/random.ts'

@@ -1,23 +1,20 @@
 /**
- * Dropped ranges: every record in [from, to) whose version is not above the drop's is as good as gone.
- * Immutable: a seal keeps the set of its moment.
+ * Range tombstones, also called drops: each deletes the records in [from, to) whose version is not above its own. The
+ * set is immutable, so a sealed memtable can keep the set as it was at the seal.
  */
 import type { ByteString } from '../../lib/bytes.ts'
 
 export interface Drop {
   readonly from: ByteString
   readonly to: ByteString
-  /** Log index of the entry that dropped it. */
+  /** The log index of the entry that dropped the range. */
   readonly version: number
 }
 
 export class DropSet {
   /** In order of version. */
   readonly drops: readonly Drop[]
-  /**
-   * Disjoint stretches: bounds ascending; stretch i is [bounds[i], bounds[i + 1]) with versions[i] (-1: not
-   * dropped).
-   */
+  /** Disjoint fragments, ascending. Fragment i is [bounds[i], bounds[i + 1]) at versions[i]; -1 if not dropped. */
   #bounds: ByteString[] = []
   #versions: number[] = []
 
@@ -47,7 +44,7 @@ export class DropSet {
     return new DropSet([...this.drops, drop])
   }
 
-  /** True when something in [from, to) may be dropped; null: no bound. */
+  /** Whether anything in [from, to) may be dropped. A null `to` means no upper bound. */
   touches(from: ByteString, to: ByteString | null): boolean {
     return this.drops.some((drop) => drop.to > from && (to === null || drop.from < to))
   }
@@ -60,7 +57,7 @@ export class DropSet {
     return stretch >= 0 && version <= (this.#versions[stretch] as number)
   }
 
-  /** Last stretch that begins at or before `key`; -1 when none does. */
+  /** The last fragment that begins at or before `key`, or -1. */
   #stretch(key: ByteString): number {
     let low = 0
     let high = this.#bounds.length

@@ -1,17 +1,15 @@
-/** Errors of the store that callers tell apart by `code`, as they do with system errors. */
+/** Errors of the store. Callers distinguish them by `code`, like system errors. */
 import { type CodedError, errorCode } from '../../lib/coded-error.ts'
 import { isMediumFault } from '../damage.ts'
 
-/**
- * Stored bytes are not what was written: they are refused, never served. Names the file and the offset in it.
- */
+/** Stored bytes differ from what was written, and are never served. Names the file and offset. */
 export class CorruptError extends Error implements CodedError {
   override readonly name = 'CorruptError'
   readonly code = 'CORRUPT'
   readonly file: string
   readonly offset: number
   readonly what: string
-  /** Nothing is damaged: a later version of this program wrote it. */
+  /** True if nothing is damaged, but a later version of Kvorum wrote the file. */
   readonly isNewer: boolean
 
   constructor(file: string, offset: number, what: string, isNewer = false) {
@@ -23,14 +21,14 @@ export class CorruptError extends Error implements CodedError {
   }
 }
 
-/** What a failed read of a stored file counts as: CORRUPT, unless this process is at fault. */
+/** Maps a failed read of a stored file to CORRUPT, unless this process caused the failure. */
 export function readFailure(file: string, offset: number, error: Error): Error {
   return error instanceof CorruptError || !isMediumFault(error)
     ? error
     : new CorruptError(file, offset, error.message)
 }
 
-/** The same for opening one. */
+/** Like readFailure(), for opening a file. A missing file is CORRUPT. */
 export function openFailure(file: string, error: Error): Error {
   const isMissing = errorCode(error) === 'ENOENT'
   return isMissing ? new CorruptError(file, 0, 'file is missing') : readFailure(file, 0, error)
@@ -46,7 +44,7 @@ export class ClosedError extends Error implements CodedError {
   }
 }
 
-/** The pinned state ended before the operation could finish: released, replaced by a snapshot, or too much was held. */
+/** The pinned state was released, replaced by a snapshot or evicted for memory before the operation ended. */
 export class GoneError extends Error implements CodedError {
   override readonly name = 'GoneError'
   readonly code = 'GONE'

@@ -1,4 +1,4 @@
-/** What the store asks the disk for when it is told which records will be read. */
+/** Tests of read-ahead: which blocks the store requests when it is told which records will be read. */
 import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'
 import { patch } from '../../testing/patch.ts'
@@ -11,7 +11,7 @@ const VALUE = Buffer.alloc(500, 'v')
 
 const key = (i: number): string => `key-${String(i).padStart(6, '0')}`
 
-/** Two runs with every other key each, and no room in the cache. `asked` and `read` name blocks by file and place. */
+/** Two runs with alternating keys, and no room in the cache. `asked` and `read` list blocks by file and offset. */
 function fixture(t: TestContext, blockCacheBytes = 0) {
   const asked: string[] = []
   const read: string[] = []

@@ -2,8 +2,8 @@
  * Fetches: load the records that a command missed and pin them (R2), within bounded memory (G11).
  *
  * The keys that a command needs are always loaded, so every fetch makes progress; the cost meter has bounded their
- * bytes. The keys that it may need next are loaded up to AHEAD_BYTES. While all fetches together hold more than
- * SHARED_BYTES, those of reads wait, except those of the oldest read. The applier never waits.
+ * size. The keys that it may need next are loaded up to AHEAD_BYTES. While all fetches together hold more than
+ * SHARED_BYTES, fetches for reads wait, except those of the oldest read. The applier never waits.
  */
 import type { FetchPlan } from '../../engine/state/store.ts'
 import { PREFIX_BYTES } from '../../engine/state/value-prefix.ts'
@@ -20,25 +20,25 @@ import type { Pin } from './types.ts'
 import { findIn, lookup, type Missing, type Version } from './version.ts'
 
 const MiB = 1024 * 1024
-/** The reads that one fetch has in flight. One more starts while they are below both bounds. */
+/** Limits on one fetch's reads in flight. Another read starts only while both are not reached. */
 const READS_AT_ONCE = 64
 const READING_BYTES = 8 * MiB
-/** Whole values that one fetch holds beyond those that are needed. */
+/** The bytes of whole values that one fetch may hold beyond the needed ones. */
 const AHEAD_BYTES = 16 * MiB
-/** Blocks that one fetch reads before it stops looking ahead, even for prefixes. */
+/** The bytes of blocks that one fetch reads before it stops looking ahead, even for prefixes. */
 const AHEAD_READ_BYTES = 1024 * MiB
 const SHARED_BYTES = 16 * MiB
 /** A fetch that stays below this size never waits. */
 const SMALL_BYTES = 64 * 1024
 
-/** What the fetches of one store share. */
+/** The state shared by all fetches of one store. */
 export class Fetches {
   readonly state: State
   readonly pins: Pins
   readonly #clock: Clock
-  /** Values that fetches hold and blocks that they are reading. */
+  /** The bytes of values that fetches hold and of blocks that they are reading. */
   #bytes = 0
-  /** How many fetches each read has that are not released, oldest read first. */
+  /** The number of unreleased fetches of each read, oldest read first. */
   readonly #readers = new Map<object, number>()
   #waiting: (() => void)[] = []
   #isWaking = false
@@ -50,7 +50,7 @@ export class Fetches {
     this.#clock = clock
   }
 
-  /** `done` runs in a later turn. */
+  /** `done` runs in a later event-loop iteration. */
   fetch(keys: readonly ByteString[], plan: FetchPlan, done: Callback<Pin>): void {
     const { reader } = plan
     if (reader !== undefined) this.#readers.set(reader, (this.#readers.get(reader) ?? 0) + 1)
@@ -97,14 +97,14 @@ export class Fetches {
   }
 }
 
-/** The lookups of one fetch(), on the version that was the newest when it began; then their pin. */
+/** One fetch(): looks up its keys in the version that was current when it began, then serves as their pin. */
 class Fetch implements Pin {
   readonly #all: Fetches
   readonly #plan: FetchPlan
   readonly #done: Callback<Pin>
   readonly #version: Version
   readonly #keys: readonly PinnedKey[]
-  /** The keys from plan.prefixes up to this position are wanted whole. */
+  /** The keys from plan.prefixes up to this position need their whole value. */
   #wholeEnd: number
   /** The keys from this position on are not looked up. */
   #end: number
@@ -167,7 +167,7 @@ class Fetch implements Pin {
     while (this.#wholeEnd > this.#next) (this.#keys[--this.#wholeEnd] as PinnedKey).wantPrefix()
   }
 
-  /** Looks from run number `first` on; `loaded` is the block that run was missing. */
+  /** Searches the runs from number `first` on. `loaded` is the block that was missing from that run. */
   #look(at: number, hash: number, first: number, loaded: Block | null): void {
     const { key } = this.#keys[at] as PinnedKey
     const { runs } = this.#version
@@ -192,7 +192,7 @@ class Fetch implements Pin {
     return bytes > SMALL_BYTES && this.#all.mustWait(this.#plan.reader)
   }
 
-  /** The lookup goes on in run number `run` once its block is there. */
+  /** Loads the missing block, then resumes the lookup in run number `run`. */
   #load(at: number, hash: number, run: number, missing: Missing): void {
     if (this.#mustWait(missing)) {
       this.#waiting++
@@ -217,7 +217,7 @@ class Fetch implements Pin {
     })
   }
 
-  /** A memtable that retired in between, or a drop, knows better than the tables. */
+  /** A value set meanwhile by a flushed memtable or a range tombstone overrides the one from the SSTables. */
   #resolve(at: number, value: Buffer | null): void {
     const pinned = this.#keys[at] as PinnedKey
     if (!pinned.has(this.#isWhole(at))) pinned.keep(value)

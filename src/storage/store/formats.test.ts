@@ -1,4 +1,4 @@
-/** The bytes of tables and manifests: golden values, round trips, and that no damage passes. */
+/** Tests of the SSTable and manifest formats: golden bytes, round trips and detection of corruption. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
@@ -18,7 +18,7 @@ import { TableOutputs } from './table-writer.ts'
 import { ByteReader, ByteWriter } from './varint.ts'
 
 const FOLDER = '/data'
-/** Blocks of tables that a released program wrote. */
+/** The block size of SSTables written by a released version. */
 const LARGER_BLOCK_BYTES = 8 * 1024
 
 function jobDisk(): { disk: SimDisk; jobs: JobDisk } {

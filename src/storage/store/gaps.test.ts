@@ -1,4 +1,4 @@
-/** Known gaps: what is said to be empty is empty, whatever is put; who empties a range is led past what is deleted. */
+/** Tests of tombstone gaps: a gap never hides a row, and scans skip ranges that are known to be deleted. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { ByteString } from '../../lib/bytes.ts'
@@ -61,7 +61,7 @@ test('whatever is walked through and put, no key with a row lies in a gap', () =
   }
 })
 
-/** A store whose first KEYS keys are deleted, the last one is there. */
+/** A store whose first KEYS keys are deleted and whose last key exists. */
 function emptied(isFlushed: boolean): StoreFixture {
   const fixture = new StoreFixture({ memtableBytes: 64 * 1024 * 1024, blockCacheBytes: 64 * 1024 * 1024 })
   const store = fixture.open()
@@ -80,7 +80,7 @@ for (const isFlushed of [false, true]) {
     assert.throws(() => store.range('', null, 1), 'Too much is deleted for one turn')
     const first = (): ByteString[] => fixture.rows('', null, 1).map((row) => row.key)
     assert.deepEqual(first(), [KEY(KEYS)])
-    // A range within one turn: nothing of it is walked over again.
+    // A synchronous range succeeds, because it does not scan the tombstones again.
     assert.deepEqual(
       store.range('', null, 1).map((row) => row.key),
       [KEY(KEYS)],

@@ -1,16 +1,16 @@
 /**
- * Stretches of keys that a scan walked through and found deleted from end to end. What is deleted stays in memtables
- * and tables until a merge takes it away, so whoever empties a range from its front (expiry, a queue) would walk over
- * all of it again each time; with this, later scans begin behind it.
+ * Tombstone gaps: key ranges in which a scan found only deleted keys. Tombstones stay in memtables and SSTables until
+ * compaction removes them, so a job that empties a range from the front (TTL expiry, a queue) would scan all of them
+ * again each time. Later scans skip known gaps instead.
  *
- * Said of the newest state: a key that is put parts the stretch it lies in. Memory of this process alone; to forget a
- * gap costs another walk and nothing else.
+ * Gaps describe the newest state, so a put splits the gap that contains its key. They exist only in this process's
+ * memory; forgetting one costs only another scan.
  */
 import type { ByteString } from '../../lib/bytes.ts'
 
-/** Fewer deleted keys in a row are walked over as fast as they are looked up. */
+/** A shorter sequence of tombstones is as fast to scan as to look up. */
 const WORTHWHILE = 64
-/** Beyond it all are forgotten: each put looks whether it lies in one. */
+/** Every put searches the gaps, so all are forgotten when there are more than this. */
 const GAPS_MAX = 1_024
 
 /** No key in [from, to) has a row. */
@@ -20,16 +20,16 @@ interface Gap {
 }
 
 export class Gaps {
-  /** In order, with keys between any two. */
+  /** Sorted, and never adjacent. */
   #gaps: Gap[] = []
 
-  /** The lowest key from `key` on that may have a row, as far as is known. */
+  /** The lowest key at or after `key` that is not known to be deleted. */
   behind(key: ByteString): ByteString {
     const gap = this.#gaps[this.#firstEndingBehind(key)]
     return gap !== undefined && gap.from <= key ? gap.to : key
   }
 
-  /** The same for a scan from high keys to low ones: no key from the answer up to `key` has a row. */
+  /** Like behind(), for a reverse scan: no key from the result up to `key` has a row. */
   ahead(key: ByteString): ByteString {
     const at = this.#firstEndingBehind(key)
     const before = this.#gaps[at - 1]
@@ -37,18 +37,18 @@ export class Gaps {
     return gap !== undefined && gap.from < key ? gap.from : key
   }
 
-  /** As they are now, for a state that is kept. */
+  /** Copies the current gaps, for a pinned state. */
   copy(): Gaps {
     const copy = new Gaps()
     copy.#gaps = this.#gaps.slice()
     return copy
   }
 
-  /** A scan found `deleted` keys in [from, to) and none that has a row. */
+  /** Records that a scan found `deleted` tombstones and no rows in [from, to). */
   add(from: ByteString, to: ByteString, deleted: number): void {
     const gaps = this.#gaps
     let first = this.#firstEndingBehind(from)
-    // One that ends where this one begins is part of the same stretch.
+    // A gap that ends where this one begins is merged with it.
     if (gaps[first - 1]?.to === from) first--
     let end = first
     while (end < gaps.length && (gaps[end] as Gap).from <= to) end++
@@ -61,7 +61,7 @@ export class Gaps {
     if (gaps.length > GAPS_MAX) this.clear()
   }
 
-  /** `key` has a row from now on. */
+  /** Records that `key` now has a row. */
   onPut(key: ByteString): void {
     if (this.#gaps.length === 0) return
     const at = this.#firstEndingBehind(key)
@@ -75,7 +75,7 @@ export class Gaps {
     if (this.#gaps.length > GAPS_MAX) this.clear()
   }
 
-  /** The state was replaced. */
+  /** Forgets all gaps, as when the state is replaced. */
   clear(): void {
     this.#gaps = []
   }
@@ -93,10 +93,10 @@ export class Gaps {
   }
 }
 
-/** Finds the gaps in one slice of a scan of the newest state: nothing is put before it ends. */
+/** Finds the gaps in one time slice of a scan of the newest state. No put happens during a slice. */
 export class GapFinder {
   readonly #gaps: Gaps
-  /** Where the scan began, or the last row, which is no part of a gap. */
+  /** The key where the scan began, or the last row found (which is not part of a gap). */
   #behind: ByteString
   #isRow = false
   #deleted = 0
@@ -112,16 +112,16 @@ export class GapFinder {
     this.#isRow = true
   }
 
-  /** True when what follows is known to be deleted as well: the scan should go on behind it. */
+  /** Returns true if the following keys are in a known gap, which the scan should skip. */
   onDeleted(key: ByteString): boolean {
     const count = ++this.#deleted
-    // Looked up at 1, 2, 4, 8…: a walk of any length pays for few.
+    // Checks only after 1, 2, 4, 8, ... tombstones, so that a long scan does few lookups.
     if ((count & (count - 1)) !== 0) return false
     const next = successor(key)
     return this.#gaps.behind(next) !== next
   }
 
-  /** Nothing below `to` has a row since the last one. */
+  /** Records that there is no row between the last one and `to`. */
   end(to: ByteString): void {
     if (this.#deleted === 0) return
     this.#gaps.add(this.#isRow ? successor(this.#behind) : this.#behind, to, this.#deleted)

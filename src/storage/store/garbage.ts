@@ -1,25 +1,25 @@
 /**
- * Estimates how many bytes of the tables belong to deleted records (G12). Compactions are triggered by the size of new
- * runs, and tombstones are tiny, so without this a node that only deletes would never free its disk.
+ * Tombstone-triggered compaction: estimates how many SSTable bytes belong to deleted records (G12). Normal compactions
+ * are triggered by the size of new runs, and tombstones are tiny, so without this a node that only deletes would never
+ * free disk space.
  *
- * The estimate reads no block. A small record counts as an average one, by the number of tombstones. A large record
- * fills a block alone, so the index of its table has its size; the keys of such records are remembered when they are
- * deleted.
+ * The estimate reads no blocks. Each tombstone counts as one record of average size. A large record has its own block,
+ * so the SSTable's index gives its size; the keys of such records are remembered when they are deleted.
  */
 import type { ByteString } from '../../lib/bytes.ts'
 import { BLOCK_BYTES, LARGE_BYTES } from './block.ts'
 import { hashKey } from './hash.ts'
 import type { State } from './state.ts'
 
-/** The memory for the keys of large deleted records, and what each takes besides its bytes. */
+/** The memory limit for the keys of large deleted records, and the overhead per key. */
 const KEYS_BYTES = 4 * 1024 * 1024
 const KEY_OVERHEAD = 64
-/** Garbage is worth a full compaction from this share of the tables on, which bounds what is rewritten for it. */
+/** Garbage justifies a full compaction from this share of the SSTables on, which bounds write amplification. */
 const WORTHWHILE_SHARE = 1 / 10
-/** Deleting has died down when the garbage grew by less than this share between two reviews. */
+/** Deletion has settled when the garbage grew by less than this share between two reviews. */
 const SETTLED_GROWTH = 1 / 16
 
-/** What frees the garbage: nothing yet, a flush of the tombstones, or a compaction of all runs. */
+/** What to do about the garbage: wait, flush the tombstones, or compact all runs. */
 export type Remedy = 'wait' | 'flush' | 'compact'
 
 export class Garbage {
@@ -47,7 +47,7 @@ export class Garbage {
     this.#keysBytes += KEY_OVERHEAD + key.length
   }
 
-  /** Called at intervals. */
+  /** Called periodically. */
   review(): Remedy {
     const { active, sealed, version, drops } = this.#state
     const { tables, runs, manifest } = version
@@ -64,7 +64,7 @@ export class Garbage {
       else if (this.#state.inMemtable(key, hash)) unflushed += bytes
       else flushed += bytes
     }
-    // Compactions clean up after a dropped range by themselves, once a manifest has it.
+    // Normal compactions remove a dropped range once its range tombstone is in a manifest.
     for (const { from, to } of drops.drops.filter((drop) => drop.version > manifest.index))
       unflushed += sum(tables, (table) => table.bytesFrom(from) - table.bytesFrom(to))
 

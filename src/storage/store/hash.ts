@@ -1,6 +1,6 @@
 /**
- * The hash of a key: it places a key in a bloom filter, so it is part of the table format and never changes.
- * FNV-1a over the bytes, finished by the mixer of MurmurHash3 (both in the public domain).
+ * Key hash: FNV-1a over the bytes, followed by the MurmurHash3 finalizer (both in the public domain). It selects a
+ * key's bits in a Bloom filter, so it is part of the SSTable format and must never change.
  */
 import type { ByteString } from '../../lib/bytes.ts'
 

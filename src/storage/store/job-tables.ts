@@ -1,6 +1,4 @@
-/**
- * Tables as a compaction reads them: opened when reached, read ahead in large pieces, every block checked.
- */
+/** Compaction input: an SSTable that is opened on first use and read ahead in large chunks, verifying each block. */
 import { must } from '../../lib/assert.ts'
 import type { ByteString } from '../../lib/bytes.ts'
 import type { JobDisk, JobFile } from '../disk.ts'
@@ -9,10 +7,10 @@ import { CorruptError, openFailure, readFailure } from './errors.ts'
 import type { RunPart } from './run-source.ts'
 import { decodeFooter, decodeMeta, FOOTER_SIZE, type TableIndex } from './table-format.ts'
 
-/** Bytes read at once. */
+/** The size of one read. */
 const READ_BYTES = 512 * 1024
 
-/** A table, or what is still visible of it, as a job spec names it. */
+/** An SSTable, or its still visible part, as named in a job spec. */
 export interface JobTable {
   readonly path: string
   readonly size: number
@@ -29,7 +27,7 @@ export class JobPart implements RunPart {
   #index: TableIndex | null = null
   #ahead: Buffer = Buffer.alloc(0)
   #aheadOffset = 0
-  /** Bytes of blocks that all parts of the job have handed out. */
+  /** The bytes of blocks returned so far by all readers of the job. */
   readonly #input: { bytes: number }
 
   constructor(disk: JobDisk, table: JobTable, input = { bytes: 0 }) {
@@ -75,14 +73,14 @@ export class JobPart implements RunPart {
     try {
       this.#ahead = this.#readAt(offset, tableIndex.offset(last + 1) - offset)
     } catch (error) {
-      // What cannot be read may lie behind the block that is wanted.
+      // The unreadable bytes may be after the requested block.
       if (last === index) throw error
       return this.#readAt(offset, size)
     }
     return this.#ahead.subarray(0, size)
   }
 
-  /** Throws CorruptError when the medium is at fault. */
+  /** Throws CorruptError if the disk is at fault. */
   #readAt(offset: number, size: number): Buffer {
     try {
       return must(this.#file, 'open file').read(offset, size)

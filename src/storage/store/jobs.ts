@@ -1,7 +1,7 @@
 /**
- * The store's jobs: flush, compaction and the check of received files. Each is a generator over JobDisk that
- * yields after a bounded slice of work. A flush reads sealed arenas, a compaction immutable files; both write
- * new files under names that the caller reserved, synced when the job returns.
+ * Flush and compaction jobs of the LSM tree, and the job that verifies received files. Each is a generator over JobDisk
+ * that yields after a bounded amount of work. A flush reads a sealed arena and a compaction reads SSTables. Both write
+ * new files under names that the caller reserved, and sync them before they return.
  */
 import type { ByteString } from '../../lib/bytes.ts'
 import { crc32 } from '../../lib/crc32.ts'
@@ -16,7 +16,7 @@ import { RunSource } from './run-source.ts'
 import type { TableInfo } from './table-format.ts'
 import { type OutputPlan, TableOutputs } from './table-writer.ts'
 
-/** Records, and bytes of output, between two yields. */
+/** The most records, and output bytes, between two yields. */
 const SLICE_RECORDS = 4096
 const SLICE_BYTES = 1024 * 1024
 const VERIFY_BYTES = 1024 * 1024
@@ -26,7 +26,7 @@ export interface FlushSpec extends JobSpec {
   readonly kind: 'store.flush'
   readonly chunks: readonly ArenaChunk[]
   readonly drops: readonly Drop[]
-  /** True when nothing older exists: then deletions need not be kept. */
+  /** True if no older data exists, so tombstones can be discarded. */
   readonly bottom: boolean
   readonly output: OutputPlan
 }
@@ -35,44 +35,44 @@ export interface FlushOutput {
   readonly tables: readonly TableInfo[]
 }
 
-/** Merges a stretch of adjacent runs, from the lowest key of its tables on. */
+/** One compaction step: merges a key range of adjacent runs, starting at the lowest key of its SSTables. */
 export interface CompactSpec extends JobSpec {
   readonly kind: 'store.compact'
   /** Newest first; the last one is the run that the output becomes part of. */
   readonly runs: readonly (readonly JobTable[])[]
-  /** The stretch ends when the output reaches this size, or the input twice this. */
+  /** The step ends when the output reaches this size, or the input twice this size. */
   readonly outputBytes: number
   readonly drops: readonly Drop[]
-  /** True when nothing older than the last run exists: then deletions need not be kept. */
+  /** True if no data is older than the last run, so tombstones can be discarded. */
   readonly bottom: boolean
   readonly output: OutputPlan
 }
 
 export interface CompactOutput {
   readonly tables: readonly TableInfo[]
-  /** The stretch is every key below this one; null: every key of the input. */
+  /** The step covered every key below this one; null if it covered the whole input. */
   readonly end: ByteString | null
 }
 
-/** Instead of an output: an input is damaged there. Errors cross from a job with code and text alone. */
+/** Returned when an input is corrupt. It is not thrown, because a job's errors keep only their code and message. */
 export interface DamagedInput {
   readonly file: string
   readonly offset: number
   readonly what: string
 }
 
-/** Compares whole files with what their manifest says. */
+/** Compares whole files with the sizes and checksums in their manifest. */
 export interface VerifySpec extends JobSpec {
   readonly kind: 'store.verify'
   readonly files: readonly { readonly path: string; readonly size: number; readonly crc: number }[]
 }
 
 export interface VerifyOutput {
-  /** Paths of files that are not what they should be. */
+  /** The paths of the files that do not match. */
   readonly damaged: readonly string[]
 }
 
-/** What a host must be able to run for a store. */
+/** The jobs that a host must be able to run for a store. */
 export const storeJobs: JobCatalog = {
   'store.flush': flushJob,
   'store.compact': compactJob,
@@ -113,7 +113,7 @@ function* compact(spec: CompactSpec, disk: JobDisk): JobGenerator<CompactOutput>
     const merge = new Merge(sources, true)
     const write = new Writing(merge, outputs, new DropSet(spec.drops), spec.bottom)
     const target = parts.length - 1
-    // The seeks do not count: with large records they alone could end every stretch before its first key.
+    // The initial seeks do not count: with large records they alone could end every step before its first key.
     const inputMax = input.bytes + 2 * spec.outputBytes
     while (merge.top !== null) {
       const onlyTarget = target > 0 && merge.sources === 1 && merge.top.age === target
@@ -147,7 +147,7 @@ function* verifyJob(spec: VerifySpec, disk: JobDisk): JobGenerator<VerifyOutput>
   return { damaged }
 }
 
-/** Moves records from a merge to the outputs and says when a slice is over. */
+/** Copies records from a merge iterator to the output SSTables, and reports when a time slice is over. */
 class Writing {
   readonly #merge: Merge
   readonly #outputs: TableOutputs
@@ -186,7 +186,7 @@ interface ArenaRecord {
   readonly offset: number
 }
 
-/** The records of one slice of an arena, sorted, newest of each key only. */
+/** One slice of an arena's records, sorted, with only the newest record of each key. */
 class ArenaSource implements Source {
   readonly age: number
   readonly #records: readonly ArenaRecord[]
@@ -218,7 +218,7 @@ class ArenaSource implements Source {
   }
 }
 
-/** Cuts the arenas into slices of SLICE_RECORDS in order of writing and sorts each. */
+/** Splits the arena into slices of SLICE_RECORDS in write order, and sorts each. */
 function* sortChunks(chunks: readonly ArenaChunk[]): Generator<void, ArenaSource[], void> {
   const sources: ArenaSource[] = []
   let slice: ArenaRecord[] = []
@@ -239,7 +239,7 @@ function* sortChunks(chunks: readonly ArenaChunk[]): Generator<void, ArenaSource
   return sources
 }
 
-/** Sorting is stable: of equal keys the last one was written last. */
+/** The sort is stable, so the last of several equal keys is the newest. */
 function newestSorted(records: ArenaRecord[]): ArenaRecord[] {
   records.sort((a, b) => (a.key < b.key ? -1 : a.key > b.key ? 1 : 0))
   return records.filter((record, i) => record.key !== records[i + 1]?.key)

@@ -1,4 +1,4 @@
-/** The index of a memtable with hashes that somebody chose: every key is found, and no call takes many steps. */
+/** Tests of the memtable's hash index under chosen hashes: every key is found, in a bounded number of steps. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { SeededRandom } from '../../lib/random.ts'
@@ -16,7 +16,7 @@ class CountingArena extends Arena {
   }
 }
 
-/** An index beside a Map. */
+/** An index that is compared with a Map. */
 class Checked {
   readonly arena = new CountingArena()
   readonly #index = new KeyIndex(this.arena)
@@ -29,7 +29,7 @@ class Checked {
     this.#model.set(key, { hash, place })
   }
 
-  /** Each key has its own place, and another one of the same hash has none. */
+  /** Checks that each key has its own address, and that another key with the same hash has none. */
   check(): void {
     for (const [key, { hash, place }] of this.#model) {
       assert.equal(this.#index.find(key, hash), place, key)
@@ -49,7 +49,7 @@ test('every key is found, over growth, however their hashes crowd at the end of 
     const random = new SeededRandom(seed)
     const checked = new Checked()
     const crowd = 1 + random.below(150)
-    // The lowest six bits choose the shard, those above them the slot.
+    // The lowest six bits choose the shard, and the higher bits the slot.
     for (let i = 0; i < 3_000; i++) {
       const slot = random.below(2) === 0 ? -1 - random.below(crowd) : random.u32()
       checked.set(`${random.below(2_500)} ${slot}`, slot << 6)

@@ -1,10 +1,10 @@
 /**
- * Where the newest record of each key of a memtable lies: open addressing in typed arrays. Keys are compared where they
- * lie in the arena, so that an entry takes no object and no string, and a lookup touches two places of memory.
+ * Hash index of a memtable: maps each key to the address of its newest record, by open addressing in typed arrays. Keys
+ * are compared inside the arena, so an entry needs no object or string, and a lookup touches two memory locations.
  *
- * Cut into shards by hash because growing one large table would hold the loop for many milliseconds.
+ * The index is sharded by hash, because growing one large table would block the event loop for many milliseconds.
  *
- * Slot:  hash of the key, bits of the place inverted; 0 there = the slot is free
+ * Slot:  hash of the key, then the address with its bits inverted (0 = the slot is free)
  */
 import type { ByteString } from '../../lib/bytes.ts'
 import type { Arena } from './arena.ts'
@@ -12,11 +12,11 @@ import type { Arena } from './arena.ts'
 const SHARD_BITS = 6
 const SHARDS = 2 ** SHARD_BITS
 const SLOTS_MIN = 16
-/** One free slot. Nobody writes to it: a shard grows before its first key. */
+/** An empty shard with one free slot. It is never written, because a shard grows before its first key. */
 const NONE = new Int32Array(2)
-/** Slots that are looked at for a key. With hashes of chance a full memtable stays below. */
+/** The most slots probed for a key. With random hashes, even a full memtable stays below this. */
 const STEPS_MAX = 128
-/** For how many of them another key of the same hash counts: keys may be long and end alike. */
+/** Comparing another key with the same hash counts as this many probes: keys may be long and end alike. */
 const COMPARISON_STEPS = 32
 
 export class KeyIndex {
@@ -24,8 +24,8 @@ export class KeyIndex {
   readonly #shards: Int32Array[] = new Array(SHARDS).fill(NONE)
   readonly #counts: number[] = new Array(SHARDS).fill(0)
   /**
-   * Places of keys that STEPS_MAX does not reach. Whoever chooses keys can choose their hashes, and all replicas have
-   * the same; those of a Map are secret.
+   * The addresses of keys that STEPS_MAX probes do not reach. An attacker can choose keys with colliding hashes, which
+   * are the same on all replicas; the hash function of a Map is secret.
    */
   readonly #crowded = new Map<ByteString, number>()
 
@@ -33,7 +33,7 @@ export class KeyIndex {
     this.#arena = arena
   }
 
-  /** The place of `key`, whose hashKey() is `hash`; -1 when it has none. */
+  /** The address of `key`, whose hashKey() is `hash`, or -1 if it is absent. */
   find(key: ByteString, hash: number): number {
     const crowded = this.#crowdedPlace(key)
     if (crowded !== -1) return crowded
@@ -42,7 +42,7 @@ export class KeyIndex {
     return found === -1 ? -1 : ~(slots[found + 1] as number)
   }
 
-  /** Sets the place of `key`; returns the one that it had, or -1. */
+  /** Sets the address of `key`, and returns the previous one or -1. */
   set(key: ByteString, hash: number, place: number): number {
     const crowded = this.#crowdedPlace(key)
     const shard = hash & (SHARDS - 1)
@@ -68,7 +68,7 @@ export class KeyIndex {
     return this.#crowded.size === 0 ? -1 : (this.#crowded.get(key) ?? -1)
   }
 
-  /** The slot of `key`, or the free one where it belongs; -1 when neither is within reach. */
+  /** The slot of `key`, or the free slot for it; -1 if neither is found within STEPS_MAX probes. */
   #seek(slots: Int32Array, key: ByteString, hash: number): number {
     const mask = slots.length - 1
     let at = firstSlot(hash, mask)
@@ -88,7 +88,7 @@ export class KeyIndex {
     const old = this.#shards[shard] as Int32Array
     const slots = new Int32Array(Math.max(2 * SLOTS_MIN, 2 * old.length))
     const mask = slots.length - 1
-    // No chain is cut in two, so keys keep their order: none comes to lie farther from its first slot than before.
+    // Starting at a free slot splits no probe chain, so no key ends up farther from its first slot than before.
     let start = 0
     while (old[start + 1] !== 0) start += 2
     for (let i = 0; i < old.length; i += 2) {
@@ -105,7 +105,7 @@ export class KeyIndex {
   }
 }
 
-/** The bits above those that chose the shard. */
+/** Uses the bits above those that chose the shard. */
 function firstSlot(hash: number, mask: number): number {
   return ((hash >>> SHARD_BITS) << 1) & mask
 }

@@ -1,19 +1,19 @@
 /**
- * Sorts records of an arena by their keys. Keys that are written together begin alike, and differ soon: the next bytes
- * of each become one number, which sorts several times faster than keys that are compared with each other. Where those
- * are equal, the bytes behind them decide.
+ * Key sort for arena records, by abbreviated keys. Keys written together share a prefix and differ soon after it. The
+ * bytes after that prefix become one number per key, and numbers sort several times faster than keys. Ties are broken
+ * by the following bytes.
  */
 import { assert } from '../../lib/assert.ts'
 import { type Arena, MARK_BYTES } from './arena.ts'
 
-/** A number has the mark of a key and, below it, the place of the key in the list: less than 2^53 together. */
+/** Each number combines an abbreviated key with the key's position in the list, and must stay below 2^53. */
 const KEYS_MAX = 4096
-/** What keys begin alike is passed in steps of so many bytes, so that long ones take no longer. */
+/** A common prefix is skipped at most this many bytes per round, which bounds the time for long prefixes. */
 const SHARED_MAX = 64
-/** Keys that are still alike after as many numbers are compared: each may differ from the next one further behind. */
+/** Keys still tied after this many rounds are compared directly, since each may differ at another offset. */
 const ROUNDS_MAX = 8
 
-/** The places in order of their keys, which are different ones; at most KEYS_MAX. */
+/** Sorts at most KEYS_MAX addresses by their keys, which must be distinct. */
 export function sortKeys(arena: Arena, places: readonly number[]): Int32Array {
   assert(places.length <= KEYS_MAX, () => `Cannot sort ${places.length} keys at once`)
   const sorted = Int32Array.from(places)

@@ -1,4 +1,4 @@
-/** Large records: fetches and scans hold few of them at once (G11), and deleted ones leave the disk (G12). */
+/** Tests of large records: fetches and scans hold few at a time (G11), and deleting them frees disk space (G12). */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { PREFIX_BYTES, ValuePrefix } from '../../engine/state/value-prefix.ts'

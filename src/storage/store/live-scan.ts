@@ -1,7 +1,7 @@
 /**
- * A range read that works in bounded slices and still answers one cut. Its rows always say what the state now
- * holds in the part scanned so far: a put or drop there corrects them at once. So loads and slices may lie
- * between the first row and the last, and memory stays bounded by the answer and a few blocks per run.
+ * Live scan: a range read that runs in time slices and still returns a consistent result. A put or range tombstone in
+ * the part already scanned updates the rows immediately, so they always match the newest state. The scan can therefore
+ * yield and load blocks between rows, and its memory is bounded by the result plus a few blocks per run.
  */
 import type { ByteString } from '../../lib/bytes.ts'
 import type { Block } from './block.ts'
@@ -12,11 +12,11 @@ import type { Table } from './table.ts'
 import { MISS, type Row } from './types.ts'
 import type { Missing } from './version.ts'
 
-/** Blocks of a table that are asked for together: twice as many each time. */
+/** The most blocks of an SSTable requested together. The read-ahead doubles with each load. */
 const READ_AHEAD_MAX = 8
-/** A scan that loaded so often is a long one. What ends before, 47 blocks of a run, may stay in the cache. */
+/** A scan with more loads than this is long. A short scan (47 blocks of a run) may keep its blocks cached. */
 const SHORT_LOADS = 8
-/** Up to this size a long scan copies a value, so that it does not hold all that was read with it. */
+/** A long scan copies values up to this size, so that they do not keep the whole read buffer alive. */
 const COPY_BYTES = 4096
 
 /** A block that the scan needs whether or not the cache keeps it. */
@@ -26,7 +26,7 @@ interface HeldBlock extends Missing {
 
 export type ScanStep =
   | { readonly kind: 'done' }
-  /** The slice is over. */
+  /** The time slice is over. */
   | { readonly kind: 'again' }
   | { readonly kind: 'missing'; readonly blocks: readonly Missing[] }
 
@@ -37,20 +37,20 @@ export class LiveScan {
   readonly #to: ByteString | null
   readonly #limit: number
   readonly #valueBytes: number
-  /** Keys in [from, cursor) are scanned, */
+  /** The keys in [from, cursor) have been scanned. */
   #cursor: ByteString
-  /** or all up to the end of the range. */
+  /** The whole range has been scanned. */
   #hasEnded = false
   #held: HeldBlock[] = []
   /** The block each run's source read last in this step. */
   #latest = new Map<Table, HeldBlock>()
-  /** Blocks that this step's seeks read: one may need two of its run, and must find both when it is tried again. */
+  /** The blocks read by this step's seeks. A seek may need two blocks of its run, and must find both on a retry. */
   #sought: HeldBlock[] | null = null
   #missing: Missing[] = []
   #ahead = 1
   #loads = 0
 
-  /** Longer values are cut to `valueBytes`, so that large ones are not held for their beginning. */
+  /** Values are truncated to `valueBytes`, so that a large value is not held just for its prefix. */
   constructor(
     state: State,
     from: ByteString,
@@ -66,12 +66,12 @@ export class LiveScan {
     this.#cursor = from
   }
 
-  /** True when `rows` are the whole answer now; a deletion may want more of them. */
+  /** Whether `rows` is the complete result now. A later deletion may make it incomplete again. */
   get isWhole(): boolean {
     return this.#hasEnded || this.rows.length >= this.#limit
   }
 
-  /** Whether it answers this read, too. */
+  /** Whether this scan can also answer the given read. */
   covers(from: ByteString, to: ByteString | null, limit: number, valueBytes: number): boolean {
     if (from !== this.#from || to !== this.#to || valueBytes > this.#valueBytes) return false
     return this.#hasEnded || limit <= this.rows.length
@@ -102,7 +102,7 @@ export class LiveScan {
     return { kind: 'again' }
   }
 
-  /** A complete scan may stay pinned for long, and its blocks may be large. */
+  /** Releases the held blocks, which may be large, because a complete scan may stay pinned for a long time. */
   releaseBlocks(): void {
     this.#held = []
     this.#latest.clear()
@@ -136,7 +136,7 @@ export class LiveScan {
     this.rows.splice(start, Math.max(0, rowBound(this.rows, to) - start))
   }
 
-  /** The whole state was replaced. */
+  /** Starts over after the whole state was replaced. */
   restart(): void {
     this.rows.length = 0
     this.#cursor = this.#from
@@ -145,8 +145,8 @@ export class LiveScan {
   }
 
   /**
-   * What it leaves of the budget, where a known gap begins; -1 when the scan is complete. Throws MISS with everything
-   * before it kept.
+   * Returns the remaining budget on reaching a known gap, or -1 when the scan is complete. Throws MISS, keeping the
+   * rows found so far.
    */
   #scan(merge: Merge, budget: number): number {
     const { rows } = this
@@ -178,7 +178,7 @@ export class LiveScan {
     }
   }
 
-  /** Keeps the blocks in use and those that were read ahead of them: of a long scan the cache may have none. */
+  /** Keeps the blocks in use and those read ahead of them, because a long scan's blocks may not be cached. */
   #holdOn(used: readonly HeldBlock[]): void {
     const ahead = this.#held.filter(
       ({ table, block, content }) =>
@@ -223,8 +223,8 @@ export class LiveScan {
   }
 
   /**
-   * What is missing and the blocks behind it that the range will need next; more each time. Those of a long scan are
-   * read in one go, and take no other's place in the cache (G10).
+   * The missing blocks, plus a growing number of following blocks in the range. A long scan reads them in one request,
+   * and they evict nothing from the cache (G10).
    */
   #withAhead(): Missing[] {
     this.#loads++

@@ -1,7 +1,8 @@
 /**
- * The range reads of a store that may last for several turns: each of them is corrected by what is put meanwhile, so
- * its rows are one cut of the newest state. A pinned one goes on being corrected until it is released, and answers
- * range() for whoever missed it: rows that are rewritten all the time cannot make it miss again (R2).
+ * Registry of a store's live scans, the range reads that may span event-loop iterations. Each is updated by concurrent
+ * writes, so its rows are a consistent view of the newest state. A pinned scan keeps being updated until it is
+ * released, and answers range() for the command that missed it, so constantly rewritten rows cannot cause another miss
+ * (R2).
  */
 import { assert } from '../../lib/assert.ts'
 import type { ByteString } from '../../lib/bytes.ts'
@@ -13,11 +14,11 @@ import type { State } from './state.ts'
 import type { Pin, Row, RowRange } from './types.ts'
 import { loadMissing } from './version.ts'
 
-/** Keys that one turn of a range examines. */
+/** The keys that a scan examines in one time slice. */
 const SLICE = 2_000
 const NO_ROWS: Row[] = []
 
-/** `to` = null: no bound. */
+/** A null `to` means no upper bound. */
 type OpenRange = Omit<RowRange, 'to'> & { readonly to: ByteString | null }
 
 export class LiveScans {
@@ -32,12 +33,12 @@ export class LiveScans {
     this.#clock = clock
   }
 
-  /** Nobody has to hear of what is put. */
+  /** True if no scan needs to be notified of writes. */
   get areIdle(): boolean {
     return this.#open.size === 0
   }
 
-  /** The rows of a pinned range, or null when none answers. */
+  /** The rows of a pinned scan that covers the read, or null if there is none. */
   pinnedRows(from: ByteString, to: ByteString | null, limit: number, valueBytes: number): Row[] | null {
     for (const scan of this.#pinned) {
       if (scan.covers(from, to, limit, valueBytes)) return scan.rows.slice(0, limit)
@@ -45,7 +46,7 @@ export class LiveScans {
     return null
   }
 
-  /** `done` gets the state of the moment it is called. */
+  /** `done` gets the rows as of the time at which it is called. */
   read({ from, to, limit, valueBytes }: OpenRange, done: Callback<Row[]>): void {
     const scan = new LiveScan(this.#state, from, to, limit, valueBytes)
     this.#open.add(scan)
@@ -57,14 +58,14 @@ export class LiveScans {
     )
   }
 
-  /** Loads all of the ranges; until the pin is released they answer range(). It takes `keys` over. */
+  /** Loads all the ranges, which then answer range() until the pin is released. Takes ownership of `keys`. */
   pin(ranges: readonly RowRange[], keys: Pin, done: Callback<Pin>): void {
     const scans = ranges.map(({ from, to, limit, valueBytes }) => {
       return new LiveScan(this.#state, from, to, limit, valueBytes)
     })
     for (const scan of scans) this.#open.add(scan)
     const next = (): void => {
-      // Whole a moment ago, one may want more rows since: all must be at once.
+      // A scan that was complete may need more rows by now, and all must be complete at the same time.
       const scan = scans.find(({ isWhole }) => !isWhole)
       if (scan === undefined) {
         for (const one of scans) this.#pinned.add(one)
@@ -89,7 +90,7 @@ export class LiveScans {
     for (const scan of this.#open) scan.onDrop(from, to)
   }
 
-  /** The whole state was replaced: nothing is pinned any more. */
+  /** Unpins and restarts all scans after the whole state was replaced. */
   restart(): void {
     this.#pinned.clear()
     for (const scan of this.#open) scan.restart()
@@ -99,7 +100,7 @@ export class LiveScans {
     this.#closed = true
   }
 
-  /** In slices, until the scan is whole. */
+  /** Runs the scan in time slices until it is complete. */
   #run(scan: LiveScan, done: Callback): void {
     if (this.#closed) return done(new ClosedError())
     const step = scan.step(SLICE)

@@ -1,8 +1,8 @@
 /**
- * The store's background work, one step at a time: flush the oldest sealed memtable, else compact. A step is
- * a job, then a commit: open the new tables, make the manifest durable, switch. The old state stays whole
- * until then, so a step that fails, or a crash at any point, loses nothing but the step; its files are
- * removed and it is tried again later.
+ * Flush and compaction runner: does the LSM tree's background work one step at a time. It flushes the oldest sealed
+ * memtable if there is one, and otherwise compacts. A step runs a job and then commits: it opens the new SSTables,
+ * makes the manifest durable and switches to it. The old state stays intact until then, so a failure or crash loses
+ * only that step, whose files are removed before it is retried.
  */
 
 import { assert } from '../../lib/assert.ts'
@@ -61,7 +61,7 @@ export class Maintenance {
   /** A job or a commit is under way. */
   #busy = false
   #job: JobHandle | null = null
-  /** Who waits for the present step to end; while there are any, no step begins. */
+  /** Callbacks waiting for the current step to end. No step begins while there are any. */
   readonly #pausing: (() => void)[] = []
   #paused = false
   #failures: Record<JobKind, number> = { flush: 0, compact: 0 }
@@ -80,7 +80,7 @@ export class Maintenance {
     this.#nextFile = options.state.version.manifest.nextFile
   }
 
-  /** Looks for something to do. */
+  /** Starts the next step, if one is due and none is running. */
   kick(): void {
     if (this.#busy || this.#paused) return
     const { sealed, version } = this.#options.state
@@ -93,19 +93,19 @@ export class Maintenance {
     else if (plan !== null) this.#compact(plan)
   }
 
-  /** While on, deleted data is merged away at once instead of when it is worth it. */
+  /** While on, deleted data is compacted away immediately instead of when it is worthwhile. */
   reclaim(on: boolean): void {
     this.#reclaiming = on
     this.kick()
   }
 
-  /** Merges all runs into one, once. After its first stretch the manifest says that it is under way. */
+  /** Requests one full compaction. After its first step, the manifest records that it is in progress. */
   compactAll(): void {
     this.#wantsAll = true
     this.kick()
   }
 
-  /** Ends the job under way and calls `done` when nothing is in flight; nothing starts before resume(). */
+  /** Cancels the running job and calls `done` when nothing is in flight. Nothing starts until resume(). */
   pause(done: () => void): void {
     this.#paused = true
     this.#job?.cancel()
@@ -113,13 +113,13 @@ export class Maintenance {
     else done()
   }
 
-  /** Whoever else waits for a pause gets it first. */
+  /** Stays paused if another caller is waiting for a pause. */
   resume(): void {
     this.#paused = this.#pausing.length > 0
     this.kick()
   }
 
-  /** After pause(), for good. */
+  /** Stops permanently. Call it after pause(). */
   close(): void {
     for (const timer of Object.values(this.#retry)) timer?.cancel()
   }
@@ -194,8 +194,8 @@ export class Maintenance {
   }
 
   /**
-   * Makes a manifest durable. The version is null when it could not be: its files stay. When that is not
-   * known the process must end, and `done` never runs.
+   * Makes a manifest durable. On failure the version is null and the files remain. If the outcome is unknown, the
+   * process must exit and `done` is never called.
    */
   #commit(manifest: Manifest, done: (error: Error | null, version: Version | null) => void): void {
     const { tables, disk, folder } = this.#options
@@ -211,7 +211,7 @@ export class Maintenance {
     })
   }
 
-  /** `version` is durable: reads see it from now on; files that only the old one held go. */
+  /** Makes the durable `version` visible to reads. Files that only the old version held are deleted. */
   #switch(version: Version): void {
     const { state } = this.#options
     const old = state.version
@@ -221,7 +221,7 @@ export class Maintenance {
     old.release()
   }
 
-  /** File numbers for up to `bytes` of output: never used again, whatever becomes of them. */
+  /** Reserves file numbers for up to `bytes` of output. They are never reused, even if the job fails. */
   #reserve(bytes: number): Reservation {
     const numbers = Math.ceil(bytes / this.#options.tableBytes) + 2
     const firstNumber = this.#nextFile
@@ -239,7 +239,7 @@ export class Maintenance {
     else this.#later(kind, error)
   }
 
-  /** The inputs stay as they are, and are left alone from now on: what is whole in them is still read. */
+  /** Marks the input as damaged, which excludes it from compactions. Its intact blocks are still read. */
   #damaged({ file, offset, what }: DamagedInput, reserved: Reservation): void {
     for (const table of this.#options.state.version.tables)
       if (table.path === file) table.damaged(offset, what)
@@ -269,7 +269,7 @@ export class Maintenance {
 
   #ended(): void {
     this.#busy = false
-    // One after the other: the first may install a snapshot, while the next waits to close the tables.
+    // One at a time: the first callback may install a snapshot while the next waits to close the SSTables.
     while (!this.#busy && this.#pausing.length > 0) this.#pausing.shift()?.()
     this.kick()
   }

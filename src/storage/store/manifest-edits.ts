@@ -1,20 +1,17 @@
-/** How manifests follow from one another: pure functions from one manifest and a job's result to the next. */
+/** Manifest edits: pure functions that compute the next manifest from the current one and a job's result. */
 import type { ByteString } from '../../lib/bytes.ts'
 import type { Drop } from './drops.ts'
 import { higherKey, type Manifest, type ManifestRun, type ManifestTable } from './manifest.ts'
 import type { SealedMemtable } from './state.ts'
 import type { TableInfo } from './table-format.ts'
 
-/**
- * Part of the stack of runs that a compaction works on: indexes, both inclusive; `last` is the run merged
- * into.
- */
+/** The runs that a compaction merges, as inclusive indexes. `last` is the target run. */
 export interface RunGroup {
   readonly first: number
   readonly last: number
 }
 
-/** A sealed memtable became `tables`: the newest run. */
+/** The manifest after a sealed memtable was flushed to `tables`, which form the newest run. */
 export function afterFlush(
   manifest: Manifest,
   sealed: SealedMemtable,
@@ -34,7 +31,7 @@ export function afterFlush(
 
 export interface CompactionResult {
   readonly group: RunGroup
-  /** Per run of the group, newest first: the tables that were read, by position. */
+  /** The positions of the SSTables that were read, for each run of the group, newest first. */
   readonly inputs: readonly InputRange[]
   readonly tables: readonly TableInfo[]
   /** Keys below this one were read; null: all keys of the inputs. */
@@ -47,7 +44,7 @@ export interface InputRange {
   readonly to: number
 }
 
-/** A stretch of the group's runs became `tables`, part of its last run. */
+/** The manifest after a key range of the group was compacted into `tables`, which join its last run. */
 export function afterCompaction(manifest: Manifest, result: CompactionResult): Manifest {
   const { group, inputs, end } = result
   const target = manifest.runs[group.last] as ManifestRun
@@ -64,14 +61,14 @@ export function afterCompaction(manifest: Manifest, result: CompactionResult): M
   return tidied({ ...manifest, runs })
 }
 
-/** What is left of tables when every key below `end` is gone. */
+/** What remains of the SSTables when every key below `end` is removed. */
 function remainder(tables: readonly ManifestTable[], end: ByteString): ManifestTable[] {
   return tables
     .filter(({ info }) => info.largest >= end)
     .map(({ info, lower }) => ({ info, lower: end > lower && end > info.smallest ? end : lower }))
 }
 
-/** Without tables that lie in a dropped range, without empty runs, without drops that hide nothing. */
+/** Removes fully dropped SSTables, empty runs, and range tombstones that hide nothing. */
 function tidied(manifest: Manifest): Manifest {
   const runs = manifest.runs
     .map((run) => ({ ...run, tables: run.tables.filter((table) => !isDropped(table, manifest.drops)) }))
@@ -85,13 +82,13 @@ function tidied(manifest: Manifest): Manifest {
   }
 }
 
-/** Everything visible of the table falls to one drop. */
+/** Whether a single range tombstone covers everything visible in the SSTable. */
 function isDropped({ info, lower }: ManifestTable, drops: readonly Drop[]): boolean {
   const start = higherKey(lower, info.smallest)
   return drops.some((drop) => info.maxVersion <= drop.version && start >= drop.from && info.largest < drop.to)
 }
 
-/** The table may hold records that fall to `drop`. */
+/** Whether the SSTable may hold records that `drop` covers. */
 export function mayHide(drop: Drop, { info, lower }: ManifestTable): boolean {
   if (info.cleanVersion >= drop.version || info.minVersion > drop.version) return false
   return info.smallest < drop.to && lower < drop.to && info.largest >= drop.from

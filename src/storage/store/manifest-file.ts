@@ -1,12 +1,12 @@
-/** Reading and atomically replacing the manifest file: write, sync, rename, sync the folder. */
+/** Manifest file I/O: reads the file, and replaces it atomically (write, sync, rename, sync the directory). */
 import { errorCode } from '../../lib/coded-error.ts'
 import type { Callback, Disk, DiskFile } from '../disk.ts'
 import { steps } from '../steps.ts'
 import { MANIFEST_NAME, MANIFEST_NEW_NAME } from './file-names.ts'
 
 /**
- * How a replacement went. `lost`: nothing changed, it may be tried again. `unknown`: after a crash either
- * manifest may be found, so files of both must stay and this process must not go on.
+ * The result of a replacement. `lost`: nothing changed, and it may be retried. `unknown`: either manifest may survive a
+ * crash, so the files of both must be kept and this process must exit.
  */
 export type Replacement =
   | { readonly kind: 'durable' }

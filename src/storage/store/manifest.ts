@@ -1,18 +1,18 @@
 /**
- * The manifest: the one file that says what the store holds. Replaced atomically; the newest durable one is
- * the store's state after a crash, and the same bytes start a snapshot on another node. Little-endian.
+ * Manifest: the file that lists the contents of the LSM tree. It is replaced atomically. The newest durable manifest is
+ * the store's state after a crash, and the same bytes describe a snapshot to another node. Little-endian.
  *
  *    0  8  magic 'KVORUMMF'
  *    8  4  format version
  *   12  8  applied index, 8 term, 8 next file number (of the node that wrote it), 8 next run id
- *   44  -  runs, newest first: count, then id, id of the run it is being merged into (0: none), tables:
+ *   44  -  runs, newest first: count, then id, id of the run it is being merged into (0: none), SSTables:
  *          count, then name, lower bound of what is visible, size, CRC, clean version, summary
  *          (table-format.ts)
- *    -  -  drops in order of version: count, then from, to, version
- *    -  -  the replica's meta: length, bytes
- *    -  4  CRC-32 of all before
+ *    -  -  range tombstones in order of version: count, then from, to, version
+ *    -  -  the replica's metadata: length, bytes
+ *    -  4  CRC-32 of the preceding bytes
  *
- * Counts, ids and lengths after the head are varints; the CRC of a table takes 4 bytes.
+ * Counts, ids and lengths after the header are varints; the CRC of an SSTable takes 4 bytes.
  */
 import { assert } from '../../lib/assert.ts'
 import type { ByteString } from '../../lib/bytes.ts'
@@ -27,16 +27,16 @@ import { ByteReader, ByteWriter } from './varint.ts'
 const MANIFEST_FORMAT_VERSION = 1
 const MAGIC = Buffer.from('KVORUMMF', 'latin1')
 
-/** A table of a run, or the upper part of it that is still visible: keys >= lower. */
+/** An SSTable in a run. Only its keys >= `lower` are visible. */
 export interface ManifestTable {
   readonly info: TableInfo
-  /** '' = all of it. */
+  /** '' if the whole SSTable is visible. */
   readonly lower: ByteString
 }
 
 export interface ManifestRun {
   readonly id: number
-  /** The run it is being merged into, stretch by stretch; 0: none. */
+  /** The run that this one is being compacted into, step by step; 0 if none. */
   readonly mergeInto: number
   /** Disjoint, ascending. */
   readonly tables: readonly ManifestTable[]
@@ -85,7 +85,7 @@ export function encodeManifest(manifest: Manifest): Buffer {
   return writer.view()
 }
 
-/** Throws CorruptError; `file` names the source in it. */
+/** Throws CorruptError, with `file` as the name of the source. */
 export function decodeManifest(bytes: Buffer, file = MANIFEST_NAME): Manifest {
   if (bytes.length < 48 || !bytes.subarray(0, 8).equals(MAGIC))
     throw new CorruptError(file, 0, 'not a manifest')
@@ -109,17 +109,17 @@ export function decodeManifest(bytes: Buffer, file = MANIFEST_NAME): Manifest {
   return manifest
 }
 
-/** Every table of a manifest. */
+/** Every SSTable of a manifest. */
 export function manifestTables(manifest: Manifest): TableInfo[] {
   return manifest.runs.flatMap((run) => run.tables.map((table) => table.info))
 }
 
-/** Bytes of all these tables, or other files. */
+/** The total size of the files, in bytes. */
 export function totalSize(files: readonly { readonly size: number }[]): number {
   return files.reduce((sum, { size }) => sum + size, 0)
 }
 
-/** The higher of two keys: where visibility begins. */
+/** The greater of two keys. */
 export function higherKey(a: ByteString, b: ByteString): ByteString {
   if (a > b) return a
   return b

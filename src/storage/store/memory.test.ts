@@ -1,4 +1,4 @@
-/** The parts that live in memory: arena, memtable, ordered keys, merge, drops, block cache. */
+/** Tests of the in-memory parts: arena, memtable, ordered keys, merge iterator, range tombstones, block cache. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
@@ -69,7 +69,7 @@ test('ordered keys hold every key once, in order, however puts and ranges mix', 
   const all = new Set<string>()
   for (let round = 0; round < 20; round++) {
     for (let i = random.below(4_000); i > 0; i--) {
-      // Some begin alike, some end where others go on, some differ late.
+      // Some keys share a prefix, some are prefixes of others, and some differ only near the end.
       const key =
         random.below(3) === 0
           ? 'k'.repeat(random.below(90))

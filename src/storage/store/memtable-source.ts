@@ -1,4 +1,4 @@
-/** One sorted stretch of a memtable's keys as a source of a merge. */
+/** Merge source over one sorted run of a memtable's keys. */
 import type { ByteString } from '../../lib/bytes.ts'
 import { hashKey } from './hash.ts'
 import type { Memtable } from './memtable.ts'
@@ -12,7 +12,7 @@ export class MemtableSource implements Source {
   readonly #keys: KeyRun
   #at: number
 
-  /** Stands on key `at`, which exists. */
+  /** Starts at key number `at`, which must exist. */
   constructor(age: number, memtable: Memtable, keys: KeyRun, at: number) {
     this.age = age
     this.#memtable = memtable

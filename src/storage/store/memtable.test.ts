@@ -1,4 +1,6 @@
-/** The order of a memtable's keys: every range gets its keys, and pays for no others than those of its side. */
+/**
+ * Tests of memtable key order: a range gets all its keys, and never pays for keys across the system/client boundary.
+ */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { expiryRangeUntil } from '../../engine/keyspace/expiry-index.ts'

@@ -1,7 +1,7 @@
 /**
- * The newest records of the store, in memory: an index from key to the place of its newest record in the arena,
- * and the keys in order for ranges. An overwritten record stays in the arena until the memtable goes; a flush
- * leaves it out.
+ * Memtable: the newest records of the LSM tree, in memory. A hash index maps each key to the address of its newest
+ * record in the arena, and sorted key lists serve range reads. An overwritten record stays in the arena until the
+ * memtable is freed; the flush omits it.
  */
 import type { ByteString } from '../../lib/bytes.ts'
 import { Arena, type ArenaChunk } from './arena.ts'
@@ -9,11 +9,11 @@ import { hashKey } from './hash.ts'
 import { KeyIndex } from './key-index.ts'
 import { type KeyRun, OrderedKeys } from './ordered-keys.ts'
 
-/** What a key counts for beside its record: its slots in index and order, and what the flush makes of it. */
+/** The memory charged per key besides its record: its index and order slots, and its cost during the flush. */
 const KEY_OVERHEAD = 96
 /**
- * Keys below this one are kept in order apart from the others. The node's duties read ranges there many times a second
- * (what is due, what is to be removed), and the keys of clients need not be merged for that.
+ * Keys below this one are sorted separately. Background jobs scan them many times a second (for expired keys and
+ * pending removals), and should not pay for merging the clients' keys.
  */
 const LOW_END = '\0\0\0\x01'
 
@@ -24,9 +24,9 @@ export class Memtable {
   readonly #high = new OrderedKeys(this.#arena)
   #keys = 0
   #charged = 0
-  /** Tombstones that may hide a record in an older memtable or a table. */
+  /** The number of tombstones that may hide a record in an older memtable or an SSTable. */
   deletions = 0
-  /** While pinned: places of records up to #pinnedIndex that were overwritten since, oldest first. */
+  /** While pinned: the addresses of overwritten records with versions up to #pinnedIndex, oldest first. */
   #older: Map<ByteString, number[]> | null = null
   #pinnedIndex = -1
   #pins = 0
@@ -36,7 +36,7 @@ export class Memtable {
     return this.#arena.bytes + this.#keys * KEY_OVERHEAD + this.#charged
   }
 
-  /** Counts memory, or other cost, that goes away with this memtable's flush. */
+  /** Charges memory, or another cost, that the flush of this memtable will free. */
   charge(bytes: number): void {
     this.#charged += bytes
   }
@@ -45,7 +45,7 @@ export class Memtable {
     return this.#keys
   }
 
-  /** `hash` is hashKey(key). Returns the place of the new record. */
+  /** `hash` is hashKey(key). Returns the address of the new record. */
   put(key: ByteString, hash: number, version: number, value: Buffer | null): number {
     const place = this.#arena.append(version, key, value)
     const before = this.#index.set(key, hash, place)
@@ -60,13 +60,13 @@ export class Memtable {
     return place
   }
 
-  /** Place of the newest record of `key`, or undefined. */
+  /** The address of the newest record of `key`, or undefined. */
   find(key: ByteString, hash: number): number | undefined {
     const place = this.#index.find(key, hash)
     return place === -1 ? undefined : place
   }
 
-  /** From now on the records of entry `index`, the newest one, can be found by findAt(); until unpin(). */
+  /** Keeps the records as of entry `index`, the newest entry, available to findAt() until unpin(). */
   pin(index: number): void {
     this.#pins++
     this.#pinnedIndex = index
@@ -77,7 +77,7 @@ export class Memtable {
     if (--this.#pins === 0) this.#older = null
   }
 
-  /** Place of the record of `key` as it was at a pinned entry, or undefined. */
+  /** The address of the record of `key` as of a pinned entry, or undefined. */
   findAt(key: ByteString, index: number): number | undefined {
     const newest = this.find(key, hashKey(key))
     if (newest === undefined || this.#arena.version(newest) <= index) return newest
@@ -88,19 +88,19 @@ export class Memtable {
     return this.#arena.version(place)
   }
 
-  /** A view of the value; null when the record marks its key deleted. */
+  /** A view of the value, or null for a tombstone. */
   value(place: number): Buffer | null {
     return this.#arena.value(place)
   }
 
-  /** Sorted, disjoint runs that together hold every key of [from, to), and others; bounded work per call. */
+  /** Sorted, disjoint runs that hold every key in [from, to), and maybe others. Each call does bounded work. */
   orderedRuns(from: ByteString, to: ByteString | null): readonly KeyRun[] {
     if (from >= LOW_END) return this.#high.runs()
     const low = this.#low.runs()
     return to !== null && to <= LOW_END ? low : [...low, ...this.#high.runs()]
   }
 
-  /** A record that a pin may see was overwritten. */
+  /** Remembers an overwritten record if a pin may see it. */
   #keepOlder(key: ByteString, place: number): void {
     if (this.#arena.version(place) > this.#pinnedIndex) return
     const places = this.#older?.get(key)
@@ -108,7 +108,7 @@ export class Memtable {
     else places.push(place)
   }
 
-  /** All records in order of writing, for the flush job; nothing may be put afterwards. */
+  /** All records in write order, for the flush job. Nothing may be put afterwards. */
   chunks(): ArenaChunk[] {
     return this.#arena.chunks()
   }

@@ -1,20 +1,17 @@
-/**
- * The merge of sorted sources, newest record of each key first: what ranges, flushes and compactions are made
- * of.
- */
+/** Merge iterator: a k-way merge that yields the newest record of each key, for scans, flushes and compactions. */
 import { assert } from '../../lib/assert.ts'
 import type { ByteString } from '../../lib/bytes.ts'
 
-/** Distinct keys in order. A source with nothing left is not handed to a merge. */
+/** A cursor over distinct keys in order. An exhausted source must not be passed to a merge. */
 export interface Source {
-  /** Key of the record it stands on. */
+  /** The key of the current record. */
   readonly key: ByteString
   /** Lower is newer; sources with equal age never hold the same key. */
   readonly age: number
   version(): number
-  /** null: the record marks its key deleted. */
+  /** Null for a tombstone. */
   value(): Buffer | null
-  /** Moves on; false when nothing is left. May throw MISS: then the merge is of no further use. */
+  /** Advances, and returns false at the end. May throw MISS, after which the merge is unusable. */
   next(): boolean
 }
 
@@ -23,7 +20,7 @@ export class Merge {
   readonly #heap: Source[] = []
   readonly #checkVersions: boolean
 
-  /** With `checkVersions` a newer source must hold the higher version of a key. */
+  /** `checkVersions` asserts that a newer source holds the higher version of a key. */
   constructor(sources: readonly Source[], checkVersions = false) {
     this.#checkVersions = checkVersions
     this.#heap.push(...sources)
@@ -35,12 +32,12 @@ export class Merge {
     return this.#heap[0] ?? null
   }
 
-  /** Sources that are not exhausted. */
+  /** The number of sources that are not exhausted. */
   get sources(): number {
     return this.#heap.length
   }
 
-  /** Moves past every record of the present key. */
+  /** Moves past every record of the current key. */
   next(): void {
     const heap = this.#heap
     const first = heap[0]

@@ -1,7 +1,7 @@
 /**
- * Opening a store: the manifest, or the pending one of an unfinished install (R10), its tables, and nothing
- * else. Files that neither manifest names are leftovers of jobs and transfers and are removed; nothing is
- * removed before both are read.
+ * Store startup: opens the manifest, or the pending one of an unfinished snapshot install (R10), and its SSTables.
+ * Files named by neither manifest are leftovers of jobs and transfers. They are removed, but only after both manifests
+ * have been read.
  */
 import type { Callback, Disk } from '../disk.ts'
 import { type Step, steps } from '../steps.ts'
@@ -27,7 +27,7 @@ export interface OpenFilesOptions extends StoreOptions {
   readonly warn: (message: string, fields: Record<string, unknown>) => void
 }
 
-/** Errors: CORRUPT with file and offset when what is stored is not what was written; system errors. */
+/** Fails with CORRUPT (with file and offset) if stored data is damaged, or with a system error. */
 export function openFiles(options: OpenFilesOptions, done: Callback<OpenedFiles>): void {
   const opening = new Opening(options)
   steps(opening.steps(), (error) => {
@@ -43,7 +43,7 @@ class Opening {
   readonly #warmBlocks: WarmBlocks
   #names: readonly string[] = []
   #stored: Manifest = EMPTY_MANIFEST
-  /** What the store will hold: the stored manifest or the pending one. */
+  /** The manifest to open: the stored one or the pending one. */
   #manifest: Manifest = EMPTY_MANIFEST
 
   constructor(options: OpenFilesOptions) {
@@ -58,7 +58,7 @@ class Opening {
     return [
       (next) => disk.makeFolder(folder, next),
       (next) => disk.syncFolder(parentOf(folder), next),
-      // A killed process may have left a manifest whose name is not durable: what the old one names must not go yet.
+      // A killed process may have renamed the manifest without a sync. Sync before removing the old one's files.
       (next) => disk.syncFolder(folder, next),
       (next) => this.#list(disk, folder, next),
       (next) => this.#read(disk, folder, next),
@@ -111,7 +111,7 @@ class Opening {
     this.tables.whenRemoved(() => next(null))
   }
 
-  /** R10 step 3 again: the pending manifest replaces the stored one. Old files go once it is durable. */
+  /** Redoes R10 step 3: the pending manifest replaces the stored one, and then the old files are removed. */
   #redoInstall(disk: Disk, folder: string, next: Callback): void {
     if (this.#manifest.index === this.#stored.index) return next(null)
     replaceManifestFile(disk, folder, encodeManifest(this.#manifest), (result) => {

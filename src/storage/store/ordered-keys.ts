@@ -1,15 +1,15 @@
 /**
- * The keys of one memtable in order, for ranges: places of records in its arena, so that a key takes no string here.
- * New keys gather unsorted; every RUN_KEYS of them are sorted into a run. Runs are merged two at a time, a bounded
- * slice per range, so a writer that never ranges pays for small sorts only and no single call works for long. Runs
- * given out are never changed afterwards.
+ * Sorted key lists of one memtable, for range reads. They hold arena addresses, so a key needs no string. New keys
+ * accumulate unsorted, and every RUN_KEYS of them are sorted into a run. Each range read does a bounded part of a
+ * pairwise merge of runs, so a write-only workload pays only for small sorts and no call takes long. A run never
+ * changes once it has been returned.
  */
 import type { ByteString } from '../../lib/bytes.ts'
 import { type Arena, keyStart } from './arena.ts'
 import { compareBytes } from './block.ts'
 import { sortKeys } from './key-sort.ts'
 
-/** Keys sorted at once: well below a millisecond. */
+/** The keys sorted at a time, which takes well below a millisecond. */
 const RUN_KEYS = 2048
 /** Runs are merged while there are more than this many. */
 const RUNS_AIM = 4
@@ -62,9 +62,9 @@ interface Merge {
 
 export class OrderedKeys {
   readonly #arena: Arena
-  /** Keys since the last sort. */
+  /** The keys added since the last sort. */
   #fresh: number[] = []
-  /** The sorted rest of the newest run. */
+  /** The already sorted part of the newest run. */
   #sorted: KeyRun | null = null
   #runs: KeyRun[] = []
   #merge: Merge | null = null
@@ -73,7 +73,7 @@ export class OrderedKeys {
     this.#arena = arena
   }
 
-  /** Adds the key of the record at `place`, which is not in yet. */
+  /** Adds the key of the record at `address`. The key must be new. */
   add(place: number): void {
     this.#fresh.push(place)
     if (this.#fresh.length + (this.#sorted?.length ?? 0) < RUN_KEYS) return

@@ -1,13 +1,13 @@
 /**
- * Looks at files that nobody reads, so that damage is found while other nodes still have what is lost: in turns,
- * whether each table is there under its name with its size, and, slowly, whether its blocks are what was written.
+ * Scrub: checks SSTables in the background, so that damage to rarely read files is found while other nodes still have
+ * the data. It checks in rotation that each file exists with the right size, and slowly verifies the block checksums.
  */
 import type { Clock, Timer } from '../../lib/clock.ts'
 import type { State } from './state.ts'
 import type { Table } from './table.ts'
 
 const STEP_MS = 10_000
-/** Files looked for, and bytes read, in one step: 8 GiB a day. */
+/** The files checked and the bytes read in one step, which comes to 8 GiB a day. */
 const FILES = 16
 const READ_BYTES = 1024 * 1024
 
@@ -15,9 +15,9 @@ export class Patrol {
   readonly #state: State
   readonly #clock: Clock
   #timer: Timer | null = null
-  /** The last file that was looked for. */
+  /** The last file whose existence was checked. */
   #looked = ''
-  /** The file that is being read, and how far it was. */
+  /** The file that is being verified, and the offset reached. */
   #reading = ''
   #offset = 0
 
@@ -48,13 +48,13 @@ export class Patrol {
     if (table === undefined) return
     if (table !== current) this.#offset = 0
     this.#reading = table.info.name
-    // Damage is told where it is found. What cannot be read now is passed by until the next round.
+    // read() reports any damage. Bytes that cannot be read now are skipped until the next round.
     table.read(this.#offset, READ_BYTES, () => {})
     this.#offset += READ_BYTES
   }
 }
 
-/** The table behind `name`, or the first one. */
+/** The SSTable after `name`, wrapping around to the first. */
 function after(tables: readonly Table[], name: string): Table | undefined {
   return tables.find(({ info }) => info.name > name) ?? tables[0]
 }

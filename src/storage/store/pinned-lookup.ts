@@ -1,6 +1,6 @@
 /**
- * Reads keys one by one from a pinned state, in bounded slices. A block that is not in memory ends the slice; those
- * that the next keys need are read together with it.
+ * Point lookups in a pinned state, in time slices. A block that is not in memory ends the slice, and is loaded together
+ * with the blocks that the next keys need.
  */
 import type { ByteString } from '../../lib/bytes.ts'
 import type { Slice } from '../../lib/slice.ts'
@@ -11,14 +11,14 @@ import { AHEAD_BYTES, type Table } from './table.ts'
 import type { VisitValue } from './types.ts'
 import { lookup, type Missing } from './version.ts'
 
-/** Keys that are looked up ahead of one whose block is missing. */
+/** How many keys ahead are checked for missing blocks after a miss. */
 const AHEAD = 64
 
 interface HeldBlock extends Missing {
   readonly content: Block
 }
 
-/** What is there of a key: null: nothing. Or a block that must be read first. */
+/** The value of a key (null if it is absent), or a block that must be loaded first. */
 type Found = { readonly value: Buffer | null } | Missing
 
 export class PinnedLookup {
@@ -26,7 +26,7 @@ export class PinnedLookup {
   readonly #keys: readonly ByteString[]
   readonly #visit: VisitValue
   #at = 0
-  /** Blocks that were missing, until all keys that they were read for are visited. */
+  /** Loaded blocks, held until all the keys that they were loaded for have been visited. */
   #held: HeldBlock[] = []
   #heldUntil = 0
 
@@ -36,7 +36,7 @@ export class PinnedLookup {
     this.#visit = visit
   }
 
-  /** One slice: 'done', 'again' when it is over, or the blocks that are needed first. */
+  /** Runs one time slice. Returns 'done', 'again' if the slice ran out, or the blocks to load first. */
   step(slice: Slice): 'done' | 'again' | readonly Missing[] {
     for (;;) {
       const key = this.#keys[this.#at]
@@ -54,7 +54,7 @@ export class PinnedLookup {
     this.#held.push({ table, block, content })
   }
 
-  /** What this key and those behind it miss, each block once. */
+  /** The distinct blocks that are missing for this key and the following ones. */
   #missing(): Missing[] {
     const missing: Missing[] = []
     this.#heldUntil = Math.min(this.#at + AHEAD, this.#keys.length)

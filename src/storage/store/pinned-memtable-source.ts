@@ -1,4 +1,4 @@
-/** One sorted stretch of a memtable's keys as they were at an entry: later keys are not there, later values neither. */
+/** Cursor over one sorted run of a memtable's keys as of a log entry. Later keys and values are invisible. */
 import type { ByteString } from '../../lib/bytes.ts'
 import type { Memtable } from './memtable.ts'
 import type { KeyRun } from './ordered-keys.ts'
@@ -12,7 +12,7 @@ export class PinnedMemtableSource {
   readonly #step: 1 | -1
   #at = 0
 
-  /** `index`: the entry; `step` -1 goes down. */
+  /** `index` is the entry's index. A `step` of -1 scans in reverse. */
   constructor(age: number, memtable: Memtable, keys: KeyRun, index: number, step: 1 | -1) {
     this.age = age
     this.#memtable = memtable
@@ -21,7 +21,7 @@ export class PinnedMemtableSource {
     this.#step = step
   }
 
-  /** Up: stands on the first key >= `bound`. Down: on the last key below it (null = no bound). */
+  /** Seeks to the first key >= `bound`, or in reverse to the last key below it (null means no bound). */
   seek(bound: ByteString | null): boolean {
     const at = bound === null ? this.#keys.length : this.#keys.seek(bound)
     this.#at = this.#step === 1 ? at - 1 : at
@@ -35,7 +35,7 @@ export class PinnedMemtableSource {
     return true
   }
 
-  /** Place of the record at the entry; undefined when the key was not in the memtable then. */
+  /** The address of the record as of the entry; undefined if the key was not in the memtable then. */
   place(): number | undefined {
     return this.#memtable.findAt(this.key, this.#index)
   }

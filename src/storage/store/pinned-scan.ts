@@ -1,6 +1,6 @@
 /**
- * A walk over a pinned state in bounded slices, up or down. A block that is not in memory ends the slice; the next one
- * begins behind the last row that was visited, so each row is visited once.
+ * Range scan over a pinned state, forward or in reverse, in time slices. A block that is not in memory ends the slice.
+ * The next slice resumes after the last visited row, so each row is visited once.
  */
 import type { ByteString } from '../../lib/bytes.ts'
 import type { Slice } from '../../lib/slice.ts'
@@ -15,11 +15,11 @@ import { MISS, type ScanRange, type VisitPlaced } from './types.ts'
 import { type Missing, runParts } from './version.ts'
 import { PASSING_BYTES } from './warm-blocks.ts'
 
-/** Blocks asked for beside the one that is missing, in the direction of the walk. */
+/** The blocks read ahead of a missing one, in the direction of the scan. */
 const READ_AHEAD = 3
-/** A walk that loaded so often is a long one. */
+/** A scan with more loads than this is long. */
 const SHORT_LOADS = 8
-/** Blocks that a long one reads in one go: 256 KiB. */
+/** The blocks that a long scan reads in one request: 256 KiB. */
 const AHEAD_OF_LONG = 64
 
 type TableSource = RunSource | ReverseRunSource
@@ -35,17 +35,17 @@ export class PinnedScan {
   readonly #from: ByteString
   readonly #to: ByteString | null
   readonly #isReverse: boolean
-  /** Up: the lowest key not visited. Down: the lowest key that was visited; null at first without a bound. */
+  /** Forward: the lowest unvisited key. Reverse: the lowest visited key, initially `to` (null if unbounded). */
   #cursor: ByteString | null
-  /** Blocks that were missing, until the walk has moved on. */
+  /** Loaded blocks, held until the scan has passed them. */
   #held: HeldBlock[] = []
   #missing: Missing[] = []
-  /** Each run may be in the middle of what was read in one go. */
+  /** The limit on held blocks. It allows one bulk read in progress for each run. */
   #heldMax = 0
   #loads = 0
   readonly #view = new RowView()
   readonly #hasDrops: boolean
-  /** Keys without a row that were walked over. */
+  /** The number of deleted keys that were skipped. */
   deleted = 0
 
   constructor(pin: PinnedSources, { from, to, reverse }: ScanRange, visit: VisitPlaced) {
@@ -58,7 +58,7 @@ export class PinnedScan {
     this.#hasDrops = pin.drops.touches(from, to)
   }
 
-  /** One slice: 'done', 'again' when it is over, or the blocks that are needed first. */
+  /** Runs one time slice. Returns 'done', 'again' if the slice ran out, or the blocks to load first. */
   step(slice: Slice): 'done' | 'again' | readonly Missing[] {
     this.#missing = []
     const before = this.#cursor
@@ -69,7 +69,7 @@ export class PinnedScan {
     } catch (error) {
       if (error !== MISS) throw error
     } finally {
-      // Of a long walk more blocks are held than one slice comes by.
+      // A long scan keeps its blocks, because it holds more than one slice consumes.
       if (this.#cursor !== before && this.#loads <= SHORT_LOADS) this.#held = []
     }
     return this.#withAhead()
@@ -81,7 +81,7 @@ export class PinnedScan {
     if (this.#held.length > this.#heldMax) this.#held.shift()
   }
 
-  /** The next seek does not read this block. */
+  /** Whether the scan has passed this block, so that the next seek will not read it. */
   #isPassed({ table, block }: HeldBlock): boolean {
     if (this.#cursor === null) return false
     if (this.#isReverse ? this.#cursor < table.info.smallest : this.#cursor > table.info.largest) return true
@@ -89,7 +89,7 @@ export class PinnedScan {
     return this.#isReverse ? block > current : block < current
   }
 
-  /** True at the end. Throws MISS with everything before it visited. */
+  /** Returns true at the end of the scan. Throws MISS after visiting every row before the missing block. */
   #walk(sources: AnySource[], slice: Slice): boolean {
     let isOwed = false
     while (isOwed || slice.goesOn()) {
@@ -104,7 +104,7 @@ export class PinnedScan {
       }
       const place = top instanceof PinnedMemtableSource ? top.place() : 0
       if (place === undefined) {
-        // Put after the pin. Older sources may have the same key, which belongs to this step then.
+        // The key was put after the pin. If older sources have it too, it must be finished in this slice.
         isOwed = sources.some((source) => source !== top && source.key === key)
         if (!isOwed) this.#cursor = this.#isReverse ? key : `${key}\0`
         advance(sources, [top])
@@ -124,8 +124,8 @@ export class PinnedScan {
   }
 
   /**
-   * Walks up through `top` as long as no other source has a key there, without comparing each. Throws MISS with
-   * everything before it visited.
+   * Fast path: scans `top` forward, without comparing sources, until another source's key is reached. Throws MISS after
+   * visiting every row before the missing block.
    */
   #walkAlone(top: AnySource, sources: AnySource[], slice: Slice): 'ended' | 'walked' | 'shared' {
     let limit = this.#to
@@ -177,7 +177,7 @@ export class PinnedScan {
     return 'walked'
   }
 
-  /** The source with the next key; of equal keys the newest record. */
+  /** The source with the next key; the newest source if several have that key. */
   #top(sources: readonly AnySource[]): AnySource | null {
     let top: AnySource | null = null
     for (const source of sources) {
@@ -229,7 +229,7 @@ export class PinnedScan {
     throw MISS
   }
 
-  /** What is missing, and what the walk will need next: from some loads on it is a long one, and read in bulk. */
+  /** The missing blocks plus read-ahead. After SHORT_LOADS loads, the scan is long and reads in bulk. */
   #withAhead(): Missing[] {
     if (++this.#loads > SHORT_LOADS) return this.#missing.map((missing) => this.#inBulk(missing))
     const blocks: Missing[] = []
@@ -250,7 +250,7 @@ export class PinnedScan {
   }
 }
 
-/** Moves `moving` on; those with nothing left leave `sources`. */
+/** Advances the sources in `moving`, and removes exhausted ones from `sources`. */
 function advance(sources: AnySource[], moving: readonly AnySource[]): void {
   for (const source of moving) if (!source.next()) sources.splice(sources.indexOf(source), 1)
 }

@@ -1,4 +1,4 @@
-/** Pinned states: what they hold on to, and when they end by themselves. The model test holds what they say. */
+/** Tests of what pinned states retain and when they are evicted. The model test checks their contents. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { errorCode } from '../../lib/coded-error.ts'

@@ -1,7 +1,8 @@
 /**
- * The state as it was at one entry, for listings of many pages: the memtables of that moment (which keep the places of
- * records that are overwritten later), its version (whose files stay) and its dropped ranges. Nothing is copied; what
- * is held is counted and ended, oldest first, when it becomes too much.
+ * Pinned state: a read snapshot of the store as of one log entry, for long reads such as paged listings. It holds that
+ * entry's memtables (which keep the addresses of records overwritten later), its version (whose files are kept) and its
+ * range tombstones. No data is copied. Retained memory is counted, and the oldest pins are evicted when it exceeds the
+ * limit.
  */
 import { must } from '../../lib/assert.ts'
 import type { ByteString } from '../../lib/bytes.ts'
@@ -18,17 +19,17 @@ import type { State } from './state.ts'
 import type { PinnedState, ScanRange, VisitPlaced, VisitRow, VisitValue, Walk } from './types.ts'
 import { type BlockHolder, loadMissing, type Missing, type Version } from './version.ts'
 
-/** Keys that one turn of a scan examines. */
+/** The keys that a scan examines in one time slice. */
 const SCAN_SLICE = 2_000
-/** A scan that walked over as many deleted keys has the newest state looked through: later pins know its gaps. */
+/** A scan that skips this many tombstones triggers a scan of the newest state, so later pins know its gaps. */
 const DELETED_MANY = 4 * SCAN_SLICE
 
-/** Reads in slices; gives the blocks that it needs before the next one. */
+/** A reader that works in time slices and returns the blocks that it needs for the next one. */
 interface PinnedReader extends BlockHolder {
   step(slice: Slice): 'done' | 'again' | readonly Missing[]
 }
 
-/** Looks through the newest state of a range, so that its gaps are known. */
+/** Scans a range of the newest state to discover its tombstone gaps. */
 export type FindGaps = (from: ByteString, to: ByteString | null) => void
 
 export class StatePin implements PinnedState {
@@ -42,7 +43,7 @@ export class StatePin implements PinnedState {
   readonly #onEnd: (pin: StatePin) => void
   #hasEnded = false
 
-  /** Of the state at `index`, an entry boundary. */
+  /** Pins the state at `index`, which must be an entry boundary. */
   constructor(state: State, index: number, clock: Clock, findGaps: FindGaps, onEnd: (pin: StatePin) => void) {
     this.index = index
     this.#memtables = [...state.sealed.map(({ memtable }) => memtable), state.active]
@@ -55,12 +56,12 @@ export class StatePin implements PinnedState {
     state.active.pin(index)
   }
 
-  /** Oldest first; none once it has ended. */
+  /** Oldest first; empty once the pin has ended. */
   get memtables(): readonly Memtable[] {
     return this.#memtables
   }
 
-  /** Only until it ends. */
+  /** Valid only until the pin ends. */
   get version(): Version {
     return must(this.#version, 'version of a pinned state that has ended')
   }
@@ -94,7 +95,7 @@ export class StatePin implements PinnedState {
     return this.#reading(new PinnedLookup(this, keys, visit), ready, () => {})
   }
 
-  /** Slices of `reader`, and between them the loading of blocks that it needs. */
+  /** Runs `reader` in slices, and loads the blocks that it needs between them. */
   #reading(reader: PinnedReader, ready: () => void, ended: () => void): Walk {
     let failure: Error | null = null
     return {
@@ -118,7 +119,7 @@ export class StatePin implements PinnedState {
     this.#hasEnded = true
     this.#memtables.at(-1)?.unpin()
     this.#version?.release()
-    // Its holder may keep this object for long: what ended must not keep memory.
+    // The caller may keep this object for a long time, so an ended pin must not retain memory.
     this.#memtables = []
     this.#version = null
     this.#onEnd(this)
@@ -157,8 +158,8 @@ export class StatePins {
   }
 
   /**
-   * Whether another pin can be held to its end beside those that are open: together with it they hold no more than the
-   * limit, even when the newest memtable has grown to `memtableBytes` and all are flushed.
+   * Whether another pin fits without evicting one. All pins must stay within the limit even when the active memtable
+   * has grown to `memtableBytes` and every memtable has been flushed.
    */
   hasRoom(memtableBytes: number): boolean {
     const { active, sealed } = this.#state
@@ -183,7 +184,7 @@ export class StatePins {
     }
   }
 
-  /** Ends all of them. */
+  /** Ends all pins. */
   clear(): void {
     for (const pin of this.#open) pin.release()
   }

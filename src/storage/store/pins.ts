@@ -1,10 +1,10 @@
 /**
- * Records that fetch() made certain (R2, G8). A pinned key carries what the tables say of it, so that get() needs
- * no block; memtables stand before it. When a memtable retires into a table, its records of pinned keys
- * replace what was pinned: a memtable sealed after the pin still stands before it. Compactions change no
- * content, so pins do not mind them.
+ * Key pins: records that fetch() loaded and keeps in memory (R2, G8). A pinned key holds its value from the SSTables,
+ * so get() needs no block; memtables take precedence over it. When a memtable is flushed, its records replace the
+ * pinned values, so a memtable sealed after the pin still takes precedence. Compactions change no content and so do not
+ * affect pins.
  *
- * A value is held whole only while some pin wants it whole; otherwise only its prefix is held (G11).
+ * A whole value is held only while some pin needs it; otherwise only its prefix is held (G11).
  */
 import { PREFIX_BYTES, prefixOf, ValuePrefix } from '../../engine/state/value-prefix.ts'
 import type { ByteString } from '../../lib/bytes.ts'
@@ -14,23 +14,23 @@ import { PASSING_BYTES } from './warm-blocks.ts'
 
 export class PinnedKey {
   readonly key: ByteString
-  /** Undefined while the tables were not asked, or need not be since a memtable holds the key. */
+  /** Undefined until the SSTables are searched, which is unnecessary while a memtable holds the key. */
   value: Buffer | ValuePrefix | null | undefined = undefined
   pins = 0
-  /** How many of the pins want the whole value. */
+  /** How many of the pins need the whole value. */
   wholePins = 0
 
   constructor(key: ByteString) {
     this.key = key
   }
 
-  /** Whether the tables need not be asked for a reader of the whole value, or of its prefix. */
+  /** Whether the pin can answer a read of the whole value (or of its prefix) without the SSTables. */
   has(isWhole: boolean): boolean {
     return this.value !== undefined && !(isWhole && this.value instanceof ValuePrefix)
   }
 
   /**
-   * Smaller values are copied out: the pin does not hold their whole block, and none lies in a buffer that the next
+   * Small values are copied, so that the pin does not retain their whole block or point into a buffer that the next
    * read overwrites (G2).
    */
   keep(value: Buffer | null): void {
@@ -39,7 +39,7 @@ export class PinnedKey {
     else this.value = value.length < PASSING_BYTES ? Buffer.from(value) : value
   }
 
-  /** One pin no longer wants the whole value. */
+  /** Records that one pin no longer needs the whole value. */
   wantPrefix(): void {
     const { value } = this
     if (--this.wholePins === 0 && Buffer.isBuffer(value) && value.length > PREFIX_BYTES) this.keep(value)
@@ -83,7 +83,7 @@ export class Pins {
     }
   }
 
-  /** Before `memtable` leaves the state: its records are in tables from now on. */
+  /** Copies the pinned keys' values from `memtable`, which was flushed and is about to leave the state. */
   retire(memtable: Memtable): void {
     for (const pinned of this.#keys.values()) {
       const value = this.#state.valueIn(memtable, pinned.key)
@@ -91,12 +91,12 @@ export class Pins {
     }
   }
 
-  /** Everything in [from, to) is dropped now. */
+  /** Applies a range tombstone for [from, to). */
   drop(from: ByteString, to: ByteString): void {
     for (const pinned of this.#keys.values()) if (pinned.key >= from && pinned.key < to) pinned.keep(null)
   }
 
-  /** The whole state was replaced: nothing is pinned any more. */
+  /** Unpins everything after the whole state was replaced. */
   clear(): void {
     this.#keys = new StringMap()
   }

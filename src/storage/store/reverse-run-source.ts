@@ -1,4 +1,4 @@
-/** One sorted run of tables from its highest key down, for listings in reverse. */
+/** Reverse cursor over one sorted run of SSTables. */
 import type { ByteString } from '../../lib/bytes.ts'
 import type { Block } from './block.ts'
 import type { BlockReader } from './state.ts'
@@ -20,7 +20,7 @@ export class ReverseRunSource {
     this.#read = read
   }
 
-  /** Stands on the last visible key below `bound` (null = no bound); false when there is none. */
+  /** Seeks to the last visible key below `bound` (null means no bound). Returns false if there is none. */
   seek(bound: ByteString | null): boolean {
     const { parts } = this.#run
     this.#part = parts.length - 1
@@ -34,7 +34,7 @@ export class ReverseRunSource {
     return this.next()
   }
 
-  /** Moves down; false when nothing is left. */
+  /** Moves to the previous key, and returns false at the end. */
   next(): boolean {
     for (;;) {
       const { table, lower } = this.#run.parts[this.#part] as TablePart
@@ -58,7 +58,7 @@ export class ReverseRunSource {
     return (this.#block as Block).value(this.#position)
   }
 
-  /** Behind the last record of a part. */
+  /** Positions the cursor after the last record of a part. */
   #enterLast(part: number): boolean {
     this.#part = part
     if (part < 0) return false

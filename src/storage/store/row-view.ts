@@ -1,13 +1,11 @@
-/**
- * The rows of a walk where they lie: one object for all of them, so that a long walk makes nothing that nobody wants.
- */
+/** Zero-copy view of a scan's current row. One object is reused for all rows, so a long scan allocates little. */
 import type { ByteString } from '../../lib/bytes.ts'
 import type { PlacedRow } from './types.ts'
 
 const NOTHING: Buffer = Buffer.alloc(0)
 
 export class RowView implements PlacedRow {
-  /** Hold the value, from `start` to `end`; never changed. */
+  /** The buffer that holds the value from `start` to `end`. Its contents never change. */
   bytes = NOTHING
   start = 0
   end = 0
@@ -23,7 +21,7 @@ export class RowView implements PlacedRow {
     return this
   }
 
-  /** Of a block: places of its key and value. */
+  /** Points the view at a key and a value within a block. */
   place(bytes: Buffer, keyStart: number, keyEnd: number, start: number, end: number): this {
     this.#key = null
     this.#keyStart = keyStart

@@ -1,24 +1,24 @@
 /**
- * One sorted run of tables as a source of a merge. How blocks come is the reader's matter: in a job they are
- * read on the spot, on the loop they are in memory or MISS is thrown.
+ * Merge source over one sorted run of SSTables. The caller supplies the blocks: a job reads them synchronously, while
+ * on the event loop they must be in memory or MISS is thrown.
  */
 import type { ByteString } from '../../lib/bytes.ts'
 import type { Block } from './block.ts'
 import { higherKey } from './manifest.ts'
 import type { Source } from './merge.ts'
 
-/** One table of a run, or what is still visible of it. */
+/** One SSTable of a run, or its still visible part. */
 export interface RunPart {
-  /** Keys below are not visible. */
+  /** Keys below this one are not visible. */
   readonly lower: ByteString
-  /** Its lowest key, if the reader wants no block to be read before a record of it is needed. */
+  /** The lowest key. If it is set, no block is read until one of its records is needed. */
   readonly smallest?: ByteString | undefined
   readonly blockCount: number
   /** The only block that may hold `key`. */
   findBlock(key: ByteString): number
-  /** A checked block; may throw MISS. */
+  /** Returns a verified block. May throw MISS. */
   block(index: number): Block
-  /** The source has moved past it. */
+  /** Called when the source has moved past this part. */
   close?(): void
 }
 
@@ -36,13 +36,13 @@ export class RunSource implements Source {
     this.#parts = parts
   }
 
-  /** Stands on the first visible key >= `from`; false when there is none. */
+  /** Seeks to the first visible key >= `from`. Returns false if there is none. */
   seek(from: ByteString): boolean {
     const part = this.#parts[this.#part]
     if (part === undefined) return false
     const target = higherKey(from, part.lower)
     if (part.smallest !== undefined && target <= part.smallest) {
-      // A block may be one large record, and a merge has one source for each run.
+      // Defer the read: a block may be one large record, and a merge has one source for each run.
       this.#blockIndex = 0
       this.#block = null
       this.#position = 0
@@ -68,7 +68,7 @@ export class RunSource implements Source {
     return this.#nextBlock('')
   }
 
-  /** The block that it stands in, and where. */
+  /** The current block. */
   get block(): Block {
     this.#block ??= (this.#parts[this.#part] as RunPart).block(0)
     return this.#block
@@ -78,7 +78,7 @@ export class RunSource implements Source {
     return this.#position
   }
 
-  /** Goes on within the block, or to the next one from its end. */
+  /** Moves to `position` in the block, or to the next block if that is the end. */
   moveTo(position: number): boolean {
     this.#position = position - 1
     return this.next()
@@ -92,7 +92,7 @@ export class RunSource implements Source {
     return this.block.value(this.#position)
   }
 
-  /** The first record of the next block: the one before holds no key >= any lower bound of its part. */
+  /** Moves to the first record of the next block, which needs no check against the part's lower bound. */
   #nextBlock(from: ByteString): boolean {
     const part = this.#parts[this.#part] as RunPart
     if (++this.#blockIndex >= part.blockCount) {

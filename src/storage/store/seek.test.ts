@@ -1,4 +1,4 @@
-/** Random places: every part of the range comes up about as often as it has rows, in memory and in tables. */
+/** Tests of random sampling: each part of a range is chosen in proportion to its rows, in memtables and SSTables. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { SeededRandom } from '../../lib/random.ts'
@@ -8,14 +8,14 @@ const ROWS = 4_000
 const DRAWS = 2_000
 const KEY = (i: number): string => `key-${String(i).padStart(6, '0')}`
 
-/** Places by quarters of the keys. */
+/** Counts the samples in each quarter of the keys. */
 function quarters(fixture: StoreFixture): number[] {
   const random = new SeededRandom(3)
   const counts = [0, 0, 0, 0]
   for (let i = 0; i < DRAWS; i++) {
     const place = fixture.store.seek('key-', 'key.', random.float())
     assert.ok(place !== null && place.from >= 'key-' && place.from < 'key.' && place.rows >= 1)
-    // A block's bound is shorter than the keys behind it.
+    // A block's separator is shorter than the keys in the block.
     const at = Math.floor((Number(place.from.slice(4).padEnd(6, '0')) / ROWS) * 4)
     counts[at] = (counts[at] as number) + 1
   }

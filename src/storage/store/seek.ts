@@ -1,6 +1,6 @@
 /**
- * A random place in a range, from what is in memory: the keys of memtables and the indexes of tables. Rows count alike,
- * whichever memtable or table has them; deletions and overwritten versions count until they are merged away.
+ * Random sampling: picks a position in a key range using only memory (memtable keys and SSTable indexes). All rows have
+ * about the same weight. Tombstones and overwritten versions count until compaction removes them.
  */
 import type { ByteString } from '../../lib/bytes.ts'
 import { higherKey } from './manifest.ts'
@@ -8,14 +8,14 @@ import type { State } from './state.ts'
 import type { Place } from './types.ts'
 import type { TablePart } from './version.ts'
 
-/** Somewhere to be, and how many rows of the range it has. */
+/** A memtable run or an SSTable, with the number of rows that it has in the range. */
 interface Source {
   readonly rows: number
-  /** `fraction` of the source's own rows, in [0, 1). */
+  /** Picks the position at `fraction`, in [0, 1), of this source's rows. */
   readonly place: (fraction: number) => Place
 }
 
-/** Null when nothing in memory says that the range has rows. */
+/** Returns null if the memtables and indexes show no rows in the range. */
 export function seekPlace(state: State, from: ByteString, to: ByteString, fraction: number): Place | null {
   const sources = [...memtableSources(state, from, to), ...tableSources(state, from, to)]
   let at = fraction * sources.reduce((sum, { rows }) => sum + rows, 0)
@@ -47,7 +47,7 @@ function tableSources(state: State, from: ByteString, to: ByteString): Source[] 
     .map((part) => partSource(part, higherKey(from, part.start), to))
 }
 
-/** Blocks are of about the same size: rows of a block are taken as the mean of its table. */
+/** Blocks have about the same size, so each is assumed to hold the SSTable's mean number of rows. */
 function partSource({ table }: TablePart, from: ByteString, to: ByteString): Source {
   const first = table.findBlock(from)
   const blocks = table.findBlock(to) - first + 1

@@ -1,7 +1,6 @@
 /**
- * The newest state as reads see it: the active memtable, then sealed ones from newest to oldest, then the
- * tables of the newest durable manifest. What is older never shows through what is newer; dropped ranges hide
- * what is older than they.
+ * Read path of the LSM tree: the active memtable, then the sealed ones from newest to oldest, then the SSTables of the
+ * newest durable manifest. Newer records shadow older ones, and range tombstones hide the records that precede them.
  */
 import type { ValuePrefix } from '../../engine/state/value-prefix.ts'
 import type { ByteString } from '../../lib/bytes.ts'
@@ -18,7 +17,7 @@ import type { Table } from './table.ts'
 import { MISS } from './types.ts'
 import { findIn, lookup, runParts, type Version } from './version.ts'
 
-/** A memtable that waits for its flush, and what the manifest that follows will say. */
+/** A memtable that is waiting for its flush, with the fields of the manifest that will follow it. */
 export interface SealedMemtable {
   readonly memtable: Memtable
   readonly index: number
@@ -26,14 +25,13 @@ export interface SealedMemtable {
   readonly meta: Buffer
   readonly drops: DropSet
   /**
-   * As large as the memtable and never touched, so it takes no real memory. V8 leaves shared memory out when
-   * it decides when to collect garbage; without this stand-in, retired memtables would pile up between
-   * collections.
+   * A buffer as large as the memtable that is never touched, so it uses no physical memory. V8 ignores shared memory
+   * when it schedules garbage collection; without this, flushed memtables would pile up between collections.
    */
   readonly standIn: ArrayBuffer
 }
 
-/** Gives a block or throws MISS. */
+/** Returns a block or throws MISS. */
 export type BlockReader = (table: Table, index: number) => Block
 
 /** What a scan or lookup of a pinned state reads. */
@@ -59,8 +57,8 @@ export class State {
   }
 
   /**
-   * The value, or null when absent; throws MISS. Where a block comes from changes no answer (G1). Unless `isWhole`, a
-   * pinned prefix may stand for the value.
+   * Returns the value, or null if the key is absent; throws MISS. The result does not depend on where a block comes
+   * from (G1). Unless `isWhole` is set, a pinned prefix may be returned instead of the value.
    */
   get(key: ByteString, pins: Pins, isWhole: boolean): Buffer | ValuePrefix | null {
     const hash = hashKey(key)
@@ -85,13 +83,13 @@ export class State {
       const { block, position } = found
       if (this.drops.size > 0 && this.drops.covers(key, block.version(position))) return null
       const value = block.value(position)
-      // G2: the next read overwrites a passing block, and what is given out stays as it is.
+      // G2: the next read overwrites a transient block, but a returned value must never change.
       return isPassing && value !== null ? Buffer.from(value) : value
     }
     return null
   }
 
-  /** Asks for the block in which get() will look for `key`, if it is in none of those before (G6). */
+  /** Requests read-ahead of the first block in which get() will look for `key` (G6). */
   expect(key: ByteString): boolean {
     const hash = hashKey(key)
     if (this.inMemtable(key, hash)) return false
@@ -102,19 +100,19 @@ export class State {
     return false
   }
 
-  /** True when a memtable holds a record of `key`, deletions included. */
+  /** Whether a memtable holds a record of `key`, including a tombstone. */
   inMemtable(key: ByteString, hash: number): boolean {
     if (this.active.find(key, hash) !== undefined) return true
     return this.sealed.some(({ memtable }) => memtable.find(key, hash) !== undefined)
   }
 
-  /** What `memtable` says of `key`: undefined when nothing, null when it is deleted or dropped. */
+  /** The value of `key` in `memtable`: undefined if it has no record, null if the key is deleted or dropped. */
   valueIn(memtable: Memtable, key: ByteString): Buffer | null | undefined {
     const place = memtable.find(key, hashKey(key))
     return place === undefined ? undefined : this.#valueAt(memtable, place, key)
   }
 
-  /** Sources of a merge over what is in memory of [from, to); they may go on behind it. */
+  /** Merge sources for the memtables' keys in [from, to). They may continue past `to`. */
   memtableSources(from: ByteString, to: ByteString | null): Source[] {
     const sources: Source[] = []
     const memtables = [...this.sealed.map((sealed) => sealed.memtable), this.active]
@@ -127,7 +125,7 @@ export class State {
     return sources
   }
 
-  /** One source per run of tables, not yet standing anywhere. */
+  /** One source for each run of SSTables. The caller must seek them. */
   runSources(from: ByteString, to: ByteString | null, block: BlockReader): RunSource[] {
     return this.version.runs.map((run, age) => new RunSource(age, runParts(run, from, to, block)))
   }

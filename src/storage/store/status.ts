@@ -1,4 +1,4 @@
-/** The store's statistics, gathered from its parts. */
+/** Store statistics, collected from the parts of the LSM tree. */
 import type { Maintenance } from './maintenance.ts'
 import type { OpenedFiles } from './open.ts'
 import type { StatePins } from './pinned-state.ts'

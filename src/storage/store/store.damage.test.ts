@@ -1,6 +1,6 @@
 /**
- * Table files that are shortened, lengthened, deleted, overwritten or unreadable, while a store runs and before it
- * starts: told with file and offset, never served, and whatever is whole goes on being served, merged and sent.
+ * Tests of SSTables that are truncated, extended, deleted, overwritten or unreadable, at run time and at startup.
+ * Damage is reported by file and offset and never served; intact data is still served, compacted and transferred.
  */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -14,7 +14,7 @@ const CHUNK_BYTES = 16 * 1024
 
 const key = (i: number): string => `key-${String(i).padStart(6, '0')}`
 
-/** One flushed run; its first table is `path`. */
+/** One flushed run, whose first SSTable is `path`. */
 function flushed(): { fixture: StoreFixture; name: string; path: string } {
   const fixture = new StoreFixture()
   fixture.open()
@@ -32,7 +32,7 @@ function write(fixture: StoreFixture, index: number, value: string): void {
 const KINDS = ['shortened', 'lengthened', 'deleted', 'overwritten', 'unreadable'] as const
 type Kind = (typeof KINDS)[number]
 
-/** What befalls the second half of the file. */
+/** Damages the second half of the file. */
 function damage(fixture: StoreFixture, path: string, kind: Kind): void {
   const { disk } = fixture
   const file = must(disk.folders.find(path), path)
@@ -45,7 +45,7 @@ function damage(fixture: StoreFixture, path: string, kind: Kind): void {
   file.sync()
 }
 
-/** Reads every key by itself: how many were answered, and how many refused as damaged; anything else fails. */
+/** Reads each key separately and counts those answered and those refused as damaged. Other outcomes fail. */
 function readAll(fixture: StoreFixture, value: string): { whole: number; refused: number } {
   let whole = 0
   let refused = 0
@@ -61,7 +61,7 @@ function readAll(fixture: StoreFixture, value: string): { whole: number; refused
   return { whole, refused }
 }
 
-/** Pulls the file as a receiver does; what came of it, or the error that ended it. */
+/** Reads the file as a snapshot receiver does. Returns its bytes, or the error that stopped the read. */
 function pull(fixture: StoreFixture, name: string): Buffer | string {
   const snapshot = fixture.store.snapshot()
   const size = must(
@@ -163,7 +163,7 @@ test('a range does not end at a neighbour that was read with a block: that block
   for (let i = 0; i < 2 * KEYS; i++) store.put(key(i), Buffer.alloc(500, 'v'))
   store.endEntry(1, 1)
   fixture.flush(1)
-  // By then several blocks are read in one go: 47 were read alone.
+  // By then blocks are read in bulk; the first 47 were read one by one.
   fixture.disk.failNext({ operation: 'read', path: '.tbl', skip: 50 })
   assert.equal(fixture.rows().length, 2 * KEYS)
   assert.deepEqual(fixture.damage, [])

@@ -1,4 +1,4 @@
-/** What the store does when the disk lies, fills up or fails; and where its bounds make callers wait. */
+/** Tests of the store on a corrupt, full or failing disk, and of its backpressure. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { errorCode } from '../../lib/coded-error.ts'
@@ -250,7 +250,7 @@ test('a synchronous range gives up on too many deleted records; fetchRange takes
   )
   const events = fixture.world.eventCount
   assert.deepEqual(fixture.dump(), { z: 'last' })
-  // The 20 000 that the range walked over are known to be deleted.
+  // The 20 000 keys that the range scanned are known to be deleted.
   assert.ok(fixture.world.eventCount - events >= 5, 'one slice per turn')
 })
 

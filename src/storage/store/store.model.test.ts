@@ -1,6 +1,4 @@
-/**
- * The store beside a sorted map, through everything that can happen to it. Each seed is a life of its own.
- */
+/** Model-based tests that compare the store with a sorted map. Each seed is an independent history. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { StoreModel, type StoreModelOptions } from '../../testing/storage/store-model.ts'
@@ -64,7 +62,7 @@ lives(
     const { warmReads, cacheHits } = store.status()
     assert.ok(warmReads > 0 && cacheHits > 0)
   },
-  // Only the last blocks of tables are small enough for the cache.
+  // Only the last block of each SSTable is small enough for the cache.
   { valueSize: 300, blockCacheBytes: 7.5 * BLOCK_BYTES },
 )
 

@@ -1,4 +1,4 @@
-/** Snapshots: held versions, transfers that are interrupted and resumed, and the install order of R10. */
+/** Tests of snapshots: retained versions, interrupted and resumed transfers, and the install order of R10. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { errorCode } from '../../lib/coded-error.ts'

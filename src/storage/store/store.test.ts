@@ -1,4 +1,4 @@
-/** What the store answers, memory and disk taken together. */
+/** Tests of the store's reads and writes across memtables and SSTables. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { StoreFixture } from '../../testing/storage/store-fixture.ts'

@@ -1,8 +1,9 @@
 /**
- * The store: an ordered map of bytes to bytes for one shard, log-structured (types.ts says what it promises).
- * It joins the parts: State is what reads see, Maintenance moves memtables into tables and merges tables,
- * Pins and LiveScan read what is not in memory, Transfer takes in snapshots. The Raft log is the write-ahead
- * log: after a crash the store is at its last durable manifest and the replica replays.
+ * LSM tree (log-structured merge tree): the store, an ordered map from bytes to bytes for one shard. types.ts has its
+ * contract. LsmState is the read path, CompactionRunner flushes memtables to SSTables and compacts them, KeyPins and
+ * LiveScan read data that is not in memory, and SnapshotFileReceiver receives snapshots. The Raft log is the
+ * write-ahead log: after a crash the store is at its last durable manifest, and the replica replays the entries after
+ * it.
  */
 import type { ValuePrefix } from '../../engine/state/value-prefix.ts'
 import type { BlockingReads, FetchPlan } from '../../engine/types.ts'
@@ -44,17 +45,17 @@ import {
 import type { Version } from './version.ts'
 
 /**
- * A compaction's output is two tables: as large as a flush. Tables in proportion to memtables keep what a merge takes
- * before it gives its inputs back within the reserve of a nearly full disk (R6).
+ * A compaction step writes two SSTables, as much as a flush. Sizing SSTables in proportion to memtables keeps the
+ * temporary space of a compaction within the reserve of a nearly full disk (R6).
  */
 const TABLES_PER_MEMTABLE = 2
 const TABLE_BYTES_MIN = 1024 * 1024
-/** Sealed memtables that may wait for their flush. */
+/** How many sealed memtables may wait for their flush. */
 const SEALED_MAX = 2
 const OVERSHOOT_BYTES = 32 * 1024 * 1024
-/** A dropped range counts as this much memtable: their number stays small because seals come sooner. */
+/** A range tombstone is charged as this many memtable bytes. That causes earlier seals, which keeps them few. */
 const DROP_CHARGE = 256 * 1024
-/** Rows in front of and between the gaps that a listing has looked for. */
+/** The row limit of the scan that discovers tombstone gaps for later listings. */
 const GAP_ROWS = 256
 /** Keys that a synchronous range examines before it gives up with MISS. */
 const RANGE_MAX = 20_000
@@ -98,10 +99,10 @@ class LogStructuredStore implements Store {
   readonly #garbage: Garbage
   readonly #scans: LiveScans
   #onManifest: (index: number) => void = () => {}
-  /** The last ended entry. */
+  /** The index of the last completed entry. */
   #index: number
   #term: number
-  /** Something was put since. */
+  /** Whether anything was written since that entry. */
   #inEntry = false
   #closed = false
 
@@ -260,7 +261,7 @@ class LogStructuredStore implements Store {
     return this.#state.sealed.length >= SEALED_MAX || this.#isOverfull
   }
 
-  /** One entry has made a memtable far larger than planned: nothing more is applied until that is flushed. */
+  /** One entry made a memtable far larger than planned, so nothing more is applied until it is flushed. */
   get #isOverfull(): boolean {
     const most = this.#options.memtableBytes + OVERSHOOT_BYTES
     return this.#state.sealed.some(({ memtable }) => memtable.bytes > most)
@@ -378,7 +379,7 @@ class LogStructuredStore implements Store {
     })
   }
 
-  /** The installed version is the whole state now. */
+  /** Replaces the whole state with an installed version. */
   #replace(version: Version): void {
     const state = this.#state
     const old = state.version

@@ -1,7 +1,7 @@
 /**
- * Reads every byte of a table, wherever it lies. The checksum of the whole file says whether it is as it was written;
- * if it is not, its blocks and parts are looked at one by one, so that all damage is told and not only the first. Who
- * runs a check does the reading, at once or in callbacks.
+ * SSTable verification: reads every byte of an SSTable, in a store or a backup. If the checksum of the whole file does
+ * not match, each block and section is checked, so that all damage is reported. The caller performs the reads,
+ * synchronously or with callbacks.
  */
 import { crc32 } from '../../lib/crc32.ts'
 import type { OnDamage } from '../damage.ts'
@@ -10,9 +10,9 @@ import { CorruptError } from './errors.ts'
 import { decodeFooter, FOOTER_SIZE, TableIndex, type TableLayout } from './table-format.ts'
 
 export interface TableToCheck {
-  /** For messages. */
+  /** Used in messages. */
   readonly path: string
-  /** As the manifest has them. */
+  /** The size and checksum according to the manifest. */
   readonly size: number
   readonly crc: number
 }
@@ -24,11 +24,11 @@ export interface TableRead {
   readonly isNew: boolean
 }
 
-/** Is given the bytes, fewer only at the end of the file, or an error that tells of the file. */
+/** Receives the bytes that it requested (fewer only at the end of the file), or an error that concerns the file. */
 export type TableCheck<T = void> = Generator<TableRead, T, Buffer | Error>
 
 const READ_BYTES = 1024 * 1024
-/** Nothing that belongs together in a table is larger. */
+/** No valid block or section of an SSTable is larger. */
 const PART_BYTES_MAX = 512 * 1024 * 1024
 
 export function checkTable(table: TableToCheck, onDamage: OnDamage): TableCheck {
@@ -51,7 +51,7 @@ class Check {
     const end = yield* this.#whole()
     if (end === null) return
     if (end < size) {
-      // What says where its blocks are lay at its end.
+      // The footer and index were at the end, so the blocks cannot be located.
       this.#tell(end, `the file is cut short: it should have ${size} bytes`)
       return
     }
@@ -60,13 +60,13 @@ class Check {
     if (this.#found === 0) this.#tell(0, 'checksum of the whole file')
   }
 
-  /** Null when the file is as it was written; else where it ends, or as far as it should go. */
+  /** Returns null if the file is intact; otherwise its length, or the expected size after a read error. */
   *#whole(): TableCheck<number | null> {
     const { size, crc } = this.#table
     let at = 0
     let sum = 0
     while (at <= size) {
-      // One byte more than there should be tells of a file that is too long.
+      // Reading one extra byte detects a file that is too long.
       const length = Math.min(READ_BYTES, size + 1 - at)
       const bytes = yield { offset: at, length, isNew: true }
       if (bytes instanceof Error) return size
@@ -77,7 +77,7 @@ class Check {
     return at === size && sum === crc ? null : at
   }
 
-  /** What lies behind the blocks says where they are. */
+  /** Checks the footer and the sections after the blocks, and then the blocks that the index locates. */
   *#parts(): TableCheck {
     const { path, size } = this.#table
     const offset = Math.max(0, size - FOOTER_SIZE)
@@ -116,13 +116,13 @@ class Check {
     for (let first = 0, end: number; first < index.count; first = end) {
       end = first + 1
       while (end < index.count && index.offset(end + 1) - index.offset(first) <= READ_BYTES) end++
-      // Where they cannot be read in one go, each is tried alone.
+      // If the blocks cannot be read together, each is tried separately.
       if (yield* this.#group(index, first, end)) continue
       for (let block = first; block < end; block++) yield* this.#group(index, block, block + 1)
     }
   }
 
-  /** Blocks [first, end); false when there are several and they could not be read. */
+  /** Checks blocks [first, end). Returns false if there are several and the read failed. */
   *#group(index: TableIndex, first: number, end: number): TableCheck<boolean> {
     const start = index.offset(first)
     const bytes = yield { offset: start, length: index.offset(end) - start, isNew: false }
@@ -144,7 +144,7 @@ class Check {
     else this.#tell(offset, error.message)
   }
 
-  /** One place is told once: several blocks may lie in what cannot be read. */
+  /** Reports each offset once, although an unreadable area may span several blocks. */
   #tell(offset: number, what: string): void {
     this.#found++
     if (offset === this.#last) return
@@ -161,9 +161,7 @@ function isOrdered(index: TableIndex, end: number): boolean {
   return true
 }
 
-/**
- * Checksums are right where whoever made the file wanted them to be: what cannot be decoded is damaged all the same.
- */
+/** A crafted file can have valid checksums, so any decoding failure counts as corruption. */
 function decoded<T>(decode: () => T): T | Error {
   try {
     return decode()

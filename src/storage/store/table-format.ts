@@ -1,14 +1,14 @@
 /**
- * The parts of a table file beside its blocks. Little-endian; a file is written once and never changed.
+ * SSTable file format, apart from the blocks. Little-endian; a file is written once and never changed.
  *
- *   blocks | filter | index | summary | footer (64 bytes, at the end)
+ *   blocks | Bloom filter | index | summary | footer (64 bytes, at the end)
  *
  * Index:    0  4          number of blocks, n >= 1
  *           4  4 * (n+1)  offset of each block, and of the end of the last
  *           -  4 * n      CRC-32 of each block
  *           -  4 * (n+1)  where each separator begins among the separators, and where the last ends
  *           -  -          separators: the i-th is above every key before block i and not above its first key
- * Summary:  entries, deletions, lowest and highest version (varints); smallest and largest key (length, bytes)
+ * Summary:  entries, tombstones, lowest and highest version (varints); smallest and largest key (length, bytes)
  * Footer:   0  8  magic 'KVORUMTB'        8  4  format version        12  4  0
  *          16  8  filter offset          24  8  index offset          32  8  summary offset
  *          40  8  footer offset          48  4  CRC-32 of filter      52  4  CRC-32 of index
@@ -26,10 +26,10 @@ const TABLE_FORMAT_VERSION = 1
 export const FOOTER_SIZE = 64
 const MAGIC = Buffer.from('KVORUMTB', 'latin1')
 
-/** What a table holds; repeated in the manifest. */
+/** A summary of an SSTable's contents. The manifest repeats it. */
 export interface TableSummary {
   readonly entries: number
-  /** Entries that mark their key deleted. */
+  /** How many of the entries are tombstones. */
   readonly deletions: number
   readonly minVersion: number
   readonly maxVersion: number
@@ -37,18 +37,18 @@ export interface TableSummary {
   readonly largest: ByteString
 }
 
-/** A table as a job made it and as the manifest lists it. */
+/** An SSTable as a job returns it and the manifest lists it. */
 export interface TableInfo extends TableSummary {
-  /** File name without folder. */
+  /** The file name, without the directory. */
   readonly name: string
   readonly size: number
-  /** CRC-32 of the whole file: what a transfer is checked against. */
+  /** The CRC-32 of the whole file, used to verify transfers. */
   readonly crc: number
-  /** No record in it falls to a drop whose version is not above this one: its writer knew those drops. */
+  /** The writer applied all range tombstones up to this version, so they cover no record in the file. */
   readonly cleanVersion: number
 }
 
-/** Where the parts of a file lie, from its footer. */
+/** The offsets and checksums of the file's sections, from its footer. */
 export interface TableLayout {
   readonly filterOffset: number
   readonly indexOffset: number
@@ -100,12 +100,12 @@ export function decodeFooter(bytes: Buffer, file: string, size: number): TableLa
   return layout
 }
 
-/** The parts between blocks and footer, checked. */
+/** The verified sections between the blocks and the footer. */
 export interface TableMeta {
   readonly filter: Buffer
   readonly index: TableIndex
   readonly summary: TableSummary
-  /** What it was decoded from. */
+  /** The bytes that were decoded. */
   readonly bytes: Buffer
 }
 
@@ -146,7 +146,7 @@ export function readSummary(reader: ByteReader): TableSummary {
   }
 }
 
-/** Where each block lies and which keys it may hold; kept in memory as the bytes of the file. */
+/** The block index: each block's offset and key range. It is kept in memory in its file encoding. */
 export class TableIndex {
   readonly count: number
   readonly #bytes: Buffer
@@ -221,7 +221,7 @@ export class TableIndex {
   }
 }
 
-/** What a table's writer collects per block. */
+/** The index data that the SSTable writer collects for each block. */
 export interface IndexColumns {
   /** n + 1 offsets. */
   readonly offsets: readonly number[]

@@ -1,6 +1,4 @@
-/**
- * Every table that is open, by name: opens what a manifest names, removes files that nobody holds any more.
- */
+/** The set of open SSTables, by name. It opens those that a manifest lists and deletes unreferenced files. */
 import type { Clock } from '../../lib/clock.ts'
 import { errorCode } from '../../lib/coded-error.ts'
 import type { OnDamage } from '../damage.ts'
@@ -10,7 +8,7 @@ import { openTable, type Table } from './table.ts'
 import type { TableInfo } from './table-format.ts'
 import type { WarmBlocks } from './warm-blocks.ts'
 
-/** Tables opened at the same time. */
+/** How many SSTables are opened concurrently. */
 const OPENS_AT_ONCE = 8
 
 export interface TableSetOptions {
@@ -27,7 +25,7 @@ export class TableSet {
   readonly #options: TableSetOptions
   readonly #tables = new Map<string, Table>()
   #closing = false
-  /** Files on their way out. */
+  /** The number of file removals in flight. */
   #removing = 0
   #waiting: (() => void)[] = []
 
@@ -39,10 +37,7 @@ export class TableSet {
     return this.#tables
   }
 
-  /**
-   * Opens those of `infos` that are not open; on an error those that it opened are closed again, their files
-   * stay.
-   */
+  /** Opens those of `infos` that are not open yet. On an error it closes them again and keeps their files. */
   open(infos: readonly TableInfo[], done: Callback<readonly Table[]>): void {
     const wanted = infos.filter((info) => !this.#tables.has(info.name))
     const opened: Table[] = []
@@ -70,24 +65,24 @@ export class TableSet {
     advance()
   }
 
-  /** Closes tables whose manifest did not become durable; their files stay. */
+  /** Closes SSTables whose manifest did not become durable, and keeps their files. */
   forget(tables: readonly Table[]): void {
     for (const table of tables) this.#tables.delete(table.info.name)
     this.#closeAll(tables, () => {})
   }
 
-  /** Removes files by name; errors are reported and left to the next start. */
+  /** Removes files by name. Failures are logged, and the next startup removes what is left. */
   removeFiles(names: readonly string[]): void {
     for (const name of names) this.#removeFile(name)
   }
 
-  /** Calls `done` when no removal is in flight: only then may a name be used again. */
+  /** Calls `done` when no removal is in flight. Only then may a name be reused. */
   whenRemoved(done: () => void): void {
     if (this.#removing === 0) done()
     else this.#waiting.push(done)
   }
 
-  /** Closes every table; files stay. */
+  /** Closes every SSTable and keeps the files. */
   close(done: () => void): void {
     this.#closing = true
     const tables = [...this.#tables.values()]

@@ -1,6 +1,6 @@
 /**
- * Writes table files inside a job. Records come in key order; a table is ended at `tableBytes` and the next
- * one gets the next file number. Every finished file is synced, in parts as it grows; the caller syncs the folder.
+ * SSTable writer, used inside jobs. Records arrive in key order. A file ends at `tableBytes`, and the next one gets the
+ * next file number. Each file is synced incrementally as it grows, and the directory is synced at the end.
  */
 import { assert, must } from '../../lib/assert.ts'
 import type { ByteString } from '../../lib/bytes.ts'
@@ -17,7 +17,7 @@ import { ByteWriter } from './varint.ts'
 /** Offsets in the index are 32-bit. */
 const FILE_BYTES_MAX = 2 ** 32 - 1
 
-/** Where outputs go and how large they get. */
+/** The names and sizes of the output files. */
 export interface OutputPlan {
   readonly folder: string
   readonly prefix: string
@@ -27,7 +27,7 @@ export interface OutputPlan {
   readonly tableBytes: number
   /** Default: BLOCK_BYTES. */
   readonly blockBytes?: number
-  /** Every drop up to this version is applied by the job: recorded with each table. */
+  /** The job applies every range tombstone up to this version. Recorded with each SSTable. */
   readonly cleanVersion: number
 }
 
@@ -54,14 +54,14 @@ export class TableOutputs {
     if (writer.size >= this.#plan.tableBytes) this.#finishTable()
   }
 
-  /** Ends the last table and makes all names durable. */
+  /** Finishes the last SSTable and syncs the directory. */
   finish(): TableInfo[] {
     this.#finishTable()
     if (this.tables.length > 0) this.#disk.syncFolder(this.#plan.folder)
     return this.tables
   }
 
-  /** Closes what is open after an error; the caller of the job removes the files. */
+  /** Closes the open file after an error. The job's caller removes the files. */
   abandon(): void {
     this.#writer?.close()
     this.#writer = null
@@ -91,7 +91,7 @@ class TableWriter {
   readonly #blockBytes: number
   readonly #cleanVersion: number
   readonly #block = new BlockBuilder()
-  /** Bytes to gather before they are written and synced. */
+  /** The bytes to buffer before a write and sync. */
   #partBytes = partBytes(0)
   readonly #gathered = new ByteWriter(this.#partBytes + 4 * BLOCK_BYTES)
   readonly #hashes = new HashList()
@@ -120,7 +120,7 @@ class TableWriter {
 
   add(key: ByteString, version: number, value: Buffer | null): void {
     assert(this.#smallest === null || key > this.#largest, 'Keys of a table must ascend')
-    // Whoever reads a small record must not have to read a large one with it.
+    // Reading a small record must not require reading a large one with it.
     if (this.#block.count > 0 && value !== null && value.length > LARGE_BYTES) this.#endBlock()
     if (this.#block.count === 0) {
       this.#separators.push(this.#smallest === null ? '' : separatorBetween(this.#largest, key))
@@ -203,7 +203,7 @@ class TableWriter {
   }
 }
 
-/** A list of 32-bit integers that grows. */
+/** A growable list of 32-bit integers. */
 class HashList {
   #values = new Int32Array(1024)
   length = 0

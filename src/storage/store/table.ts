@@ -1,7 +1,7 @@
 /**
- * A table as the loop sees it: filter and index in memory, blocks through the cache, at once while the system has them
- * in memory, or by asynchronous reads.
- * Reference counted by the versions and snapshots that hold it; the file goes when nobody does.
+ * SSTable: an immutable sorted file of the LSM tree, as read from the event loop. Its Bloom filter and index are in
+ * memory. Blocks come from the block cache, from a synchronous read of the OS page cache, or from an asynchronous read.
+ * Versions and snapshots hold references to it, and the file is deleted when the last one is released.
  */
 import { assert } from '../../lib/assert.ts'
 import type { ByteString } from '../../lib/bytes.ts'
@@ -22,7 +22,7 @@ import {
 } from './table-format.ts'
 import { PASSING_BYTES, type WarmBlocks } from './warm-blocks.ts'
 
-/** What a scan or a series of lookups reads beyond the block that it needs, in bytes. */
+/** The most bytes that a scan or a series of lookups reads ahead. */
 export const AHEAD_BYTES = 1024 * 1024
 
 export interface TableContext {
@@ -32,11 +32,11 @@ export interface TableContext {
   readonly warmBlocks: WarmBlocks
   readonly clock: Clock
   readonly onDamage: OnDamage
-  /** Nobody holds the table any more. */
+  /** Called when the last reference is released. */
   readonly onUnused: (table: Table) => void
 }
 
-/** Opens the file that `info` names and reads what stays in memory; CORRUPT when it is not that file. */
+/** Opens the file that `info` names and loads its metadata. Fails with CORRUPT if it does not match `info`. */
 export function openTable(context: TableContext, info: TableInfo, done: Callback<Table>): void {
   const path = `${context.folder}/${info.name}`
   const fail = (error: Error): void => {
@@ -62,7 +62,7 @@ function mismatch(path: string, info: TableInfo, { summary }: TableMeta): Error 
   return same ? null : new CorruptError(path, 0, 'file is not the table that the manifest names')
 }
 
-/** Everything behind the blocks. */
+/** Everything in the file after the blocks. */
 interface TableTail extends TableMeta {
   readonly footer: Buffer
 }
@@ -100,7 +100,7 @@ export class Table {
   readonly #filter: Buffer
   readonly #tail: readonly Buffer[]
   readonly #slots: CacheSlots = []
-  /** Reads in flight: who waits for each block. */
+  /** The callbacks waiting for each block that is being read. */
   readonly #loading = new Map<number, Callback<Block>[]>()
   #references = 0
   #isDamaged = false
@@ -128,8 +128,8 @@ export class Table {
   }
 
   /**
-   * The farthest block that is read together with `block`: at most `count` blocks away in the direction of `step`, and
-   * so near that the others hold at most AHEAD_BYTES. One large record fills a block alone.
+   * The farthest block to read together with `block`: at most `count` blocks away in the direction of `step`, with at
+   * most AHEAD_BYTES of read-ahead. The byte limit matters because a block may be one large record.
    */
   lastAhead(block: number, count: number, step: 1 | -1): number {
     let last = block
@@ -146,12 +146,12 @@ export class Table {
     return this.#file.path
   }
 
-  /** Some of it could not be read: a merge would fail there. */
+  /** Part of the file could not be read, so compacting it would fail. */
   get isDamaged(): boolean {
     return this.#isDamaged
   }
 
-  /** What was found wrong with the file, here or by a job. */
+  /** Reports damage found in the file, here or by a job. */
   damaged(offset: number, what: string): void {
     this.#isDamaged = true
     this.#context.onDamage(this.path, offset, what)
@@ -167,7 +167,7 @@ export class Table {
     if (this.#references === 0) this.#context.onUnused(this)
   }
 
-  /** False: the key with this hash is not in the table, and no block is read for it (G9). */
+  /** Probes the Bloom filter. If it returns false, the key is absent and no block is read for it (G9). */
   mayContain(hash: number): boolean {
     return mayContain(this.#filter, hash)
   }
@@ -192,24 +192,24 @@ export class Table {
   }
 
   /**
-   * A checked block that is there until the next call, of any table; null: it must be loaded, which tells what is wrong
-   * with it (G3).
+   * Reads a verified block synchronously. It is valid only until the next such read of any SSTable. Null means that it
+   * must be loaded asynchronously, which also reports any damage (G3).
    */
   passingBlock(block: number): Block | null {
-    // G4: the loop would stand still again for what a medium cannot read.
+    // G4: another synchronous read of a failing disk would block the event loop again.
     if (this.#isDamaged || this.#loading.has(block)) return null
     const index = this.#index
     const bytes = this.#context.warmBlocks.read(this.#file, index.offset(block), index.blockSize(block))
     return bytes !== null && blockChecksum(bytes) === index.crc(block) ? this.#passing(block, bytes) : null
   }
 
-  /** A block that stays valid, if it is cached or reads may block (G5). */
+  /** Returns a block that stays valid, if it is cached or blocking reads are allowed (G5). */
   lastingBlock(block: number): Block | null {
     const mayBlock = this.#context.warmBlocks.blocking.leftMs > 0
     return this.cachedBlock(block) ?? (mayBlock ? this.passingBlock(block) : null)
   }
 
-  /** passingBlock() will want it soon (G6). False: the disk is asked for nothing. */
+  /** Requests read-ahead of a block for transientBlock() (G6). Returns false if nothing was requested. */
   expectBlock(block: number): boolean {
     const size = this.#index.blockSize(block)
     if (this.#isDamaged || this.#slots[block] !== undefined || size > PASSING_BYTES) return false
@@ -217,7 +217,7 @@ export class Table {
     return true
   }
 
-  /** Reads, checks and caches a block; `done` gets CORRUPT when it is not what was written. */
+  /** Reads, verifies and caches a block. `done` gets CORRUPT if it is damaged. */
   loadBlock(block: number, done: Callback<Block>): void {
     const waiting = this.#loading.get(block)
     if (waiting !== undefined) {
@@ -241,15 +241,15 @@ export class Table {
   }
 
   /**
-   * Reads the blocks [from, to) in one go for a long walk, which needs each once: they are cached only where none has
-   * to leave. `done` gets CORRUPT when the block `wanted` is not what was written; others are null then.
+   * Reads blocks [from, to) in one request for a long scan. The scan needs each only once, so they are cached only if
+   * nothing has to be evicted. `done` gets CORRUPT if block `requested` is damaged; other damaged blocks are null.
    */
   loadBlocks(wanted: number, from: number, to: number, done: Callback<readonly (Block | null)[]>): void {
     const start = this.#index.offset(from)
     this.retain()
     this.#file.read(start, this.#index.offset(to) - start, (error, bytes) => {
       if (error !== null && to - from > 1) {
-        // What cannot be read may be a neighbour.
+        // The unreadable block may be a neighbor.
         const before = Array.from({ length: wanted - from }, () => null)
         this.loadBlocks(wanted, wanted, wanted + 1, (alone, blocks) => done(alone, [...before, ...blocks]))
         return this.release()
@@ -268,7 +268,7 @@ export class Table {
     })
   }
 
-  /** Tells when the file is gone from its name or has another size: it may be read on, but a start would fail. */
+  /** Reports damage if the file was unlinked or changed size. Reads may still work, but a restart would fail. */
   lookForFile(): void {
     const { disk } = this.#context
     const { size } = this.info
@@ -280,7 +280,7 @@ export class Table {
       }
       file.size((failure, found) => {
         if (failure === null && found < size) this.damaged(found, `file has ${found} bytes, expected ${size}`)
-        // What belongs to it may be whole: a merge makes a new file of that.
+        // The data may be intact, and a compaction can still copy it to a new file.
         else if (failure === null && found > size) this.#context.onDamage(this.path, size, 'file is too long')
         file.close(() => this.release())
       })
@@ -288,8 +288,9 @@ export class Table {
   }
 
   /**
-   * Bytes of the file as it was written, for a transfer; short only at its end, CORRUPT when they are not there any
-   * more. Blocks are checked where they end; what lies behind them is in memory.
+   * Reads raw bytes of the file, for a transfer. The result is short only at the end of the file; missing or damaged
+   * bytes give CORRUPT. Each block is verified by the read that reaches its end. The tail after the blocks comes from
+   * memory.
    */
   read(offset: number, length: number, done: Callback<Buffer>): void {
     const index = this.#index
@@ -308,22 +309,22 @@ export class Table {
       if (this.#told(failure) !== null) done(failure, Buffer.alloc(0))
       else {
         const wanted = bytes.subarray(offset - from)
-        // Most pieces end within the blocks: they are not copied.
+        // Most chunks end within the blocks and need no copy.
         done(null, tail.length === 0 ? wanted : Buffer.concat([wanted, ...tail]))
       }
       this.release()
     })
   }
 
-  /** Forgets cached blocks and closes the file. */
+  /** Evicts the cached blocks and closes the file. */
   close(done: () => void): void {
     this.#context.cache.drop(this.#slots)
     this.#file.close(() => done())
   }
 
   /**
-   * A block whose bytes lie among others, or in a buffer that is used again. The cache gets a copy of its own, and only
-   * where none has to leave (G10).
+   * Wraps bytes from a shared or reused buffer. The cache gets its own copy, but only if nothing has to be evicted
+   * (G10).
    */
   #passing(index: number, bytes: Buffer): Block {
     const { cache } = this.#context
@@ -333,7 +334,7 @@ export class Table {
     return block
   }
 
-  /** Notes damage; the value is `error`. */
+  /** Reports `error` if it is damage, and returns it. */
   #told(error: Error | null): Error | null {
     if (error instanceof CorruptError) this.damaged(error.offset, error.what)
     return error
@@ -343,7 +344,7 @@ export class Table {
     return Buffer.concat(this.#tail).subarray(from, to)
   }
 
-  /** Looks at [from, until), which begins in the block `first`: all of it must be there, and what is whole be right. */
+  /** Checks that all of [from, until), which begins in block `first`, was read and that its whole blocks are valid. */
   #checkAll(first: number, from: number, until: number, bytes: Buffer): Error | null {
     const index = this.#index
     if (bytes.length < until - from)

@@ -1,8 +1,7 @@
 /**
- * The receiving side of a snapshot (R10 step 1). Files arrive in chunks under temporary names;
- * receiveComplete() checks each whole file against the manifest, syncs and renames it. Complete files survive
- * an interrupted transfer and are not sent again. What the snapshot shares with this store is held, so that
- * no compaction here removes it.
+ * Receiver of snapshot files (R10 step 1). Files arrive in chunks under temporary names. receiveComplete() verifies
+ * each against the manifest, then syncs and renames it. Complete files survive an interrupted transfer and are not sent
+ * again. SSTables that the snapshot shares with this store are retained, so that no local compaction deletes them.
  */
 import type { Clock, Timer } from '../../lib/clock.ts'
 import type { Callback, Disk, DiskFile } from '../disk.ts'
@@ -17,7 +16,7 @@ import type { TableInfo } from './table-format.ts'
 import type { TableSet } from './table-set.ts'
 import type { SnapshotFile } from './types.ts'
 
-/** A transfer without progress for this long gives back what it holds: longer than a leader or a link is away. */
+/** A transfer is discarded after this long without progress, which outlasts a leader change or link outage. */
 const IDLE_MS = 600_000
 
 export interface TransferOptions {
@@ -26,11 +25,11 @@ export interface TransferOptions {
   readonly jobs: Jobs
   readonly clock: Clock
   readonly tables: TableSet
-  /** Infinity: what was received stays until discard(), however long nothing comes. */
+  /** With Infinity, received files are kept until discard(). */
   readonly transferIdleMs?: number | undefined
 }
 
-/** A file on its way here. */
+/** A partly received file. */
 interface Part {
   file: DiskFile | null
   size: number
@@ -39,7 +38,7 @@ interface Part {
 export class Transfer {
   readonly #options: TransferOptions
   readonly #parts = new Map<string, Part>()
-  /** Checked and durable under their final names, not yet in a manifest. */
+  /** Files that are verified and durable under their final names, but not yet in a manifest. */
   readonly #staged = new Set<string>()
   #held: Table[] = []
   #idle: Timer | null = null
@@ -109,25 +108,25 @@ export class Transfer {
     this.#closeParts(wanted, () => this.#verify(wanted, finish))
   }
 
-  /** The manifest of this transfer is durable: its files belong to the store. */
+  /** Called when this transfer's manifest is durable, so its files now belong to the store. */
   installed(): void {
     this.#staged.clear()
     this.#release()
   }
 
-  /** Files here that belong to no manifest of this store. */
+  /** The number of received files that are not in a manifest of this store. */
   get count(): number {
     return this.#parts.size + this.#staged.size
   }
 
-  /** Nothing that was received will be installed. */
+  /** Abandons the transfer and removes what was received. */
   discard(): void {
     this.#idle?.cancel()
     this.#release()
     this.#discard(() => true)
   }
 
-  /** Closes files in transfer; the next start removes them. */
+  /** Closes the partly received files. The next startup removes them. */
   close(done: () => void): void {
     this.#idle?.cancel()
     const list = [...this.#parts.keys()].map((name) => ({ name }))
@@ -140,7 +139,7 @@ export class Transfer {
     const part: Part = { file: null, size: 0 }
     this.#parts.set(name, part)
     old?.file?.close(() => {})
-    // A removal under way would take the new file for the old one of its name.
+    // A removal in flight could delete the new file instead of the old one with the same name.
     tables.whenRemoved(() => this.#open(name, part, then, done))
   }
 
@@ -160,7 +159,7 @@ export class Transfer {
     })
   }
 
-  /** A file that was given up while it was opened. */
+  /** Cleans up a file that was discarded while it was being opened. */
   #dropUnwanted(name: string, file: DiskFile, done: Callback): void {
     file.close(() => {
       if (!this.#parts.has(name)) this.#options.tables.removeFiles([name + PART_SUFFIX])
@@ -189,8 +188,7 @@ export class Transfer {
     const spec: VerifySpec = { kind: 'store.verify', files }
     jobs.run(spec, (error, output) => {
       if (error !== null) {
-        // After a failed sync the system may show bytes that it will never write, and a later sync
-        // succeeds all the same.
+        // After a failed fsync the OS may show bytes that it will never write, and a later fsync still succeeds.
         this.#discard((name) => wanted.some((file) => file.name === name))
         return done(error)
       }
@@ -220,7 +218,7 @@ export class Transfer {
     steps([settle, ...renames, (next) => disk.syncFolder(folder, next)], done)
   }
 
-  /** Takes hold of tables that are here already, and lets go of what was held before. */
+  /** Retains the SSTables that are already here, and releases those retained before. */
   #hold(infos: readonly TableInfo[]): void {
     const held: Table[] = []
     for (const { name } of infos) {

@@ -1,7 +1,6 @@
 /**
- * What the store offers the replica and the engine: an ordered map of bytes to bytes for one shard,
- * log-structured, whose write-ahead log is the Raft log. Keys are ByteStrings (one code unit per byte,
- * compared as bytes).
+ * Interface of the store, the LSM tree under the replica and the engine: an ordered map from bytes to bytes for one
+ * shard. Its write-ahead log is the Raft log. Keys are ByteStrings (one code unit per byte, compared as bytes).
  */
 import type { ValuePrefix } from '../../engine/state/value-prefix.ts'
 import type { BlockingReads, FetchPlan, Row, RowRange } from '../../engine/types.ts'
@@ -15,8 +14,8 @@ import type { Jobs } from '../jobs.ts'
 export type { Row, RowRange } from '../../engine/types.ts'
 
 /**
- * Thrown by StateView.get and range when the answer needs a block that is not in memory, as far as is known. A
- * singleton, no stack.
+ * Thrown by StateView.get() and range() when they need a block that is not known to be in memory. It is a singleton
+ * without a stack trace.
  */
 export class MissError extends Error {
   override readonly name = 'MissError'
@@ -24,71 +23,69 @@ export class MissError extends Error {
 MissError.prototype.stack = ''
 export const MISS = new MissError('Record is not in memory')
 
-/** Synchronous reads of the newest state. A buffer given out stays valid and unchanged. */
+/** Synchronous reads of the newest state. A returned buffer stays valid and unchanged. */
 export interface StateView {
   /** The value, or null when absent; throws MISS. */
   get(key: ByteString): Buffer | null
   /**
-   * Rows with from <= key < to (to = null: no bound), in order, at most `limit`; throws MISS, also when too
-   * many deleted records lie between them for one turn. Values longer than `valueBytes` may be cut to that.
+   * Returns at most `limit` rows with from <= key < to (a null `to` means no bound), in order. Throws MISS, also if
+   * there are too many tombstones to skip in one time slice. Values may be truncated to `valueBytes`.
    */
   range(from: ByteString, to: ByteString | null, limit: number, valueBytes?: number): Row[]
 }
 
-/**
- * What fetch() holds in memory until it is released; also protects against eviction between fetch and retry.
- */
+/** Keeps what fetch() loaded in memory until it is released, so nothing is evicted before the retry. */
 export interface Pin {
   release(): void
 }
 
-/** Where seek() leads: about `rows` rows from here on are one choice. */
+/** The result of seek(): the sample should be drawn from about `rows` rows starting at `from`. */
 export interface Place {
   readonly from: ByteString
   readonly rows: number
 }
 
-/** A range of keys: [from, to), to = null: no bound. `reverse`: from the highest key down. */
+/** The key range [from, to); a null `to` means no bound. `reverse` scans from the highest key down. */
 export interface ScanRange {
   readonly from: ByteString
   readonly to: ByteString | null
   readonly reverse: boolean
 }
 
-/** Gets the rows of a scan one by one; false ends it. A value stays valid and unchanged. */
+/** Receives each row of a scan, and returns false to stop. A value stays valid and unchanged. */
 export type VisitRow = (row: Row) => boolean
 
-/** A row where it lies; the next one of a walk has the same object. `value` stays valid and unchanged. */
+/** A zero-copy row. The object is reused for the next row, but `value` stays valid and unchanged. */
 export interface PlacedRow extends Row {
-  /** Hold the value, from `start` to `end`. */
+  /** The buffer that holds the value from `start` to `end`. */
   readonly bytes: Buffer
   readonly start: number
   readonly end: number
 }
 
-/** Gets the rows of a walk one by one; false ends it. */
+/** Receives each row of a walk(), and returns false to stop. */
 export type VisitPlaced = (row: PlacedRow) => boolean
 
-/** Gets what is stored at each of some keys, null for nothing; false ends it. A value stays valid and unchanged. */
+/** Receives each key's value (null if absent), and returns false to stop. A value stays valid and unchanged. */
 export type VisitValue = (value: Buffer | null, index: number) => boolean
 
-/** Reads whose slices their caller takes. */
+/** A read whose time slices are scheduled by the caller. */
 export interface Walk {
   /**
-   * One slice. 'waiting': what it needs is being read, and the walk's `ready` will be called. An error is GONE or
-   * CORRUPT, and the end.
+   * Runs one time slice. 'waiting' means that blocks are being loaded and `ready` will be called. An error (GONE or
+   * CORRUPT) ends the read.
    */
   step(slice: Slice): 'done' | 'again' | 'waiting' | Error
 }
 
-/** The state as it was at one entry. Ends by itself when the state is replaced or when too much is held. */
+/** A read snapshot as of one entry. It is evicted when the state is replaced or pins hold too much memory. */
 export interface PinnedState {
   walk(range: ScanRange, visit: VisitPlaced, ready: () => void): Walk
-  /** What is stored at `keys`, in their order. */
+  /** Reads the values of `keys`, in the given order. */
   get(keys: readonly ByteString[], visit: VisitValue, ready: () => void): Walk
-  /** `done` gets null at the end, or GONE or CORRUPT. Slices and loads lie between the rows. */
+  /** Like walk(), but schedules its own time slices. `done` gets null at the end, or GONE or CORRUPT. */
   scan(range: ScanRange, visit: VisitRow, done: Callback): void
-  /** The same of what is stored at `keys`, in their order. */
+  /** Like get(), but schedules its own time slices. */
   lookUp(keys: readonly ByteString[], visit: VisitValue, done: Callback): void
   /** Idempotent. */
   release(): void
@@ -99,7 +96,7 @@ export interface SnapshotFile {
   readonly size: number
 }
 
-/** A held manifest version: its files are not removed until release(). */
+/** A retained manifest version. Its files are not removed until release(). */
 export interface StoreSnapshot {
   readonly index: number
   readonly term: number
@@ -117,20 +114,20 @@ export interface StoreStatus {
   readonly tableEntries: number
   readonly sortedRuns: number
   readonly cacheBytes: number
-  /** Lookups of blocks that were in the cache, and that were not. */
+  /** Block cache lookups. */
   readonly cacheHits: number
   readonly cacheMisses: number
-  /** Blocks that get() read at once, and those of them that took long. */
+  /** Blocks that get() read synchronously, and how many of those reads were slow. */
   readonly warmReads: number
   readonly coldReads: number
   readonly indexBytes: number
-  /** Flushes and compactions that came to their end. */
+  /** Completed flushes and compactions. */
   readonly flushes: number
   readonly compactions: number
   readonly bytesFlushed: number
   readonly bytesCompacted: number
   readonly jobFailures: number
-  /** Files of a snapshot that was received, whole or in part, and is not installed. */
+  /** Files of a snapshot that was fully or partly received but is not installed. */
   readonly receivedFiles: number
   /** Pinned states, and the memory that only they still hold. */
   readonly pins: number
@@ -146,42 +143,35 @@ export interface Store extends StateView {
   readonly manifestTerm: number
   readonly manifestMeta: Buffer
 
-  /** Like get(), but the prefix of the value may be all that is in memory. */
+  /** Like get(), but may return just the value's prefix if only that is in memory. */
   getPrefix(key: ByteString): Buffer | ValuePrefix | null
 
-  /** null deletes. Belongs to the entry being applied; visible to get() at once. */
+  /** A null value writes a tombstone. The write belongs to the current entry and is visible immediately. */
   put(key: ByteString, value: Buffer | null): void
-  /**
-   * Removes every key in [from, to) when compaction comes by; the caller guarantees it never reads there
-   * again.
-   */
+  /** Writes a range tombstone for [from, to). Compaction removes the keys; the caller must never read them again. */
   dropRange(from: ByteString, to: ByteString): void
-  /**
-   * Ends the entry being applied: all state up to `index` is now one cut. Seals and flush cuts happen only
-   * here.
-   */
+  /** Completes the current entry, so the state is consistent as of `index`. Seals happen only at such a boundary. */
   endEntry(index: number, term: number): void
 
   /** G5: lets get() and range() wait for the disk instead of missing. */
   readonly blockingReads: BlockingReads
 
-  /** Records come from the medium: expect() pays. */
+  /** Reads are going to the disk rather than the page cache, so expect() is worthwhile. */
   readonly isCold: boolean
   /**
-   * get() will be asked for `key` soon. A hint: it changes no answer, and holds no memory (G7). False: the disk was
-   * asked for nothing.
+   * Hints that get() will read `key` soon. It changes no result and holds no memory (G7). Returns false if no
+   * read-ahead was requested.
    */
   expect(key: ByteString): boolean
-  /** Calls back when what was expected so far is in memory; false: there is nothing to wait for. */
+  /** Calls `done` when all read-ahead requested so far has finished. Returns false if there is none. */
   whenExpected(done: () => void): boolean
 
   /**
-   * Loads what get() on these keys and range() on these ranges need; then neither throws until the pin is released.
-   * What is written after the call still stands before what was loaded (R2). With a `plan`, that holds only for the
-   * keys that it calls needed.
+   * Loads what get() and range() need for these keys and ranges, so that neither throws until the pin is released.
+   * Later writes still take precedence over what was loaded (R2). With a `plan`, this holds only for its needed keys.
    */
   fetch(keys: readonly ByteString[], ranges: readonly RowRange[], done: Callback<Pin>, plan?: FetchPlan): void
-  /** Range read that loads what it needs. The answer is one cut: the state at the moment `done` is called. */
+  /** An asynchronous range read. The result is consistent as of the time at which `done` is called. */
   fetchRange(
     from: ByteString,
     to: ByteString | null,
@@ -191,63 +181,60 @@ export interface Store extends StateView {
   ): void
 
   /**
-   * A place within [from, to) that `fraction`, in [0, 1), chooses: rows count about alike. Null when there is nothing;
-   * what is found there may be deleted.
+   * Picks the position at `fraction`, in [0, 1), of the rows in [from, to). Returns null if the range is empty. The
+   * rows at that position may be deleted.
    */
   seek(from: ByteString, to: ByteString, fraction: number): Place | null
 
-  /** Pins the state of the last ended entry; not inside an entry. */
+  /** Pins the state as of the last completed entry. Must not be called inside an entry. */
   pin(): PinnedState
   /** False inside an entry. */
   readonly canPin: boolean
-  /** False: another pin may end an older one before its time. */
+  /** If false, another pin may cause an older one to be evicted. */
   readonly hasPinRoom: boolean
 
   /**
-   * True when the memtable should be sealed: for its size, for `logBytes` of log since the manifest, or because
-   * applying what it holds took `appliedMs` (R9).
+   * Whether the memtable should be sealed because of its size, the `logBytes` of log since the manifest, or the
+   * `appliedMs` spent applying its entries (R9).
    */
   shouldSeal(logBytes: number, appliedMs?: number): boolean
-  /**
-   * True when sealed memtables wait for their flush and another seal must wait: the caller stops applying.
-   */
+  /** Write stall: sealed memtables are waiting for their flush, so the caller must stop applying and sealing. */
   readonly stalled: boolean
-  /** Seals the memtable at the last ended entry; `meta` is stored in the manifest that follows its flush. */
+  /** Seals the memtable at the last completed entry. `meta` is stored in the manifest that follows its flush. */
   seal(meta: Buffer): void
-  /** R6: while on (space is short), what was deleted is merged away at once, at the price of more rewriting. */
+  /** R6: while on (disk space is short), deleted data is compacted away immediately, at the cost of more writes. */
   reclaim(on: boolean): void
   /**
-   * G12: called at intervals, it compacts when much of the tables is deleted and deleting has died down. True when the
-   * caller should seal first, because the deletions are still in the memtable.
+   * G12: called periodically. Starts a compaction if much of the data is deleted and deletion has settled. Returns true
+   * if the caller should seal first, because the tombstones are still in the memtable.
    */
   reviewGarbage(): boolean
   /**
-   * Called whenever a durable manifest has a new applied index (R9: log up to there may go, minus the
-   * window). Not for install(): its own callback says so.
+   * Called whenever a durable manifest has a new applied index, so the log up to there, minus the retained window, may
+   * be compacted (R9). It is not called for install(), which has its own callback.
    */
   onManifest(handler: (index: number) => void): void
 
-  /** Holds the newest durable manifest and its files. */
+  /** Retains the newest durable manifest and its files. */
   snapshot(): StoreSnapshot
-  /** Reads `length` bytes of a held file, checked; CORRUPT when they are not what was written. */
+  /** Reads and verifies `length` bytes of a retained file. Fails with CORRUPT if they are damaged. */
   readFile(name: string, offset: number, length: number, done: Callback<Buffer>): void
   /**
-   * Begins or resumes the transfer of a snapshot: names and sizes of its files that are complete here. They
-   * are kept until install() or the next call; what was received for another snapshot is removed.
+   * Begins or resumes a snapshot transfer, and lists the snapshot's files that are already complete here. They are kept
+   * until install() or the next call. Files received for another snapshot are removed.
    */
   filesPresent(manifest: Buffer, done: Callback<readonly SnapshotFile[]>): void
-  /** How much of a file of the transfer is written here, from its start on. */
+  /** How many leading bytes of a file have been received. */
   receivedBytes(name: string): number
-  /** Appends a received chunk to a file in transfer; offset must be its current size, or 0 to begin again. */
+  /** Appends a received chunk to a file. `offset` must be the file's current size, or 0 to start over. */
   receive(name: string, offset: number, bytes: Buffer, done: Callback): void
-  /** R10 step 1: verifies size and checksums, syncs the received files and the folder. */
+  /** R10 step 1: verifies sizes and checksums, and syncs the received files and the directory. */
   receiveComplete(manifest: Buffer, done: Callback): void
-  /** Removes what was received: it will not be installed. Not between receiveComplete() and its answer. */
+  /** Removes the received files. Must not be called while receiveComplete() is running. */
   discardReceived(): void
   /**
-   * R10 step 3: replaces the manifest and the whole in-memory state; old files go afterwards. Pins end;
-   * nothing may be put until `done`. On an error the old state stands and may be kept or the install tried
-   * again.
+   * R10 step 3: replaces the manifest and the whole in-memory state, then deletes the old files. All pins end, and
+   * nothing may be put until `done`. After an error the old state remains valid, and the install may be retried.
    */
   install(manifest: Buffer, done: Callback): void
 
@@ -260,30 +247,28 @@ export interface StoreOptions {
   readonly disk: Disk
   /** Must be able to run storeJobs (jobs.ts). */
   readonly jobs: Jobs
-  /** For slices of long ranges and for trying failed jobs again. */
+  /** Schedules the time slices of long scans and the retries of failed jobs. */
   readonly clock: Clock
-  /** Prefix of file names made here, unique across nodes (peer id and incarnation as hex). */
+  /** The prefix of this node's file names, unique across nodes (peer id and incarnation as hex). */
   readonly filePrefix: string
-  /**
-   * A manifest that an unfinished install record names (R10): its files are kept and it is installed first.
-   */
+  /** The manifest of an unfinished install record (R10). Its files are kept, and it is installed first. */
   readonly pendingInstall: Buffer | null
   /**
-   * The store cannot go on and the process must end: whether a manifest is durable is not known. A start
-   * finds either manifest, each with all its files.
+   * Called when it is unknown whether a manifest is durable; the process must exit. The next startup finds either
+   * manifest, with all its files.
    */
   readonly onFatal: (error: Error) => void
-  /** Told of every place in the store's files that is not as it was written; whole data is served on. */
+  /** Called for each damaged location in the store's files. Intact data is still served. */
   readonly onDamage: OnDamage
   readonly log?: (level: 'info' | 'warn', message: string, fields?: Record<string, unknown>) => void
   /** Defaults: protocol/limits.ts. */
   readonly memtableBytes?: number | undefined
   readonly memtableLogBytes?: number | undefined
   readonly blockCacheBytes?: number | undefined
-  /** Memory that pinned states may hold on to. */
+  /** The memory that pinned states may retain. */
   readonly pinnedBytes?: number | undefined
-  /** Size at which a table file is ended; default half a memtable, at least 1 MiB. */
+  /** The target size of an SSTable. The default is half a memtable, and at least 1 MiB. */
   readonly tableBytes?: number | undefined
-  /** How long a transfer may stand still before what was received goes; Infinity: for ever. */
+  /** How long a transfer may be idle before the received files are removed; Infinity for no limit. */
   readonly transferIdleMs?: number | undefined
 }

@@ -1,16 +1,14 @@
-/**
- * Unsigned LEB128 integers up to 2^53 - 1, and a reader and writer over growing bytes for the store's codecs.
- */
+/** Varints (unsigned LEB128, up to 2^53 - 1), and a byte writer and reader for the store's codecs. */
 import { assert } from '../../lib/assert.ts'
 import type { ByteString } from '../../lib/bytes.ts'
 import { readU32, readU64, writeU32, writeU64 } from '../../lib/bytes.ts'
 import { writeVarint } from '../../lib/varint.ts'
 import { writeKey } from './arena.ts'
 
-/** Most bytes that one integer takes. */
+/** The most bytes that one integer takes. */
 const VARINT_MAX_SIZE = 8
 
-/** Bytes that grow as they are written. */
+/** A growable output buffer. */
 export class ByteWriter {
   #buffer: Buffer
   #size = 0

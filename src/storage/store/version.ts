@@ -1,6 +1,6 @@
 /**
- * A version: the tables of one durable manifest, open and ordered for reading. Immutable; held by the store
- * while it is the newest, and by reads and snapshots for as long as they need its files.
+ * Version of the LSM tree: the open SSTables of one durable manifest, ordered for reading. It is immutable. The store
+ * holds the newest version, and reads and snapshots hold theirs for as long as they need its files.
  */
 import { assert, must } from '../../lib/assert.ts'
 import type { ByteString } from '../../lib/bytes.ts'
@@ -10,7 +10,7 @@ import { higherKey, type Manifest, type ManifestRun } from './manifest.ts'
 import type { RunPart } from './run-source.ts'
 import type { Table } from './table.ts'
 
-/** What is visible of one table in its run. */
+/** The visible part of one SSTable in its run. */
 export class TablePart {
   readonly table: Table
   readonly lower: ByteString
@@ -20,7 +20,7 @@ export class TablePart {
     this.lower = lower
   }
 
-  /** First visible key, or a bound below it and above every other part before. */
+  /** The first visible key, or a lower bound of it that is above all earlier parts. */
   get start(): ByteString {
     return higherKey(this.lower, this.table.info.smallest)
   }
@@ -67,11 +67,11 @@ export class Version {
   readonly manifest: Manifest
   /** Newest first. */
   readonly runs: readonly Run[]
-  /** Each table once. */
+  /** Every SSTable, once. */
   readonly tables: readonly Table[]
   #references = 0
 
-  /** `tables` holds every table of the manifest by name. */
+  /** `tables` holds every SSTable of the manifest, by name. */
   constructor(manifest: Manifest, tables: ReadonlyMap<string, Table>) {
     this.manifest = manifest
     const own: Table[] = []
@@ -99,23 +99,23 @@ export class Version {
   }
 }
 
-/** Where a block that was not in memory lies. */
+/** A block that is needed but not in memory. */
 export interface Missing {
   readonly table: Table
   readonly block: number
-  /** Only likely to be needed soon: when it is damaged, a scan that gets there finds out. */
+  /** The block is only read-ahead, so an error is ignored until a scan reaches it. */
   readonly isAhead?: boolean
-  /** Of a long walk: neighbours that are read in one go with it. */
+  /** For a long scan: the range of blocks to read in one request. */
   readonly from?: number
   readonly to?: number
 }
 
-/** A read that keeps the blocks it was missing until it has moved on. */
+/** A reader that keeps loaded blocks until it has passed them. */
 export interface BlockHolder {
   hold(table: Table, block: number, content: Block): void
 }
 
-/** Loads the blocks for `scan`; the first error counts. */
+/** Loads the blocks for `scan`, and reports the first error. */
 export function loadMissing(scan: BlockHolder, blocks: readonly Missing[], done: Callback): void {
   let left = blocks.length
   let failure: Error | null = null
@@ -140,12 +140,12 @@ export function loadMissing(scan: BlockHolder, blocks: readonly Missing[], done:
   }
 }
 
-/** What one block says of a key. */
+/** The result of looking up a key in one block. */
 export type Found =
   | { readonly kind: 'absent' }
   | { readonly kind: 'found'; readonly block: Block; readonly position: number }
 
-/** What one run says of it. */
+/** The result of looking up a key in one run. */
 export type Lookup = Found | { readonly kind: 'missing'; readonly table: Table; readonly block: number }
 
 const ABSENT: Found = { kind: 'absent' }
@@ -166,8 +166,8 @@ export function findIn(block: Block, key: ByteString): Found {
 }
 
 /**
- * The parts of a run that may hold keys of [from, to), as a source of a merge. Blocks come from `block`, which throws
- * MISS when it has none. No block after the range is read: it may be one large record.
+ * The parts of a run that may hold keys in [from, to), for a merge source. Blocks come from `block`, which may throw
+ * MISS. No block past the range is read, because it may be one large record.
  */
 export function runParts(
   run: Run,

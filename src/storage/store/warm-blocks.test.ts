@@ -1,4 +1,4 @@
-/** Blocks that get() reads at once: what they give out, and when they are left to fetch(). */
+/** Tests of synchronous block reads in get(): the values returned, and when reads are left to fetch(). */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { must } from '../../lib/assert.ts'
@@ -17,7 +17,7 @@ const NONE: Warmth = { warm: 0, cold: 0 }
 const key = (i: number): string => `key-${String(i).padStart(6, '0')}`
 const value = (i: number): string => `value ${i} `.padEnd(500, String(i % 10))
 
-/** All in tables, nothing in the cache, which has no room by default. */
+/** All data is in SSTables and none in the cache, which has no room by default. */
 function flushed(warmth: Warmth, blockCacheBytes = 0): StoreFixture {
   const sizes = { memtableBytes: 16 * MIB, tableBytes: MIB, blockCacheBytes }
   const fixture = new StoreFixture({ ...sizes, disk: { warmth } })
@@ -124,7 +124,7 @@ for (const kind of ['overwritten', 'short', 'unreadable'] as const) {
 
 test('R2, G4: behind a cold read the next misses are left to fetch(), more each time, until a read is warm', () => {
   const fixture = flushed(COLD)
-  /** Misses until the next read at once. */
+  /** Counts the misses until the next synchronous read. */
   const passedBy = (): number => {
     let misses = 0
     while (fixture.misses(key(7))) misses++
@@ -148,7 +148,7 @@ test('G4: a block that cannot be read is tried once, and its table not again whe
     const misses = Array.from({ length: count }, () => fixture.misses(key(7))).filter(Boolean)
     return [misses.length, store.status().warmReads - before]
   }
-  // Once for get(), and twice for fetch(): at once, and loaded.
+  // Once for get(), and twice for fetch(): synchronously, then asynchronously.
   disk.failNext({ operation: 'read', path, count: 3 })
   assert.deepEqual(missesAndReads(1 + 32), [33, 1])
   disk.warmth = WARM

@@ -1,20 +1,20 @@
 /**
- * Reads blocks at once for get() and fetch() (R2): the system's page cache is the large cache of a store, and a block
- * from there costs a tenth of one that is loaded. All lie in one buffer, which the next read overwrites. While reads
- * are slow the loop stands still for them, so the next misses are loaded beside it.
+ * Page cache reader: reads blocks synchronously for get() and fetch() (R2). The OS page cache is the store's large
+ * cache, and a block from there costs a tenth of an asynchronous load. All reads share one buffer, which the next read
+ * overwrites. A slow read blocks the event loop, so the misses after it are loaded asynchronously.
  */
 import type { BlockingReads } from '../../engine/state/store.ts'
 import type { Clock } from '../../lib/clock.ts'
 import type { DiskFile } from '../disk.ts'
 
-/** Larger blocks are loaded. */
+/** Larger blocks are loaded asynchronously. */
 export const PASSING_BYTES = 16 * 1024
-/** G4: misses that are passed by behind a cold read; doubled each time that the read after them is cold again. */
+/** G4: the misses that skip the synchronous read after a slow one. It doubles while reads stay slow. */
 const REST_MIN = 32
 const REST_MAX = 1_024
-/** G5: reads of one turn; others want theirs. The disk ends them sooner when they take long. */
+/** G5: the most reads in one event-loop iteration, for fairness. The disk declines sooner if they are slow. */
 const TURN_READS = 1_024
-/** From so many reads on the end of the turn is waited for: most turns have fewer, and need not be. */
+/** Only after this many reads is a reset of the counter scheduled. Most iterations have fewer and avoid the cost. */
 const WAITING_READS = 64
 /** A blocking read counts as at least this long, so that their number is bounded whatever the clock shows. */
 const BLOCKING_MS_MIN = 0.002
@@ -23,12 +23,12 @@ export class WarmBlocks {
   readonly blocking: BlockingReads = { leftMs: 0 }
   readonly #clock: Clock
   readonly #buffer = Buffer.allocUnsafeSlow(PASSING_BYTES)
-  /** Since the last turn whose end was waited for. */
+  /** Reads since the last reset. */
   #turnReads = 0
-  /** Misses that are still to be passed by. */
+  /** The number of misses that will still skip the synchronous read. */
   #rest = 0
   #nextRest = REST_MIN
-  /** Blocks that were read, and how many of them took long. */
+  /** The blocks read, and how many of those reads were slow. */
   reads = 0
   coldReads = 0
 
@@ -36,7 +36,7 @@ export class WarmBlocks {
     this.#clock = clock
   }
 
-  /** The bytes [offset, offset + size), until the next call; null: they must be loaded. */
+  /** Returns the bytes [offset, offset + size), valid until the next call, or null if they must be loaded. */
   read(file: DiskFile, offset: number, size: number): Buffer | null {
     if (this.blocking.leftMs > 0) return this.#readBlocking(file, offset, size)
     if (size > PASSING_BYTES) return null
@@ -55,7 +55,7 @@ export class WarmBlocks {
     return outcome === 'stuck' ? null : bytes
   }
 
-  /** G5: into a buffer of its own, however long the disk takes. */
+  /** G5: reads into a new buffer, however long the disk takes. */
   #readBlocking(file: DiskFile, offset: number, size: number): Buffer | null {
     const bytes = Buffer.allocUnsafe(size)
     const sinceMs = this.#clock.monotonicMs()
