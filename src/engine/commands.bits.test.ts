@@ -1,4 +1,4 @@
-/** Replies of the commands on bits, to the byte, as Redis gives them. */
+/** Tests that the replies of bitmap commands match those of Redis byte for byte. */
 import { describe, test } from 'node:test'
 import { script } from '../testing/engine/engine-script.ts'
 

@@ -1,4 +1,4 @@
-/** Replies of the further commands on keys and databases, to the byte, as Redis gives them. */
+/** Tests that the replies of further key and database commands match those of Redis byte for byte. */
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { EngineClient } from '../testing/engine/engine-client.ts'

@@ -1,4 +1,4 @@
-/** Replies of the further commands on strings, to the byte, as Redis gives them. */
+/** Tests that the replies of further string commands match those of Redis byte for byte. */
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { limits } from '../protocol/limits.ts'

@@ -1,4 +1,4 @@
-/** Every command's replies, to the byte, as Redis gives them. */
+/** Tests that the replies of the basic commands match those of Redis byte for byte. */
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { EngineClient } from '../testing/engine/engine-client.ts'

@@ -1,7 +1,7 @@
 /**
- * What a command sees while it executes: one moment of the keyspace, and an overlay that takes its changes.
- * Nothing reaches the store before commit(), and rollBack() leaves no trace, so a command that misses a
- * record can simply run again (R2). One object serves all commands of an engine, one after the other.
+ * Command context: what a command sees while it executes. That is one consistent state of the keyspace, and an overlay
+ * that stages its changes. Nothing reaches the store before commit(), and rollBack() leaves no trace, so a command that
+ * misses a record can simply run again (R2). One object serves all commands of an engine in sequence.
  */
 import type { ByteString } from '../lib/bytes.ts'
 import type { CommandSpec, DecodedCommand } from '../protocol/commands.ts'
@@ -53,7 +53,7 @@ export interface BeginOptions {
   rules: AclRules | null
 }
 
-/** The one moment of the keyspace that a command sees, and what it changes. */
+/** The state that a command reads, and the changes that it stages. */
 export class CommandContext {
   readonly databases = new Databases()
   readonly presence = new Presence()
@@ -73,38 +73,38 @@ export class CommandContext {
   /** For scripts, which call commands by name. */
   readonly findCommand: FindCommand
 
-  /** The command that executes: its name appears in error texts. */
+  /** The executing command. Its name appears in error texts. */
   spec: CommandSpec
   /** The logical database it works on. */
   database = 0
   /** The time: the entry's stamp for writes, the read's time for reads (R12). */
   nowMs = 0
-  /** Keys due by this are invisible (R12); nowMs for writes. */
+  /** Keys that expire by this time are invisible (R12). Equal to nowMs for writes. */
   stampMs = 0
   #writable = false
-  /** A client of this node gave the command. */
+  /** The command came from a client of this node. */
   isOwn = false
-  /** Its reply is read here: by that client, or by the command that runs it. */
+  /** The reply is used on this node: by that client, or by the enclosing command. */
   isHeard = false
-  /** It may answer what it took away, so the reply must not be lost (C18). */
+  /** The reply may contain data that the command removed, so it must not be lost (C18). */
   isTaking = false
-  /** What the account that gave the command may do, for what it calls further; null: root. */
+  /** The ACL rules of the calling account, checked for nested commands; null for root. */
   rules: AclRules | null = null
   /** R6: commands that grow data are refused. Replicated state. */
   growthRefused = false
   /** The command has run one that can add data, so it needs room in its entry (R20). */
   mayGrow = false
-  /** R7: replicated state, too. */
+  /** R7: the cluster version. Replicated state. */
   engineLevel = FIRST_LEVEL
-  /** Who asked for this read can go through a large collection in slices (keyspace/collections/long-read.ts). */
+  /** The caller of this read can read a large collection in time slices (keyspace/collections/long-read.ts). */
   takesTurns = false
-  /** Set when a read met a key that is due by nowMs but not by the stamp. */
+  /** Set when a read found a key that has expired by nowMs but not yet by the stamp. */
   needsTick = false
 
   /** The revision that this command's changes carry. */
   #revision = 0
   #changed = false
-  /** Bytes that commands wrote, or went through beyond their words and replies: time, for scripts. */
+  /** Bytes that commands wrote, or scanned beyond their arguments and replies. Scripts are charged for them. */
   scannedBytes = 0
   readonly scripts = new ScriptWork()
 
@@ -137,7 +137,7 @@ export class CommandContext {
 
   // --- For commands: records of the current database ---
 
-  /** The record of `key`, or null when there is none or it is due (R12). */
+  /** The record of `key`, or null if there is none or it has expired (R12). */
   read(key: Buffer): KeyRecord | null {
     return this.#looked(this.#lookup.record(this.database, key))
   }
@@ -148,9 +148,9 @@ export class CommandContext {
   }
 
   /**
-   * Creates or replaces the record of `key` (R11: createRevision, version and createdAt live on while the key
-   * does). `expiresAt` in ms, 0 = never; a time that is past leaves a record that is due. A change of a value passes on
-   * the record's content type; a new value has none unless one is given.
+   * Creates or replaces the record of `key` (R11: createRevision, version and createdAt carry over while the key
+   * exists). `expiresAt` is in ms, 0 = never; a time in the past leaves an expired record. A command that modifies a
+   * value passes the record's content type on; a new value has none unless one is given.
    */
   put(
     key: Buffer,
@@ -172,17 +172,17 @@ export class CommandContext {
     this.#replace('put', key, before, alive, expiresAt, encodeRecord(this.#pad, header, value, contentType))
   }
 
-  /** Deletes the record of `key`; false when there is none or it is due. */
+  /** Deletes the record of `key`. False if there is none or it has expired. */
   remove(key: Buffer): boolean {
     return this.#remove(key, true)
   }
 
-  /** The same of a collection whose rows are gone, or belong to another key now. */
+  /** The same for a collection whose rows are already gone or now belong to another key. */
   removeEmptied(key: Buffer): boolean {
     return this.#remove(key, false)
   }
 
-  /** R12: whether what expires then is invisible already; 0 = it never does. */
+  /** R12: whether data with this expiry time is already invisible; 0 = it never expires. */
   hides(expiresAt: number): boolean {
     if (expiresAt === 0 || expiresAt > this.nowMs) return false
     if (expiresAt > this.stampMs) this.needsTick = true
@@ -199,7 +199,7 @@ export class CommandContext {
     return this.engineLevel >= COST_METER_LEVEL
   }
 
-  /** Bytes of the records that this command looked at, each time. */
+  /** The bytes of the records that this command read, counted on every read. */
   get readBytes(): number {
     return this.#lookup.readBytes
   }
@@ -231,7 +231,7 @@ export class CommandContext {
     this.#lookup.forget()
   }
 
-  /** Lets `run` work on another database. */
+  /** Calls `run` with another database selected. */
   within<T>(database: number, run: () => T): T {
     const own = this.database
     this.database = database
@@ -240,28 +240,28 @@ export class CommandContext {
     return result
   }
 
-  /** Chance: the next uniform integer in [0, 2^32), the same on every node. */
+  /** The next uniformly random integer in [0, 2^32). It is the same on every node. */
   readonly draw = (): number => this.scripts.seeds.draw(this.collections.hash)
 
-  /** Tells what happened to a key of the current database, as Redis names it; once the change is certain. */
+  /** Stages a keyspace notification, with Redis' event name. Call it only once the change is certain. */
   notify(noticeClass: NoticeClass, event: string, key: Buffer): void {
     if (this.effects.wanted !== 0) this.effects.notice(noticeClass, event, this.database, key)
   }
 
-  /** Tables or their rows have changed: that is a revision, too (R11). */
+  /** Marks a change to tables or their rows, which also takes a revision (R11). */
   touch(): void {
     this.#changed = true
   }
 
   // --- For transactions and expiry ---
 
-  /** The header of the record as it is stored, due or not, and where. */
+  /** The header of the stored record, expired or not, and its physical key. */
   stored(key: Buffer): { record: KeyHeader | null; physicalKey: ByteString } {
     const record = this.#lookup.header(this.database, key)
     return { record, physicalKey: this.#lookup.physicalKey }
   }
 
-  /** Runs one command of a transaction inside this one, and is this one again afterwards. */
+  /** Runs one command of a transaction inside the current one, then restores the context. */
   runInner(command: DecodedCommand): Buffer {
     const { spec, database, isHeard } = this
     this.isHeard = true
@@ -273,7 +273,7 @@ export class CommandContext {
   }
 
   /**
-   * R12: deletes the record if it is due by the stamp and unchanged; removes the row of a flushed database.
+   * R12: deletes the record if it is unchanged and expired by the stamp. For a flushed database, drops the index row.
    */
   expire(due: DueKey): boolean {
     const database = this.databases.logicalOf(due.physicalDatabase)
@@ -342,12 +342,12 @@ export class CommandContext {
     this.effects.clear()
   }
 
-  /** Changes staged so far: an error reply must leave it as it was. */
+  /** The number of changes staged so far. A command that replies with an error must not increase it. */
   get staged(): number {
     return this.rows.changes
   }
 
-  // --- Inside ---
+  // --- Private ---
 
   #remove(key: Buffer, leavesRows: boolean): boolean {
     const before = this.#lookup.header(this.database, key)
@@ -367,8 +367,8 @@ export class CommandContext {
   }
 
   /**
-   * Puts `bytes` in the place of the record located last (`alive`: what a command saw of it), and keeps counters and
-   * expiry rows in step.
+   * Replaces the record that was looked up last with `bytes`, and updates the counters and the expiry index. `alive` is
+   * the old record if it was still visible.
    */
   #replace(
     kind: RecordChange['kind'],
@@ -389,7 +389,7 @@ export class CommandContext {
     if (kind === 'expire' || (before !== null && alive === null)) this.notify('x', 'expired', key)
     if (kind === 'put' && alive === null) this.notify('n', 'new', key)
     this.effects.change(kind, this.database, key, bytes, alive === null, before !== null, repeated)
-    // Presence keeps each removal, also of one key again and again.
+    // Presence keeps every removal, even repeated removals of one key.
     if (repeated && bytes === null) this.meter.hold(KEY_OVERHEAD + key.length)
     this.#changed = true
     const keysChange = (bytes === null ? 0 : 1) - (before === null ? 0 : 1)
@@ -401,7 +401,7 @@ export class CommandContext {
     this.#lookup.forget()
   }
 
-  /** C10: whoever removes or replaces a collection leaves nothing behind of it; what goes on has the same id. */
+  /** C10: removing or replacing a collection must release its rows. If the id is the same, the collection lives on. */
   #leaveRows(key: Buffer, before: KeyHeader, bytes: Buffer | null): void {
     const id = idOf(before.valueStart(HEAD_START_SIZE))
     const after = bytes === null ? null : new KeyRecord(bytes)

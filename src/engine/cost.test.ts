@@ -1,6 +1,4 @@
-/**
- * C13: the cost meter refuses what would stop every replica, lets ordinary work through, and is the same everywhere.
- */
+/** Tests of the cost meter (C13): it is deterministic, rejects what would stall replicas, and allows ordinary work. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { must } from '../lib/assert.ts'

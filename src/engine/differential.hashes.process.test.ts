@@ -1,6 +1,6 @@
 /**
- * The same random commands on hashes through the engine and through a real redis-server, in RESP2 and RESP3: replies
- * must be equal to the byte; of large hashes, whose order is our own, equal but for it.
+ * Differential test of hashes: random commands run on the engine and on a real redis-server, in RESP2 and RESP3.
+ * Replies must be byte-identical, except for the order of fields in large hashes.
  */
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
@@ -17,10 +17,10 @@ import { ENGINE_LEVEL } from './level.ts'
 
 const COMMANDS = commandCount(3_000)
 const path = findRedisServer('7.4')
-/** Of hashes from some fields on. */
+/** Thresholds so low that a hash with a few fields is stored as rows. */
 const TINY = { smallBytes: 300, splitBytes: 96, joinBytes: 32, entryBytes: 64, turnRows: 8 }
 const WHOLE = /^H(GETALL|KEYS|VALS|RANDFIELD|SCAN)$/
-/** What follows from the clock: all that is left, and times that are not far away. */
+/** Values that depend on the clock: all remaining TTLs, and absolute times that are near. */
 const LEFT = /:\d{3,}\r\n/g
 const NEAR = /:\d{10}\r\n/g
 
@@ -85,24 +85,24 @@ describe('hashes answer as those of redis-server', { skip: skipWithout(path) }, 
   })
 })
 
-/** Of several replies at once, some of them in an order of their own. */
+/** Normalizes several replies at once, some of which have an unspecified order. */
 function sortedLines(reply: string): string[] {
   return reply.replaceAll(NEAR, '').split('\r\n').sort()
 }
 
-/** Without times that depend on the clock, and in a fixed order where that of the hash is our own. */
+/** Removes times that depend on the clock, and sorts replies whose order differs from that of Redis. */
 function comparable(words: readonly Word[], reply: string, isSmall: boolean): string {
   const name = String(words[0])
   if (name === 'HTTL') return reply.replace(LEFT, ':T\r\n')
   if (name === 'HEXPIRETIME') return reply.replace(NEAR, ':T\r\n')
-  // There, HEXPIRE changes it even if it finds no field.
+  // In Redis, HEXPIRE changes the encoding even if it finds no field.
   if (name === 'OBJECT') return reply.replace('$10\r\nlistpackex', '$8\r\nlistpack')
   if (reply.startsWith('-')) return reply
   if (!WHOLE.test(name) || (isSmall && hasOrder(words[1] ?? ''))) return reply
   return sortedReply(reply, isPaired(words) ? 2 : 1)
 }
 
-/** Whether values stand behind their fields. */
+/** Whether each field is followed by its value. */
 function isPaired([name, , , option]: readonly Word[]): boolean {
   return name === 'HGETALL' || String(option).toUpperCase() === 'WITHVALUES'
 }

@@ -1,6 +1,6 @@
 /**
- * The same random commands on lists through the engine and through a real redis-server, in RESP2 and RESP3: replies
- * must be equal to the byte, those of SORT too.
+ * Differential test of lists and SORT: random commands run on the engine and on a real redis-server, in RESP2 and
+ * RESP3. Replies must be byte-identical.
  */
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
@@ -29,7 +29,7 @@ const TINY = {
   elementBytes: 20,
 }
 const LIMITS = ['list-max-listpack-size', '7']
-/** Before 7.2 the lowest integer was taken where it cannot be turned round. */
+/** Before 7.2, Redis accepted the lowest integer in arguments that it has to negate. */
 const LOWEST = '-9223372036854775808'
 const QUICKLIST = '$9\r\nquicklist\r\n'
 
@@ -44,7 +44,7 @@ for (const version of ['', '7.4']) {
 
     after(() => redis?.stop())
 
-    // Before 7.2 lists told one encoding.
+    // Before 7.2, lists reported only one encoding.
     const isNew = version !== ''
     if (isNew) test('and tell the same encoding at every length', () => compareEncodings(redis))
 
@@ -73,7 +73,7 @@ for (const version of ['', '7.4']) {
           for (const [i, words] of commands.entries()) {
             const actual = asSent(client.run(...words), protocol)
             const isEncoding = words[0] === 'OBJECT'
-            // One that shrank may still lie in several nodes of Redis, which it tells then.
+            // A list that has shrunk may still span several nodes in Redis, which then reports a quicklist.
             if (isEncoding && (!isNew || expected[i] === QUICKLIST)) continue
             assert.equal(actual, expected[i], `command ${done + i}: ${JSON.stringify(words).slice(0, 300)}`)
           }
@@ -86,7 +86,7 @@ for (const version of ['', '7.4']) {
   })
 }
 
-/** Of lists that grow until they are told as quicklists, and shrink until they are not. */
+/** Grows lists until they are reported as quicklists, and shrinks them until they are not. */
 async function compareEncodings(redis: RedisServer): Promise<void> {
   await redis.client.command('FLUSHALL')
   const random = new SeededRandom(64)
@@ -108,7 +108,7 @@ async function compareEncodings(redis: RedisServer): Promise<void> {
   }
 }
 
-/** Elements of one kind, each of which takes its own room in a listpack. */
+/** Generates elements of one kind. Each kind has a different size in a listpack. */
 function drawn(random: SeededRandom): () => Word {
   const max = [100, 4_000, 30_000, 8_000_000, 2 ** 31, 2 ** 40][random.below(10)]
   if (max !== undefined) return () => random.below(Math.min(max, 2 ** 32)) * (random.below(2) === 0 ? -1 : 1)

@@ -1,6 +1,6 @@
 /**
- * Random commands on strings, hashes and sets together through the engine and through redis-server: the same replies to
- * the byte, but for the order in which large collections tell their contents; and rows that fit together at the end.
+ * Differential test of strings, hashes and sets together, against redis-server. Replies must be byte-identical, except
+ * for the order within large collections, and the stored rows must be consistent at the end.
  */
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'

@@ -1,7 +1,7 @@
 /**
- * Keyspace notices of the same random commands by the engine and by a real redis-server: the same events of the same
- * keys in the same order, command by command. 'expired' is left out: Redis tells it when it finds the key, here it is
- * told when the log deletes it.
+ * Differential test of keyspace notifications: for each random command, the engine and a real redis-server must emit
+ * the same events for the same keys in the same order. 'expired' is left out, because Redis emits it when it finds the
+ * key, and Kvorum when the log deletes it.
  */
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
@@ -61,11 +61,11 @@ describe('notices are those of redis-server', { skip }, () => {
   }
 })
 
-/** The notices of each command: 'database event key'. */
+/** The notifications of each command, as 'database event key'. */
 async function toldByRedis(redis: RedisServer, commands: readonly (readonly Word[])[]): Promise<string[][]> {
   const listener = await RespClient.connect(redis.port)
   await listener.command('HELLO', 3)
-  // A push is its only answer: nothing must wait for a reply. PING's comes behind it.
+  // PSUBSCRIBE is answered only by a push, so do not wait for a reply. The reply to PING comes after it.
   listener.send('PSUBSCRIBE', '*')
   await listener.command('PING')
   const replies = commands.flatMap((words, i) => [

@@ -1,8 +1,8 @@
 /**
- * The same random commands through the engine and through a real redis-server: replies must be equal to the
- * byte. Time differs between the two by the milliseconds between their clocks, so expiries are far away or
- * past, and times left are compared in seconds. Known differences, which no command here reaches: expiries
- * beyond 2^53 ms are refused here, and DBSIZE counts due keys until their expire command applies.
+ * Differential test of the basic commands: random commands run on the engine and on a real redis-server, and replies
+ * must be byte-identical. The two clocks differ by milliseconds, so expiry times are far away or in the past, and TTLs
+ * are compared in seconds. No command here reaches the known differences: Kvorum rejects expiry times beyond 2^53 ms,
+ * and DBSIZE counts expired keys until their expire command is applied.
  */
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
@@ -83,7 +83,7 @@ describe('the engine answers as redis-server does', { skip }, () => {
   })
 })
 
-/** A door refuses what has a wrong number of arguments before it is queued. */
+/** A frontend rejects a command with a wrong number of arguments before it is queued. */
 function isQueued(client: EngineClient, words: Word[]): boolean {
   const command = client.command(...words)
   if (command === null) return false

@@ -1,6 +1,6 @@
 /**
- * The same random commands on sets through the engine and through a real redis-server, in RESP2 and RESP3: replies must
- * be equal to the byte; where chance decides, as long; of sets without an order, equal but for it.
+ * Differential test of sets: random commands run on the engine and on a real redis-server, in RESP2 and RESP3. Replies
+ * must be byte-identical, except that random replies need only have the same length and unordered sets are sorted.
  */
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
@@ -16,9 +16,9 @@ import { CollectionIds } from './keyspace/collections/collection-ids.ts'
 import { ENGINE_LEVEL } from './level.ts'
 
 const COMMANDS = commandCount(3_000)
-/** Of sets from some members on. */
+/** Thresholds so low that a set with a few members is stored as rows. */
 const TINY = { smallBytes: 300, splitBytes: 96, joinBytes: 32, entryBytes: 64, turnRows: 8 }
-/** So low that small sets pass them. */
+/** So low that small sets exceed them. */
 const LIMITS = [
   ['set-max-intset-entries', '4'],
   ['set-max-listpack-entries', '6'],
@@ -44,7 +44,7 @@ for (const version of ['', '7.4']) {
       [53, 3, new CollectionIds(TINY), []],
       [54, 3, new CollectionIds(), LIMITS],
     ] as const) {
-      // Before 7.2 only integers had an order, and others came in pages.
+      // Before 7.2, only sets of integers had an order, and other sets were scanned in pages.
       const isNew = version !== ''
       const hasOrder = isNew && limits.length === 0 && ids.shape.smallBytes > TINY.smallBytes
       if (limits.length > 0 && !isNew) continue

@@ -1,6 +1,6 @@
 /**
- * The same random commands on sorted sets and places through the engine and through a real redis-server, in RESP2 and
- * RESP3: replies must be equal to the byte; where chance decides, as long.
+ * Differential test of sorted sets and geo commands: random commands run on the engine and on a real redis-server, in
+ * RESP2 and RESP3. Replies must be byte-identical, except that random replies need only have the same length.
  */
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
@@ -18,7 +18,7 @@ import { CollectionIds } from './keyspace/collections/collection-ids.ts'
 import { ENGINE_LEVEL } from './level.ts'
 
 const COMMANDS = commandCount(2_000)
-/** Of sorted sets from some members on. */
+/** Thresholds so low that a sorted set with a few members is stored as rows. */
 const TINY = {
   smallBytes: 300,
   splitBytes: 96,
@@ -31,9 +31,9 @@ const TINY = {
   smallNodeBytes: 30,
   anewFrom: 100,
 }
-/** From this seed on commands are about places. */
+/** Seeds from this one on generate geo commands. */
 const PLACES = 71
-/** So low that small sets pass them. */
+/** So low that small sets exceed them. */
 const LIMITS = ['zset-max-listpack-entries', '6', 'zset-max-listpack-value', '5']
 
 for (const version of ['', '7.4']) {
@@ -91,7 +91,7 @@ for (const version of ['', '7.4']) {
         const expected = await Promise.all(commands.map((words) => redis.client.text(...words)))
         for (const [i, words] of commands.entries()) {
           const actual = asSent(client.run(...words), protocol)
-          // Large ones come in pages, which differ.
+          // Large sets are scanned in pages, whose boundaries differ.
           if (words[0] === 'ZSCAN' && isLarge(client, words[1] as Word)) continue
           const what = `command ${i}: ${JSON.stringify(words)}`
           assert.equal(comparable(words, actual), comparable(words, expected[i] as string), what)
@@ -106,7 +106,7 @@ function isLarge(client: EngineClient, key: Word): boolean {
   return client.run('OBJECT', 'ENCODING', key).includes('skiplist')
 }
 
-/** Large ones keep the sign of 0 in Redis. */
+/** In Redis, large sorted sets keep the sign of 0. */
 function comparable(words: readonly Word[], reply: string): string {
   if (words[0] === 'ZRANDMEMBER' && !reply.startsWith('-')) {
     return reply.slice(0, reply.startsWith('$') ? 1 : reply.indexOf('\r'))

@@ -1,6 +1,6 @@
 /**
- * The same random commands on streams through the engine and through a real redis-server, in RESP2 and RESP3: replies
- * must be equal to the byte, but for ids that follow the clock and numbers of Redis' own tree.
+ * Differential test of streams: random commands run on the engine and on a real redis-server, in RESP2 and RESP3.
+ * Replies must be byte-identical, except for ids that depend on the clock and statistics of Redis' own tree.
  */
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
@@ -16,7 +16,7 @@ import { CollectionIds } from './keyspace/collections/collection-ids.ts'
 import { ENGINE_LEVEL } from './level.ts'
 
 const COMMANDS = commandCount(3_000)
-/** C19: some entries make a tree, and long ones are rows of their own. */
+/** C19: a few entries are enough for a tree, and long entries get their own rows. */
 const TINY = {
   endBytes: 64,
   nodeBytes: 90,
@@ -62,7 +62,7 @@ for (const version of ['', '7.4']) {
   })
 }
 
-/** Redis 7.0 does not know the last entry by the name of +, and lets XSETID go below what was deleted. */
+/** Redis 7.0 does not accept + for the last entry, and lets XSETID go below a deleted id. */
 function isNewer(words: readonly Word[]): boolean {
   return words[0] === 'XSETID' || (words[0] === 'XREAD' && words.includes('+'))
 }

@@ -1,10 +1,10 @@
 /**
- * Random commands on strings, bits, keys and databases through the engine and through a real redis-server of
- * 7.0, whose values are limited as ours: replies must be equal to the byte. What differs, and why:
+ * Differential test of strings, bitmaps, keys and databases against a real redis-server 7.0 with the same value size
+ * limit. Replies must be byte-identical, with these exceptions:
  *
- * - BITCOUNT and BITPOS of an absent key: 7.2, as here, refuses wrong ranges; 7.0 does not look at them.
- * - OBJECT ENCODING follows from the value alone here, so 'raw' of a short string that was changed in place is
- *   'embstr'; OBJECT REFCOUNT is always 1; OBJECT IDLETIME counts from the last change: compared on their own.
+ * - BITCOUNT and BITPOS of an absent key: Kvorum and Redis 7.2 reject invalid ranges; 7.0 does not check them.
+ * - OBJECT is tested separately. ENCODING depends only on the value here, so a short string that was changed in place
+ *   is 'embstr' instead of 'raw'. REFCOUNT is always 1, and IDLETIME counts from the last change.
  * - LCS of strings whose table is too large: our limit is smaller (R20).
  */
 import assert from 'node:assert/strict'
@@ -23,9 +23,9 @@ const TRANSACTIONS = 200
 const SUMS = 3_000
 /** Redis 7.2 gave them one more argument than the compared version has. */
 const LONGER_SINCE: readonly string[] = ['zrank', 'zrevrank']
-/** A name that Redis does not know, and one whose argument only doors give. */
+/** A command that Redis lacks, and one whose argument only frontends supply. */
 const OWN_NAMES = ['delete', 'randomkey']
-/** One of the two may stand still for a while; durations differ by more (string-script.ts, #duration). */
+/** Either side may stall for a while. The generated durations differ by more (string-script.ts, #duration). */
 const SECONDS_APART = 19
 const path = findRedisServer()
 const skip = skipWithout(path)
@@ -145,7 +145,7 @@ describe('the engine answers as redis-server does', { skip }, () => {
       const categories = keys + 4
       const names = (from: number, count: number) =>
         lines.slice(from, from + count).map((line) => line.slice(1))
-      // Since Redis 7.2 scripts may call what waits.
+      // Since Redis 7.2, scripts may call blocking commands.
       const told = names(flags, keys - flags).filter(
         (flag) => flag !== 'noscript' || !row.flags.includes('blocking'),
       )
@@ -195,7 +195,7 @@ function payloadOf(reply: string): string {
   return reply.slice(reply.indexOf('\n') + 1, -2)
 }
 
-/** Replies that tell a time. */
+/** Commands whose replies contain a time. */
 function isTimed(words: readonly Word[]): boolean {
   return /^P?(TTL|EXPIRETIME)$/.test(String(words[0])) && words.length === 2
 }
@@ -205,7 +205,7 @@ function isLenient(words: readonly Word[]): boolean {
   return words[0] === 'BITCOUNT' || words[0] === 'BITPOS'
 }
 
-/** A door refuses what has a wrong number of arguments before it is queued. */
+/** A frontend rejects a command with a wrong number of arguments before it is queued. */
 function isQueued(client: EngineClient, words: Word[]): boolean {
   const command = client.command(...words)
   if (command === null) return false

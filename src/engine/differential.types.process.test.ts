@@ -1,7 +1,6 @@
 /**
- * The same random commands on keys of changing types through the engine and through a real redis-server: same replies,
- * same values, and dumps that each of the two restores from the other. Whatever was replaced, renamed, copied or moved
- * leaves no row behind.
+ * Differential test of keys that change type, against a real redis-server. Replies and values must be equal, and each
+ * side must restore the other's dumps. Replacing, renaming, copying or moving a key must leave no orphaned row.
  */
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
@@ -18,7 +17,7 @@ import { ENGINE_LEVEL } from './level.ts'
 
 const COMMANDS = commandCount(1_200)
 const TINY = { smallBytes: 300, splitBytes: 96, joinBytes: 32, entryBytes: 64, turnRows: 8 }
-/** What tells the whole value of a type. */
+/** The command that reads the whole value of each type. */
 const READERS: Readonly<Record<string, readonly [name: string, ...options: Word[]]>> = {
   string: ['GET'],
   hash: ['HGETALL'],
@@ -78,7 +77,7 @@ interface Servers {
   readonly withTimes: boolean
 }
 
-/** Its value and encoding, and what each server makes of the dump of the other. */
+/** Compares the key's value and encoding, and restores each server's dump on the other. */
 async function compareKey({ client, redis, withTimes }: Servers, key: string, what: string): Promise<void> {
   const both = async (...words: Word[]): Promise<string> => {
     const actual = asSent(client.run(...words), 2)
@@ -104,7 +103,7 @@ async function compareKey({ client, redis, withTimes }: Servers, key: string, wh
   }
 }
 
-/** Members, or fields with their values, in an order that both servers have. */
+/** Members, or fields with their values, in an order that is the same for both servers. */
 function told(reply: string, words: readonly Word[]): string {
   const isOrdered = words[0] !== 'HGETALL' && words[0] !== 'SMEMBERS'
   return isOrdered ? reply : sortedReply(reply, words[0] === 'HGETALL' ? 2 : 1)

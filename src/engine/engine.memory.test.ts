@@ -1,4 +1,4 @@
-/** The memory of one command, and the writes of one entry (R20). The limits are lowered to keep the values small. */
+/** Tests of the limits on a command's memory and an entry's writes (R20), lowered to keep the values small. */
 import assert from 'node:assert/strict'
 import { after, test } from 'node:test'
 import { must } from '../lib/assert.ts'
@@ -23,7 +23,7 @@ const KEYS = Array.from({ length: 40 }, (_, i) => `k${i}`)
 const NO_MEMORY = /^-ERR .*more than \d+ MiB of memory/
 const TRY_AGAIN = /^-TRYAGAIN/
 
-/** Its store refuses to give any of the large values whole. */
+/** A client whose store fails any attempt to read one of the large values in full. */
 function withoutValues(level: number, fill: (client: EngineClient) => void): EngineClient {
   const client = new EngineClient(new MapStore(), undefined, level)
   fill(client)

@@ -1,4 +1,4 @@
-/** R2: a command that misses a record leaves no trace, says what it needs, and one fetch is enough. */
+/** Tests of misses (R2): the command leaves no trace, reports the keys that it needs, and one fetch is enough. */
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { must } from '../lib/assert.ts'

@@ -1,6 +1,6 @@
 /**
- * The engine against a model of a few lines, with random misses, time and expiry: same replies, same state on
- * every replica, and an index, counters and records that agree after every step.
+ * Property test of the engine against a small model, with random misses, time and expiry. After every step the replies
+ * and the replicas' states must be equal, and the expiry index, counters and records must agree.
  */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -246,7 +246,7 @@ function check(client: EngineClient, model: Model): void {
   }
 }
 
-/** What the expiry index holds of one physical database. */
+/** The contents of the expiry index for one physical database. */
 function indexed(client: EngineClient, id: number): [expiresAt: number, modRevision: number][] {
   const { from, to } = client.engine.expiryRange(2 ** 50)
   const due = client.store.range(from, to, 1000).map((row) => parseExpiryRow(row.key, row.value))

@@ -1,4 +1,4 @@
-/** R11: what counts as a change, and what each key remembers of its own. */
+/** Tests of revisions (R11): what counts as a change, and the metadata of each key. */
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { must } from '../lib/assert.ts'

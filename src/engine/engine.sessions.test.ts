@@ -1,4 +1,6 @@
-/** R13: every (session, sequence) is executed at most once, on every replica, across saves and loads. */
+/**
+ * Tests of deduplication (R13): each (session, sequence) runs at most once on every replica, across saves and loads.
+ */
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { toByteString } from '../lib/bytes.ts'
@@ -139,7 +141,7 @@ describe('C18: replies that tell what a command took away', () => {
     const reply = run(10, 2, 'lpop', 'q')
     assert.equal(engine.storedReply(10, 2)?.toString(), reply)
     assert.equal(keptRows(store), 3)
-    // Whoever gave the command may have a snapshot with the first copy, and wait for the reply still.
+    // The gateway node may have received the first copy in a snapshot and still be waiting for the reply.
     assert.equal(run(10, 2, 'lpop', 'q'), reply)
     run(10, 3, 'lpop', 'q')
     assert.equal(keptRows(store), 3, 'small ones stay in memory')

@@ -1,6 +1,5 @@
 /**
- * R12: the stamp of the applied entry is the only time; due keys are invisible, and replicated commands
- * delete them.
+ * Tests of TTL expiry (R12): the applied stamp is the only clock, expired keys are invisible, and the log deletes them.
  */
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'

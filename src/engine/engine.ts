@@ -1,7 +1,7 @@
 /**
- * The state machine of one shard: executes committed commands and reads against the store, deterministically,
- * and owns the state beside it: databases, revision, stamp, sessions. Pure: time comes in stamps, records
- * through EngineStore.
+ * The state machine of one shard. It executes committed commands and reads against the store, deterministically, and
+ * owns the in-memory state: databases, revision, stamp and sessions. It is pure: time comes from stamps, and records
+ * come through EngineStore.
  */
 
 import { assert, must } from '../lib/assert.ts'
@@ -42,7 +42,7 @@ import { tooNew } from './too-new.ts'
 import type { Engine, ReadOutcome } from './types.ts'
 import type { ReturnedRows } from './write-plans/returned-rows.ts'
 
-/** Of engines in tests, and of entries that raise the level no further than to one without collections. */
+/** For engines in tests, and for entries that raise the cluster version to one without collections. */
 const NO_SALT = Buffer.alloc(8)
 const UPGRADING = errorCodeReply('UPGRADING')
 
@@ -50,7 +50,7 @@ const UPGRADING = errorCodeReply('UPGRADING')
 export class KvEngine implements Engine {
   readonly #context: CommandContext
   readonly #sessions: Sessions
-  /** Of the write that runs. */
+  /** The session of the executing write. */
   #session: NodeSession | null = null
   readonly #begin: BeginOptions
   #stampMs = 0
@@ -63,8 +63,8 @@ export class KvEngine implements Engine {
   #executedMs = 0
 
   /**
-   * `stopwatchMs` measures how long commands take; it has no part in what they do. `levelMax` below the default stands
-   * for an older program.
+   * `stopwatchMs` only measures how long commands take and never affects them. A `levelMax` below the default simulates
+   * an older binary.
    */
   constructor(
     store: EngineStore,
@@ -155,8 +155,8 @@ export class KvEngine implements Engine {
   }
 
   /**
-   * The state goes on in another cluster, whose clients may have seen more of the former one than is here: no revision
-   * and no `_seq` is given twice. `lastMs`: log time that the former one has surely not reached; `nowMs`: the time now.
+   * Prepares the state for a restored cluster. Its clients may have seen later writes of the former cluster, so no
+   * revision or `_seq` may be issued twice. `lastMs` is a log time that the former cluster has certainly not reached.
    */
   beginAnew(lastMs: number, nowMs: number): void {
     this.#revision = revisionAnew(this.#revision, lastMs)
@@ -165,14 +165,14 @@ export class KvEngine implements Engine {
     this.#context.tables.beginAnew(lastMs, this.engineLevel >= ACCOUNTS_LEVEL ? nowMs : null)
   }
 
-  /** How long the last command executed, in milliseconds, when it was timed; then 0 until the next. */
+  /** How long the last command took in milliseconds, if it was timed. Further calls return 0 until the next one. */
   takeExecutedMs(): number {
     const ms = this.#executedMs
     this.#executedMs = 0
     return ms
   }
 
-  /** A stamp that is not later leaves the time as it is: it never goes back (R12). */
+  /** Log time never goes back, so an earlier stamp is ignored (R12). */
   beginEntry(stampMs: number): void {
     if (stampMs > this.#stampMs) this.#stampMs = Math.floor(stampMs)
     if (!this.tables.hasTime) this.tables.begin(this.#stampMs)
@@ -182,7 +182,7 @@ export class KvEngine implements Engine {
   setWallTime(stampMs: number, wallMs: number): void {
     const offsetMs = stampMs - wallMs
     if (offsetMs === this.wallTime.offsetMs) return
-    // What was written in the same millisecond stays on its side of the change.
+    // Advance the stamp, so that writes of the same millisecond keep the old offset.
     this.#stampMs++
     this.wallTime.set(offsetMs, this.#stampMs)
   }
@@ -190,7 +190,7 @@ export class KvEngine implements Engine {
   executeWrite(command: DecodedCommand, sessionId: number, sequence: number, isOwn = true): Buffer {
     const session = this.#sessions.get(sessionId)
     if (session === null) return CLOSED_SESSION_REPLY
-    // Whoever gave it may know it from a snapshot alone, and not have its reply yet (C18).
+    // The gateway node may know of the command only from a snapshot, and still need its reply (C18).
     if (session.replyOf(sequence) !== null) return must(this.storedReply(sessionId, sequence), 'reply')
     const state = session.stateOf(sequence)
     if (state !== 'fresh') return state === 'below' ? BELOW_FLOOR_REPLY : ABOVE_WINDOW_REPLY
@@ -289,7 +289,7 @@ export class KvEngine implements Engine {
     return expiryRangeUntil(nowMs)
   }
 
-  /** Rows of flushed databases are due keys too: the expire command removes them, without a revision. */
+  /** Index rows of flushed databases are returned too. The expire command removes them without a revision. */
   parseExpiryRow(key: ByteString, value: Buffer): DueKey | null {
     return parseExpiryRow(key, value)
   }
@@ -306,12 +306,12 @@ export class KvEngine implements Engine {
     return this.#context.databases.inUse()
   }
 
-  /** The id of the physical database behind a logical one: what SCAN's ranges are made of. */
+  /** The id of the physical database that a logical one maps to. SCAN builds its key ranges from it. */
   physicalDatabase(database: number): number {
     return this.#context.databases.idOf(database)
   }
 
-  /** A command of a level that the cluster has not reached. */
+  /** Handles a command of a cluster version that has not been reached. */
   #isAhead(row: CommandRow): Buffer {
     if (row.level > this.#levelMax) throw tooNew(`command ${row.code}`)
     return UPGRADING
@@ -322,7 +322,7 @@ export class KvEngine implements Engine {
     this.#context.engineLevel = level
   }
 
-  /** For scripts: what clients may send, as far as the cluster's level has it. */
+  /** For scripts: finds a client command that exists at the current cluster version. */
   #findCommand(name: string): CommandRow | null {
     const row = commandTable.get(name)
     return row !== undefined && row.level <= this.engineLevel ? row : null

@@ -1,4 +1,4 @@
-/** Rows of accounts byte for byte: they are in the store of every cluster that has some. */
+/** Tests of the exact bytes of account rows, which existing clusters have on disk. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { toByteString } from '../../lib/bytes.ts'

@@ -1,6 +1,6 @@
 /**
- * Accounts as rows of the store: who may use the cluster beside root, who has none. A name that was dropped and is
- * given again is another account, with another incarnation: rows of its predecessor are not its own.
+ * Account records: the users of the cluster, stored as rows. Root has no account. A name that is dropped and reused
+ * gets a new incarnation, so the new account does not own the rows of its predecessor.
  *
  *   row key     0 u32 | 0x07 | name in UTF-8
  *   row value   u8 format (1), u8 flags, u8 role, u32 incarnation, u64 revision, created, updated, dropped;
@@ -21,26 +21,26 @@ const ROLE_AT = 2
 const INCARNATION_AT = 3
 const REVISION_AT = 7
 const DROPPED_AT = 31
-/** Of the email, which the rules follow. */
+/** The offset of the email. The ACL rules follow it. */
 const TEXTS_AT = 39
-/** By their numbers in rows. */
+/** Rows store a role as its index in this list. */
 export const ROLES = ['user', 'service', 'dba', 'system'] as const
 const Flag = { on: 1, nopass: 2, erased: 4 } as const
-/** No name has it, so all owners of one name stand together. */
+/** A separator that no name contains, so all incarnations of one name sort together. */
 const INCARNATION = '\x01'
 const SALT_SIZE = 16
 const KEY_SIZE = 32
 
-/** What an account is to SQL; each may do what those before it may. */
+/** The SQL role of an account. Each role has all the privileges of those before it. */
 export type Role = (typeof ROLES)[number]
 
 export function isAtLeast(role: Role, wanted: Role): boolean {
   return ROLES.indexOf(role) >= ROLES.indexOf(wanted)
 }
 
-/** A password as SCRAM-SHA-256 keeps it (RFC 5802): it proves one and does not tell it. */
+/** A SCRAM-SHA-256 verifier (RFC 5802). It can check a password but does not reveal it. */
 export interface Verifier {
-  /** Connections and tokens remember by which they came. */
+  /** Connections and tokens remember which verifier authenticated them. */
   readonly id: number
   readonly iterations: number
   readonly salt: Buffer
@@ -51,28 +51,28 @@ export interface Verifier {
 export interface Account {
   readonly name: string
   readonly incarnation: number
-  /** Another one after each change but logins; no account, whatever its name, has it again. */
+  /** Changes with every update except logins. No account of any name ever gets the same revision again. */
   readonly revision: number
   readonly role: Role
   readonly isOn: boolean
-  /** Redis' nopass: every password is right. */
+  /** Redis' nopass: any password is accepted. */
   readonly needsNoPassword: boolean
   readonly email: string
-  /** Of AclRules. */
+  /** The text of its AclRules. */
   readonly acl: string
   readonly verifiers: readonly Verifier[]
   readonly createdMs: number
   readonly updatedMs: number
   readonly droppedMs: number
-  /** Dropped for good: what he has left is going (erasure.ts). */
+  /** The user is dropped permanently, and their data is being purged (erasure.ts). */
   readonly isErased: boolean
-  /** Wrong passwords since the last right one. */
+  /** Failed logins since the last successful one. */
   readonly failures: number
   readonly lockedUntilMs: number
   readonly lastLoginMs: number
 }
 
-/** Nobody yet, who may do nothing. Whoever gets a dropped name starts empty; `before`: who had it. */
+/** A blank account with no privileges. `before` is the previous account of that name; nothing is inherited. */
 export function newAccount(name: string, before: Account | null): Account {
   return {
     name,
@@ -94,24 +94,24 @@ export function newAccount(name: string, before: Account | null): Account {
   }
 }
 
-/** Where the rows of all accounts lie, in the order of their names. */
+/** The key range of all account rows, sorted by name. */
 export const ACCOUNTS = { from: PREFIX, to: `${bigEndian32(0)}\x08` } as const
 
 export function accountKey(name: string): ByteString {
   return PREFIX + toByteString(Buffer.from(name))
 }
 
-/** The name that accountKey() was given. */
+/** The inverse of accountKey(). */
 export function nameAt(key: ByteString): string {
   return fromByteString(key.slice(PREFIX.length)).toString()
 }
 
-/** What is written into the keys of its rows in USER and STREAM tables. */
+/** The owner string in the keys of the account's rows in USER and STREAM tables. */
 export function ownerOf({ name, incarnation }: Pick<Account, 'name' | 'incarnation'>): string {
   return incarnation === 0 ? name : name + INCARNATION + incarnation
 }
 
-/** Who ownerOf() was given. */
+/** The inverse of ownerOf(). */
 export function accountOf(owner: string): Pick<Account, 'name' | 'incarnation'> {
   const end = owner.indexOf(INCARNATION)
   if (end < 0) return { name: owner, incarnation: 0 }
@@ -142,7 +142,7 @@ export function encodeAccount(account: Account): Buffer {
   return writer.finish()
 }
 
-/** It holds no view of `row`. */
+/** The result holds no view of `row`. */
 export function decodeAccount(name: string, row: Buffer): Account {
   const reader = new ByteReader(row)
   const format = reader.u8()
@@ -182,17 +182,17 @@ export function roleIn(row: Buffer): Role {
   return must(ROLES[row[ROLE_AT] as number], 'role')
 }
 
-/** Whether that incarnation is in the row, and not dropped. */
+/** Whether the row holds that incarnation and it is not dropped. */
 export function isLiving(row: Buffer, incarnation: number): boolean {
   return readU32(row, INCARNATION_AT) === incarnation && readU64(row, DROPPED_AT) === 0
 }
 
-/** Of the account in a row: every command that one gives is compared with it. */
+/** Reads only the revision from an account row. Every command of the account is checked against it. */
 export function revisionIn(row: Buffer): number {
   return readU64(row, REVISION_AT)
 }
 
-/** The same for what it may do, as Account has it. */
+/** Reads only Account.acl from an account row. */
 export function aclIn(row: Buffer): string {
   const at = TEXTS_AT + 4 + readU32(row, TEXTS_AT)
   return row.toString('utf8', at + 4, at + 4 + readU32(row, at))

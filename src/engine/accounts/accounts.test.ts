@@ -1,4 +1,4 @@
-/** Accounts as the engine applies them: changes, logins, warrants, keys of tokens, and the audit log. */
+/** Tests of accounts in the engine: changes, logins, authorization stamps, token keys and the audit log. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { must } from '../../lib/assert.ts'
@@ -32,7 +32,7 @@ function stored(client: EngineClient, name = 'ann'): Account {
 const logIn = (client: EngineClient, right: string): Buffer =>
   client.write({ code: countLogin.code, database: 0, args: [Buffer.from('ann'), Buffer.from(right)] })
 
-/** SET by an account, as it was judged at `revision`. */
+/** Runs SET as an account that was authorized at `revision`. */
 function setBy(client: EngineClient, account: string, revision: number): string {
   const { code } = must(commandTable.get('set'), 'SET')
   const warrant = encodeWarrant({ account, revision, note: Buffer.alloc(0) })
@@ -74,7 +74,7 @@ test('a write that was judged before its account changed, or was dropped, change
   assert.equal(client.run('EXISTS', 'k'), ':0\r\n')
   const dropped = stored(client)
   assert.equal(dropped.droppedMs, client.nowMs)
-  // The name is given again: a new account, which no old warrant fits.
+  // Reusing the name creates a new account, which no old authorization stamp matches.
   client.nowMs += 5
   change(client, dropped.revision, { ...fresh, incarnation: 1 })
   assert.equal(stored(client).createdMs, client.nowMs)

@@ -1,4 +1,4 @@
-/** The audit log: what is told, and that nobody can push out what others did. */
+/** Tests of the audit log: what is recorded, and that no user can evict the records of others. */
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -39,12 +39,12 @@ class AuditedEngine extends EngineClient {
     return rows.map(({ key, value }) => decodeRecord(key, value))
   }
 
-  /** Their details. */
+  /** The details of the actor's records. */
   of(actor: string): readonly string[] {
     return this.records.filter((record) => record.actor === actor).map(({ details }) => details)
   }
 
-  /** Rows about records. */
+  /** The number of counter and index rows. */
   get tallies(): number {
     return this.store.range(AUDIT.to, '\0\0\0\0\x0b', Number.POSITIVE_INFINITY).length
   }
@@ -80,7 +80,7 @@ test('a user who does much pushes out nothing that others did', () => {
     client.of('eve'),
     Array.from({ length: most }, (_none, i) => `email ${i + 500}`),
   )
-  // What admins do has no such bound.
+  // Admins have no per-user limit.
   for (let i = 0; i < most + 1; i++) client.note({ actor: 'dan', details: `${i}` })
   assert.equal(client.of('dan').length, most + 2)
 })
@@ -125,6 +125,6 @@ test('many users together have a bound, and leave nothing behind', () => {
   const kept = client.records.filter(({ actor }) => actor !== 'root')
   const bytes = kept.reduce((sum, record) => sum + record.details.length, 0)
   assert.ok(bytes <= limits.auditBytes && bytes > limits.auditBytes * 0.9, `${bytes}`)
-  // Two for each record and one for its user, beside those of both shares.
+  // Two per record and one per user, plus the counters of both shares.
   assert.equal(client.tallies, 2 + 2 * kept.length + new Set(kept.map(({ actor }) => actor)).size)
 })

@@ -1,13 +1,13 @@
 /**
- * Writes the audit log, in the same step as what a record tells of, and keeps it bounded so that nobody can push out
- * what others did: admins have a share of their own, and of every other user the last records are kept, up to a bound
- * of his own. What such a user does again within an hour is counted in the record that there is.
+ * Audit log writer. A record is written atomically with the change that it describes. The log is bounded so that no
+ * user can evict the records of others: admins have a share of their own, and every other user keeps their latest
+ * records up to a per-user limit. When such a user repeats an action within an hour, the existing record counts it.
  *
- *   tally     0 u32 | 0x0a | 'audit' | share u8            ─► u64 number that the oldest is not before, u64 records,
+ *   totals    0 u32 | 0x0a | 'audit' | share u8            ─► u64 lower bound of the oldest number, u64 records,
  *                                                             u64 bytes
- *   of one    0 u32 | 0x0a | 'audit' | 02 | u32 size, name | 00               ─► his tally
+ *   per user  0 u32 | 0x0a | 'audit' | 02 | u32 size, name | 00               ─► the user's totals
  *                                                          | 01 | number u64 BE   ─► nothing
- *                                                          | 02 | CRC-64 of note  ─► u64 number of the newest alike
+ *                                                          | 02 | CRC-64 of note  ─► u64 number of its newest record
  */
 
 import { must } from '../../lib/assert.ts'
@@ -24,13 +24,13 @@ import { actorIn, encodeRecord, noteIn, numberAt, occurrencesIn, recordKey } fro
 const START = `${bigEndian32(0)}\x0aaudit`
 const NOTHING = Buffer.alloc(0)
 const TALLY_SIZE = 24
-/** What is done again within this time of the first one is told by one record. */
+/** Repetitions within this time of the first occurrence share one record. */
 const ALIKE_MS = 60 * 60 * 1000
 
-/** Records that have bounds together. */
+/** A group of records with common limits. */
 interface Pool {
   readonly tally: ByteString
-  /** Keys that end with the numbers of its records, from `first` on. */
+  /** The range of keys that end with the numbers of its records, from `first` on. */
   readonly range: (first: number) => KeyRange
   readonly bounds: Omit<Tally, 'first'>
 }
@@ -51,7 +51,7 @@ const SHARES = [ADMINS, OTHERS].map((share): Pool => {
   }
 })
 
-/** What one user did who is no admin. */
+/** The records of one user who is not an admin. */
 class OwnPool implements Pool {
   readonly bounds = { records: limits.auditUserRecords, bytes: limits.auditUserBytes }
   readonly tally: ByteString
@@ -76,7 +76,7 @@ class OwnPool implements Pool {
   }
 }
 
-/** The rows that record() looks at in any case. */
+/** The rows that writeAuditRecord() always reads. */
 export function auditKeys(note: Buffer): ByteString[] {
   const actor = actorIn(note)
   const own = new OwnPool(actor)
@@ -103,13 +103,13 @@ export function record({ rows, tables, stampMs }: CommandContext, note: Buffer):
   keepWithin(rows, pool, share)
 }
 
-/** Whoever was dropped is what he was then. */
+/** A dropped user keeps the role that they had. */
 function isAdmin(rows: Rows, actor: string): boolean {
   const account = rows.get(accountKey(actor))
   return actor === 'root' || (account !== null && isAtLeast(roleIn(account), 'dba'))
 }
 
-/** False when the same was not done lately. */
+/** Counts a repetition in an existing record. False if there is no recent record with the same note. */
 function countAgain(rows: Rows, alike: ByteString, stampMs: number, note: Buffer): boolean {
   const number = rows.get(alike)
   const key = number === null ? null : recordKey(OTHERS, readU64(number, 0))
@@ -121,7 +121,7 @@ function countAgain(rows: Rows, alike: ByteString, stampMs: number, note: Buffer
   return true
 }
 
-/** Takes the oldest records away while there are too many. */
+/** Removes the oldest records until the pool is within its limits. */
 function keepWithin(rows: Rows, pool: Pool, share: number): void {
   for (;;) {
     const { first, records, bytes } = tallyOf(rows, pool)
@@ -132,7 +132,7 @@ function keepWithin(rows: Rows, pool: Pool, share: number): void {
   }
 }
 
-/** `oldestOf`: the record is the oldest there, as it always is among those of its user. */
+/** The record is the oldest in the pool `oldestOf`. It is always the oldest of its user, too. */
 function drop(rows: Rows, share: number, number: number, oldestOf: Pool): void {
   const key = recordKey(share, number)
   const row = must(rows.get(key), 'record')
@@ -155,7 +155,7 @@ function tallyOf(rows: Rows, { tally }: Pool): Tally {
   return { first: readU64(row, 0), records: readU64(row, 8), bytes: readU64(row, 16) }
 }
 
-/** `first`: the oldest record is not before it; 0: as it was. */
+/** `first` is a new lower bound for the number of the oldest record; 0 leaves the bound unchanged. */
 function count(rows: Rows, pool: Pool, records: number, bytes: number, first = 0): void {
   const before = tallyOf(rows, pool)
   const after = { records: before.records + records, bytes: before.bytes + bytes }

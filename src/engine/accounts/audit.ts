@@ -1,6 +1,6 @@
 /**
- * Records of the audit log: who did what to accounts, schema and other people's rows. audit-log.ts writes them and says
- * how many there are.
+ * Audit record format: who did what to accounts, the schema and other users' rows. audit-log.ts writes the records and
+ * limits their number.
  *
  *   record   0 u32 | 0x09 | share u8 | number u64 BE   ─► u8 format (1), u64 stamp, u64 last stamp, u32 times, note
  *   note     texts actor, action, subject, target, details, address
@@ -16,22 +16,22 @@ const FORMAT = 1
 const PREFIX = `${bigEndian32(0)}\x09`
 const NOTE_AT = 21
 
-/** Where all records lie: those of each share together, the oldest first. */
+/** The key range of all records, grouped by share, oldest first. */
 export const AUDIT = { from: PREFIX, to: `${bigEndian32(0)}\x0a` } as const
 
-/** '' = none. Nobody puts a password into it. */
+/** An empty string means none. A note must never contain a password. */
 export interface AuditNote {
   readonly actor: string
   readonly action: string
-  /** Whose rows or account it was about. */
+  /** The user whose rows or account were affected. */
   readonly subject: string
   readonly target: string
   readonly details: string
-  /** Where the client was, without a port. */
+  /** The client's address, without the port. */
   readonly address: string
 }
 
-/** How often the same was done, and when: in log time. */
+/** How often the action was repeated, and when (in log time). */
 export interface Occurrences {
   readonly firstMs: number
   readonly lastMs: number
@@ -58,7 +58,7 @@ export function recordKey(share: number, number: number): ByteString {
   return PREFIX + String.fromCharCode(share) + bigEndian64(number)
 }
 
-/** Of a key that ends with the number of a record. */
+/** Reads the record number at the end of a key. */
 export function numberAt(key: ByteString): number {
   return readBigEndian32(key, key.length - 8) * 2 ** 32 + readBigEndian32(key, key.length - 4)
 }

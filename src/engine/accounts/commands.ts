@@ -1,4 +1,4 @@
-/** The commands that change accounts, and what belongs to all of them: the keys of tokens and the audit log. */
+/** Internal commands that change accounts, token keys and the audit log. */
 import { readU32, readU64, writeU32, writeU64 } from '../../lib/bytes.ts'
 import { bulkReply, integerReply, OK_REPLY } from '../../protocol/reply.ts'
 import { internalCommand } from '../commands/command.ts'
@@ -9,13 +9,13 @@ import { record } from './audit-log.ts'
 import { eraseOwner, noteErasure } from './erasure.ts'
 import { nextTokenKeys, TOKEN_KEYS } from './token-keys.ts'
 
-/** So many wrong passwords in a row lock an account for so long. */
+/** This many consecutive failed logins lock an account for LOCKED_MS. */
 export const FAILURES_MAX = 5
 export const LOCKED_MS = 15 * 60_000
 
 /**
- * The arguments that put `after` in the place of the account as it was at `revision` (0: there was none). Its own
- * revision, times and failures are not looked at; a time of dropping that is not 0 drops it.
+ * Builds the arguments that replace the account at `revision` (0 if there was none) with `after`. The revision, times
+ * and failures of `after` are ignored, except that a nonzero `droppedMs` drops the account.
  */
 export function accountChange(revision: number, after: Account): Buffer[] {
   const bytes = Buffer.allocUnsafe(8)
@@ -34,9 +34,7 @@ function store(context: CommandContext, account: Account): void {
   context.effects.account(account.name, row)
 }
 
-/**
- * 1, or 0 when the account is not what the change was made from: nothing has changed. Whoever was locked out is let in.
- */
+/** A compare-and-set: replies 1, or 0 without any change if the revision differs. It also lifts a lockout. */
 const changeAccount = internalCommand(40, 'internal|account', {
   syntax: 'name:string revision:string account:string',
   does: 'write',
@@ -69,7 +67,7 @@ const changeAccount = internalCommand(40, 'internal|account', {
   },
 })
 
-/** The account's revision stays: what its clients have under way takes effect. */
+/** The account's revision does not change, so commands that its clients have in flight still apply. */
 const countLogin = internalCommand(43, 'internal|login', {
   syntax: 'name:string right:string',
   does: 'write',
@@ -93,7 +91,8 @@ const countLogin = internalCommand(43, 'internal|login', {
 })
 
 /**
- * The arguments that make `secret` the key that signs, if `newest` (0: none) still does. `isAlone`: no older one holds.
+ * Builds the arguments that make `secret` the signing key, provided that `newest` (0 if none) still is. `isAlone`
+ * revokes all older keys.
  */
 export function tokenKeyChange(newest: number, secret: Buffer, isAlone: boolean): Buffer[] {
   const id = Buffer.allocUnsafe(4)
@@ -101,7 +100,7 @@ export function tokenKeyChange(newest: number, secret: Buffer, isAlone: boolean)
   return [id, secret, Buffer.from(isAlone ? '1' : '0')]
 }
 
-/** Replies with the row as it is then: of several nodes that make a key one wins, and all use it. */
+/** Replies with the resulting row. If several nodes create a key at once, one wins and all use that key. */
 const changeTokenKeys = internalCommand(44, 'internal|tokenkeys', {
   syntax: 'newest:string secret:string alone:string',
   does: 'write',

@@ -1,4 +1,4 @@
-/** What dropped users leave goes when its time has come, with nothing of anybody else. */
+/** Tests of user purge: a dropped user's data is removed when it is due, and no other user's data is. */
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -22,7 +22,7 @@ const TABLE = '(id INT PRIMARY KEY, u INT, v TEXT)'
 
 class Users extends SqlEngine {
   readonly tables: readonly TableDefinition[]
-  /** Of the log. */
+  /** The stamps of the log entries. */
   readonly stamps: number[] = []
 
   constructor(store = new MapStore()) {
@@ -70,7 +70,7 @@ class Users extends SqlEngine {
     }
   }
 
-  /** As the leader proposes it, until nothing is due. */
+  /** Runs purge commands as the leader would, until nothing is due. */
   eraseDue(): number {
     for (let commands = 0; ; commands++) {
       const { from, to } = erasuresDue(this.nowMs)
@@ -81,7 +81,7 @@ class Users extends SqlEngine {
     }
   }
 
-  /** A flush of `a` writes what the owner has; the result makes it count, and ends the flush. */
+  /** Starts a flush of the owner's rows in `a`. The returned function commits the file and ends the flush. */
   flush(owner: string): () => void {
     const { cold, lastSeq } = this.engine.tables
     const { id } = must(this.tables[0], 'table')
@@ -107,18 +107,18 @@ class Users extends SqlEngine {
     }
   }
 
-  /** Files that count in `a`. */
+  /** The number of committed files of `a`. */
   get files(): number {
     return this.engine.tables.cold.archiveOf(must(this.tables[0], 'table').id)?.files ?? 0
   }
 
-  /** Who has something in the tables, whatever it is. */
+  /** The owners that have any kind of row in the tables. */
   get owners(): readonly string[] {
     const rows = this.tables.flatMap(({ id }) => {
       const { from, to } = tableRange(id)
       return this.store.range(from, to, Number.POSITIVE_INFINITY)
     })
-    // What is remembered of them for their files stands under nobody's name.
+    // The records of an owner's files are stored under an empty owner.
     return [...new Set(rows.map(({ key }) => ownerAt(key) || ownerOfRecord(key)))].sort()
   }
 
@@ -204,7 +204,7 @@ test('who gets the name of a dropped user has his own rows, before and after tho
   engine.eraseDue()
   assert.deepEqual(engine.owners, [owner])
   engine.check()
-  // Dropped for good, with one before her whose time has not come.
+  // Dropped permanently, while her predecessor is not yet due.
   engine.drop('ann')
   engine.add('ann')
   engine.fill(engine.owner)
@@ -248,7 +248,7 @@ test('nothing is written any more for who was dropped', () => {
   engine.drop('ann')
   const outcome = late()
   assert.equal(outcome.kind === 'failed' && outcome.failure.message, "User 'ann': was dropped")
-  // R2: her account is fetched with what else the entry wants.
+  // R2: her account is prefetched with the other keys of the entry.
   const { code, args } = must(engine.log.at(-1), 'command')
   assert.ok(engine.engine.declaredKeys({ code, database: 0, args }).includes(accountKey('ann')))
   assert.equal(shared().kind, 'done')
@@ -258,7 +258,7 @@ test('nothing is written any more for who was dropped', () => {
 })
 
 test('files of all who had a name go with their rows, wherever a command ends', () => {
-  // Of the first, whose rows come last, a command may remove the last one just when it has to end.
+  // The rows of the first incarnation come last. A command may reach its limit exactly at the last one.
   for (let rows = 55; rows < 70; rows++) {
     const engine = new Users()
     engine.add('ann')
@@ -300,7 +300,7 @@ test('what a flush has read of an erased user comes to nobody who has his name n
   enter()
   assert.equal(engine.files, 0)
   assert.notEqual(engine.owner, 'ann')
-  // Without a flush nothing is waited for; else the account is gone soon after it.
+  // Without a flush there is no wait. Otherwise the account is removed soon after the flush ends.
   const end = engine.flush(engine.owner)
   engine.drop('ann', true)
   engine.eraseDue()

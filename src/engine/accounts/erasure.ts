@@ -1,9 +1,9 @@
 /**
- * What dropped users leave. When the time is over in which one can be restored, his rows go with all that is remembered
- * of them, some with each command, and then his account. A list in the order of time says who is next.
+ * User purge. Once a dropped user can no longer be restored, a series of commands removes their rows and all related
+ * metadata in batches, and then their account. A queue ordered by time says who is next.
  *
- *   0 u32 | 0x0a | 'erase' | time u64 BE | owner   ─► u32 id: tables up to this one hold nothing of him; or
- *                                                      u64 number of a flush: there is nothing but his account
+ *   0 u32 | 0x0a | 'erase' | time u64 BE | owner   ─► u32 id: tables up to this one are purged; or
+ *                                                      u64 number of a flush: only the account is left
  */
 
 import { bigEndian32, bigEndian64, readBigEndian32 } from '../../lib/big-endian.ts'
@@ -29,12 +29,12 @@ import { isUnfinished } from '../tables/parquet/definitions.ts'
 import { forgetOwner } from '../tables/parquet/owner-records.ts'
 import { type Account, accountKey, accountOf, decodeAccount, encodeAccount, ownerOf } from './account.ts'
 
-/** So long a dropped user can be restored. */
+/** How long a dropped user can be restored. */
 export const RESTORABLE_MS = 30 * 24 * 60 * 60 * 1000
-/** Rows that one command removes, and tables that it looks at. */
+/** The most rows that one command removes, and the most tables that it visits. */
 const ROWS_MAX = 250
 const TABLES_MAX = 100
-/** So often it is looked whether a flush is over. */
+/** How often to check whether a flush has finished. */
 const FLUSH_MS = 60 * 1000
 
 const LIST = `${bigEndian32(0)}\x0aerase`
@@ -42,12 +42,12 @@ const TIME_AT = LIST.length
 const OWNER_AT = TIME_AT + 8
 const FLUSH_SIZE = 8
 
-/** Those whose time has come by `nowMs` (log time). */
+/** The queue entries that are due by `nowMs` (log time). */
 export function erasuresDue(nowMs: number): KeyRange {
   return { from: LIST, to: LIST + bigEndian64(Math.floor(nowMs) + 1) }
 }
 
-/** The account was dropped just now, or for good. */
+/** Queues the purge of an account that was just dropped, whether restorably or permanently. */
 export function noteErasure(rows: Rows, account: Account): void {
   const owner = toByteString(Buffer.from(ownerOf(account)))
   rows.putIndex(LIST + bigEndian64(erasedAtMs(account)) + owner, encodeId(0))
@@ -61,12 +61,12 @@ function erasedAtMs({ droppedMs, updatedMs, isErased }: Account): number {
   return isErased ? updatedMs : droppedMs + RESTORABLE_MS
 }
 
-/** Does some of what an entry of the list stands for, and says how many rows it has removed. */
+/** Does one batch of the work for a queue entry, and replies with the number of rows removed. */
 function execute(context: CommandContext, [arg]: readonly Buffer[]): Buffer {
   const { rows, stampMs } = context
   const entry = toByteString(arg as Buffer)
   const progress = rows.get(entry)
-  // Another leader may have done it, or be behind the one that proposed this.
+  // Another leader may have finished the purge, or its clock may lag that of the proposer.
   if (progress === null || timeIn(entry) > stampMs) return integerReply(0)
   const owner = fromByteString(entry.slice(OWNER_AT)).toString()
   const { name } = accountOf(owner)
@@ -74,7 +74,7 @@ function execute(context: CommandContext, [arg]: readonly Buffer[]): Buffer {
   const account = row === null ? null : decodeAccount(name, row)
   const isNewest = account !== null && ownerOf(account) === owner
   const isKept = isNewest && (account.droppedMs === 0 || erasedAtMs(account) > stampMs)
-  // He was restored, and perhaps dropped again, which has another entry; or everything went with who had the name next.
+  // Either the user was restored (a later drop has its own entry), or the data was purged with a later incarnation.
   if (account === null || isKept) {
     rows.putIndex(entry, null)
     return integerReply(0)
@@ -93,8 +93,8 @@ function execute(context: CommandContext, [arg]: readonly Buffer[]): Buffer {
 }
 
 /**
- * Whoever has the name next is the same owner once the account is gone, and a flush that is under way may have read
- * rows of this one. True: it is looked again later.
+ * Once the account row is gone, the next user of the name gets the same owner string, and a running flush may have read
+ * rows of the old one. Returns true if the account must stay for now; a later check is then queued.
  */
 function waitsForFlush(
   { rows, tables, stampMs }: CommandContext,
@@ -125,27 +125,27 @@ class Eraser {
   readonly #isNewest: boolean
   left = ROWS_MAX
 
-  /** `isNewest`: all who had the name before go with him, for nobody will know that there were any. */
+  /** With `isNewest`, all earlier incarnations are purged too, because no record of them will remain. */
   constructor(context: CommandContext, owner: string, isNewest: boolean) {
     this.#context = context
     this.#owner = owner
     this.#isNewest = isNewest
   }
 
-  /** Goes through the tables behind `doneId`, and gives the last one that is done; null: all are. */
+  /** Purges the tables after `doneId`. Returns the last one that is complete, or null if all are. */
   run(doneId: number): number | null {
     const { tables } = this.#context.tables.catalogue
     const ids = tables.filter((table) => isOwned(table) && table.id > doneId).map(({ id }) => id)
     ids.sort((a, b) => a - b)
     let done = doneId
-    // C2: what is not in memory is one miss, of however many tables.
+    // C2: all rows that are not in memory cause a single miss, however many tables there are.
     this.#context.rows.needEach(ids.slice(0, TABLES_MAX), (id) => {
       if (this.left > 0 && this.#eraseIn(id)) done = id
     })
     return done === (ids.at(-1) ?? doneId) ? null : done
   }
 
-  /** False: there may be more than this command removes. */
+  /** False if rows may remain after this command. */
   #eraseIn(table: number): boolean {
     const { rows } = this.#context
     let { from, to } = TablePlaces.ofRecord(table, accountOf(this.#owner).name).allNamed
@@ -153,10 +153,10 @@ class Eraser {
     let owner = this.#owner
     for (;;) {
       const places = TablePlaces.ofRecord(table, owner)
-      // First, for the command may end with the last of his rows.
+      // This comes first, because the command may reach its limit at the owner's last row.
       if (isInFiles) forgetOwner(this.#context, table, owner)
       forgetDue(rows, places)
-      // Whoever is led to rows by changes or an index must find them.
+      // Rows go last: a reader that follows the change log or an index must still find them.
       const own = places.range(kinds.row)
       if (!this.#remove({ from: own.to, to: places.all.to })) return false
       const before = this.left
@@ -166,7 +166,7 @@ class Eraser {
       const [next] = this.#isNewest ? rows.range(from, to, 1, 0) : []
       if (next === undefined) return true
       owner = ownerAt(next.key)
-      // C13: rows that are removed already count each time that they are passed.
+      // C13: skip the rows that are already removed, since every scan over them is charged.
       from = TablePlaces.ofRecord(table, owner).all.to
     }
   }

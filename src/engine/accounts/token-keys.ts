@@ -1,8 +1,8 @@
 /**
- * The keys that sign tokens, the newest first: every node has the same ones, so a token holds at each of them and after
- * a restart. An older key proves tokens until the last one that it signed is over.
+ * Token signing keys, newest first. They are replicated, so a token is valid on every node and after a restart. An
+ * older key still verifies tokens until the last one that it signed has expired.
  *
- *   0 u32 | 0x0a | 'tokens'   ─► keys, each u32 id, u64 time when it was made, 32 bytes
+ *   0 u32 | 0x0a | 'tokens'   ─► keys, each u32 id, u64 creation time, 32 bytes
  */
 import { bigEndian32 } from '../../lib/big-endian.ts'
 import { ByteReader } from '../../lib/byte-reader.ts'
@@ -12,9 +12,9 @@ const DAY_MS = 24 * 60 * 60 * 1000
 const SECRET_SIZE = 32
 
 export const TOKEN_KEYS = `${bigEndian32(0)}\x0atokens`
-/** A key signs for so long; the next time that a token is made behind it, there is another one. */
+/** How long a key is used for signing. The first token issued after that rotates the key. */
 export const KEY_SIGNS_MS = 30 * DAY_MS
-/** The longest life of a token, and as much again. */
+/** The signing period plus twice the longest token TTL. */
 const KEY_PROVES_MS = KEY_SIGNS_MS + 14 * DAY_MS
 
 export interface TokenKey {
@@ -25,15 +25,15 @@ export interface TokenKey {
 }
 
 interface NewKey {
-  /** The key that its maker knew as the newest; 0 = none. */
+  /** The id of the newest key that the proposer knew; 0 = none. */
   readonly newest: number
   readonly secret: Buffer
-  /** No older one holds any more. */
+  /** Revokes all older keys. */
   readonly isAlone: boolean
   readonly stampMs: number
 }
 
-/** Of the row; none when there is no row. They hold no view of it. */
+/** Empty if there is no row. The keys hold no view of it. */
 export function decodeTokenKeys(row: Buffer | null): TokenKey[] {
   if (row === null) return []
   const reader = new ByteReader(row)
@@ -46,7 +46,7 @@ export function decodeTokenKeys(row: Buffer | null): TokenKey[] {
   return keys
 }
 
-/** The row with the new key, or as it was when another one has come first. */
+/** Returns the row with the new key, or unchanged if another key was added first. */
 export function nextTokenKeys(row: Buffer | null, { newest, secret, isAlone, stampMs }: NewKey): Buffer {
   const before = decodeTokenKeys(row)
   const last = before[0]?.id ?? 0

@@ -1,7 +1,7 @@
 /**
- * Commands that accounts give (protocol/warrant.ts): what was judged where it was asked is applied only while the
- * account is still the same, on every replica alike. A write that was under way when its account was dropped changes
- * nothing.
+ * Authorization check at apply time (protocol/warrant.ts). A command that the gateway node authorized is applied only
+ * if its account is unchanged, which every replica decides alike. A write that was in flight when its account was
+ * dropped changes nothing.
  */
 import { errorCodeReply, isErrorReply } from '../../protocol/reply.ts'
 import { decodeWarrant } from '../../protocol/warrant.ts'
@@ -11,10 +11,10 @@ import { accountKey, aclIn, revisionIn } from './account.ts'
 import { AclRules } from './acl/rules.ts'
 import { record } from './audit-log.ts'
 
-/** Nothing was changed; the doors judge the command again, or tell who gave it. */
+/** Nothing was changed. The frontend authorizes the command again, or reports the error to the client. */
 export const ACCOUNT_CHANGED = errorCodeReply('ACCOUNT_CHANGED')
 
-/** Runs the command by `execute`, unless its account has changed since. */
+/** Runs the command with `execute`, unless its account has changed since it was authorized. */
 export function underWarrant(
   context: CommandContext,
   warrant: Buffer,

@@ -1,4 +1,4 @@
-/** What nodes ask and do for clients that wait, by the names that the program has for it. */
+/** Internal commands that nodes use to serve blocked clients. */
 import { look } from './look.ts'
 import { putBack } from './put-back.ts'
 import { streamStarts } from './stream-starts.ts'

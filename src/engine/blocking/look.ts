@@ -1,8 +1,9 @@
 /**
- * What some keys hold, for a node whose clients wait for them: asked of its own state. One bulk for each key:
+ * Internal read of the state of keys that blocked clients wait for. A node runs it on its local state. The reply has
+ * one bulk string per key:
  *
  *   offset size
- *        0    1  type (RecordType); 0 = there is none
+ *        0    1  type (RecordType); 0 = the key does not exist
  *        1    8  members
  *        9    8  expiresAt, ms in log time; 0 = never
  */
@@ -17,7 +18,7 @@ import { ORDERS_LEVEL } from '../level.ts'
 
 const SIZE = 17
 
-/** `type` null: there is none. */
+/** `type` is null if the key does not exist. */
 export interface KeyState {
   type: RecordType | null
   members: number
@@ -42,7 +43,7 @@ function encodeState(record: KeyHeader | null): Buffer {
   return out
 }
 
-/** What `look` answered, in the order of the keys. */
+/** Decodes the reply of `look`, in the order of the keys. */
 export function decodeStates(reply: Buffer): KeyState[] {
   return (arrayElements(reply) ?? []).map((element) => {
     const bytes = bulkOf(element) as Buffer

@@ -1,4 +1,4 @@
-/** What is given back of a reply. */
+/** Tests of how a reply is split into put-back commands. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { arrayReply, bulkReply } from '../../protocol/reply.ts'

@@ -1,7 +1,7 @@
 /**
- * What was taken for a client that is gone goes back to where it was (C16). A command of the node's own: physical
- * database, where it was taken from, when the key would have expired, key, then the elements in the order in which
- * they went (of sorted sets each with its score).
+ * Put-back (C16): an internal command that returns elements popped for a client that has disconnected. Its arguments
+ * are the physical database, where the elements were popped from, the key's expiry time, the key, and the elements in
+ * pop order (for sorted sets, each with its score).
  */
 import type { ByteString } from '../../lib/bytes.ts'
 import { toByteString } from '../../lib/bytes.ts'
@@ -19,13 +19,13 @@ import type { TakenFrom } from './wish.ts'
 const DOUBLE = 0x2c
 const BULK = 0x24
 
-/** What goes back in one command, about: a reply may tell more than a command can carry, or may change (C13). */
+/** The approximate size of one command. A reply may hold more than a command can carry or change (C13). */
 const TOGETHER_BYTES = 16 * 1024 * 1024
 const TOGETHER_WORDS = 4_096
 
 /**
- * Of the reply that its client would have got: the key, and what was taken. One command after the other: what went last
- * stood further inside.
+ * Builds the commands from the reply that the client would have received: the key and the popped elements. They must
+ * run in order, because the elements popped last were furthest from the end.
  */
 export function putBackArguments(
   physicalDatabase: number,
@@ -49,14 +49,14 @@ export function putBackArguments(
   return commands
 }
 
-/** Strings and numbers of a reply, however deep they lie. */
+/** The strings and numbers of a reply, at any depth. */
 function leavesOf(reply: Buffer): Buffer[] {
   if (reply[0] === BULK) return [bulkOf(reply) as Buffer]
   if (reply[0] === DOUBLE) return [reply.subarray(1, reply.length - 2)]
   return (arrayElements(reply) ?? []).flatMap(leavesOf)
 }
 
-/** How many went back: none when their database was flushed, or something else is at the key. */
+/** Replies with the number of elements returned: 0 if the database was flushed or the key has another type. */
 function execute(context: CommandContext, args: readonly Buffer[]): Buffer {
   const [database, takenFrom, expiry, key, ...taken] = args as [Buffer, Buffer, Buffer, Buffer, ...Buffer[]]
   const logical = context.databases.logicalOf(Number(database))
@@ -82,14 +82,14 @@ function returnElements(
   if (Buffer.isBuffer(found)) return 0
   const list = found ?? newList(context, key)
   const end = from === 'RIGHT' ? 'RIGHT' : 'LEFT'
-  // What went last stood further inside.
+  // The elements popped last were furthest from the end.
   pushElements(context, list, [...elements].reverse(), end)
   list.save(found === null ? expiresAt : undefined)
   context.notify('l', pushEvent(end), key)
   return elements.length
 }
 
-/** A member that is there again has another score by now. */
+/** A member that has been added again keeps its newer score. */
 function returnMembers(
   context: CommandContext,
   key: Buffer,

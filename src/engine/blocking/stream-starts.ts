@@ -1,6 +1,6 @@
 /**
- * Where XREAD begins now, as ids in the order of its streams: a client that waits goes on from there, whatever '$'
- * means later. The words are those of XREAD.
+ * Internal read that resolves the start ids of XREAD, in the order of its streams. A blocked client continues from
+ * these ids, whatever '$' means later. The arguments are those of XREAD.
  */
 import { arrayReply, bulkReply } from '../../protocol/reply.ts'
 import { internalCommand } from '../commands/command.ts'
@@ -19,7 +19,7 @@ export const streamStarts = internalCommand(52, 'internal|streamstarts', {
   },
 })
 
-/** Some of the streams are to be read from where they end now. */
+/** Whether any id is relative to the current end of its stream ('$' or '+'). */
 export function isOpen(ids: readonly Buffer[]): boolean {
   return ids.some((id) => id.length === 1 && (id[0] === 0x24 || id[0] === 0x2b))
 }

@@ -1,22 +1,22 @@
-/** What a command waits for: rows of commands that wait say it of their arguments. */
+/** Blocking request: what a blocking command waits for. The command's row derives it from the arguments. */
 import type { RecordType } from '../keyspace/records.ts'
 
 /**
- * Where what a command took goes back to when its client is gone: an end of its list, or its sorted set. `nowhere`: it
- * took nothing, or has put it into another list.
+ * Where popped elements go back to if the client disconnects: an end of the list, or the sorted set. With `nowhere`,
+ * the command popped nothing or moved the element to another list.
  */
 export type TakenFrom = 'LEFT' | 'RIGHT' | 'set' | 'nowhere'
 
 export interface Wish {
-  /** Of them one must come to be of that type, with something in it. */
+  /** The client is unblocked when one of these keys has that type and is not empty. */
   readonly keys: readonly Buffer[]
   readonly type: RecordType
-  /** It takes what it answers. Else it reads, and reads again whenever one of the keys has changed. */
+  /** The command pops what it returns. Otherwise it is a read, retried whenever one of the keys changes. */
   readonly isTaking: boolean
   readonly takenFrom: TakenFrom
-  /** Infinity: for ever. */
+  /** Infinity means no timeout. */
   readonly timeoutMs: number
 }
 
-/** Null: it does not wait at all. Or the error reply for arguments that are wrong. */
+/** Returns null if the command does not block, or an error reply for invalid arguments. */
 export type WishOf = (args: readonly Buffer[]) => Wish | Buffer | null

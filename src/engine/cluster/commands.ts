@@ -1,4 +1,4 @@
-/** Commands that the cluster makes for itself, by the names that the program has for them. */
+/** Internal commands that the cluster proposes itself. */
 import { expireFields } from '../values/hash/expire-due.ts'
 import { expire, growth, noop, removeRows } from './housekeeping.ts'
 import { setting, settings } from './setting.ts'

@@ -1,11 +1,11 @@
-/** Commands that the cluster proposes by itself. */
+/** Housekeeping commands: TTL expiry, collection GC, no-op, and the switch that rejects growth. */
 import { integerReply, OK_REPLY } from '../../protocol/reply.ts'
 import { internalCommand } from '../commands/command.ts'
 import { removeLeftRows } from '../keyspace/collections/removal.ts'
 import { decodeDueKey } from '../keyspace/expiry-index.ts'
 import { COLLECTIONS_LEVEL } from '../level.ts'
 
-/** R12: deletes those of the given keys that are due by the stamp and unchanged; their number. */
+/** R12: deletes the given keys if they are unchanged and expired by the stamp. Replies with their number. */
 export const expire = internalCommand(2, 'internal|expire', {
   isNeverRefused: true,
   syntax: '[due:string]...',
@@ -18,7 +18,7 @@ export const expire = internalCommand(2, 'internal|expire', {
   },
 })
 
-/** C11: removes what is left of collections whose keys are gone. */
+/** C11: collection GC. Removes the remaining rows of collections whose keys are gone. */
 export const removeRows = internalCommand(22, 'internal|removerows', {
   isNeverRefused: true,
   syntax: 'mark:string before:string after:string [row:string]...',
@@ -31,7 +31,7 @@ export const removeRows = internalCommand(22, 'internal|removerows', {
   },
 })
 
-/** Takes a place in the log and in its session, and nothing more. */
+/** Only occupies a position in the log and a sequence number in its session. */
 export const noop = internalCommand(1, 'internal|noop', {
   syntax: '',
   does: 'write',
@@ -39,10 +39,7 @@ export const noop = internalCommand(1, 'internal|noop', {
   execute: () => OK_REPLY,
 })
 
-/**
- * R6: from here on commands that grow data are refused, or no longer. Not a change of the keyspace: no
- * revision.
- */
+/** R6: starts or stops rejecting commands that grow data. The keyspace and the revision do not change. */
 export const growth = internalCommand(6, 'internal|growth', {
   syntax: 'refused:string',
   does: 'write',

@@ -1,4 +1,4 @@
-/** Sets replicated settings (settings.ts). Not a change of the keyspace: no revision. */
+/** Internal commands that set replicated settings (settings.ts). The keyspace and the revision do not change. */
 import { errorReply, OK_REPLY } from '../../protocol/reply.ts'
 import { internalCommand } from '../commands/command.ts'
 import type { CommandContext } from '../context.ts'
@@ -11,9 +11,7 @@ import {
   type SettingName,
 } from './settings.ts'
 
-/**
- * The value comes in any valid form; of the settings that programs of every engine level know, or they would differ.
- */
+/** Accepts any valid form of the value, but only settings that every version knows, or replicas would diverge. */
 export const setting = internalCommand(20, 'internal|setting', {
   syntax: 'name:string value:string',
   does: 'write',
@@ -24,7 +22,7 @@ export const setting = internalCommand(20, 'internal|setting', {
   },
 })
 
-/** All are set, or none. */
+/** Sets all of the settings or none. */
 export const settings = internalCommand(24, 'internal|settings', {
   syntax: '( name:string value:string )...',
   does: 'write',

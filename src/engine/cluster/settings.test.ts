@@ -1,4 +1,4 @@
-/** Replicated settings: kept in one form, saved with the state, told to listeners; and the classes of notices. */
+/** Tests of replicated settings (canonical form, saved state, effects) and keyspace notification classes. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { EngineClient } from '../../testing/engine/engine-client.ts'
@@ -62,7 +62,7 @@ test('R7: below the level of collections, programs that know no further settings
   const client = new EngineClient(undefined, undefined, COLLECTIONS_LEVEL - 1)
   const args = [Buffer.from('hash-max-listpack-entries'), Buffer.from('7')]
   const { setting, settings } = internalCommands
-  // What programs of earlier levels answer, to the byte.
+  // The reply must match that of earlier versions byte for byte.
   assert.match(set(client, 'hash-max-listpack-entries', '7'), /^-ERR invalid value of setting 'hash-/)
   assert.match(client.write({ code: settings.code, database: 0, args }).toString(), /^-TRYAGAIN /)
   assert.equal(levelOf({ spec: settings, database: 0, args }), COLLECTIONS_LEVEL)

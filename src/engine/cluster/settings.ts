@@ -1,16 +1,16 @@
 /**
- * Settings that belong to the cluster, not to a node: replicated state, because clients that fail over expect the next
- * node to go on as the last one did. One that was never set has no value: each node's own configuration holds.
+ * Cluster-wide settings. They are replicated state, because a client that fails over expects the next node to behave
+ * like the last. A setting that was never set has no value, and each node's own configuration applies.
  */
 import type { ByteReader } from '../../lib/byte-reader.ts'
 import type { ByteWriter } from '../../lib/byte-writer.ts'
 import { parseInteger } from '../commands/integers.ts'
 import { formatNoticeClasses, parseNoticeClasses } from '../effects/notice-classes.ts'
 
-/** Gives the form in which a value is kept, or null when it is not valid. */
+/** Returns the canonical form of a value, or null if it is invalid. */
 type Canonical = (value: string) => string | null
 
-/** Where the told encoding of a value changes (C5), and what holds until it is set. They move nothing else. */
+/** Thresholds of the reported encoding of a value (C5), with their defaults. They affect nothing else. */
 const ENCODING_LIMITS = {
   'hash-max-listpack-entries': 512,
   'hash-max-listpack-value': 64,
@@ -22,18 +22,18 @@ const ENCODING_LIMITS = {
   'zset-max-listpack-value': 64,
 } as const
 
-/** What a node of Redis' streams holds: so many entries XTRIM with ~ takes together. 0 = any number. */
+/** The capacity of a Redis stream node, which is the unit that XTRIM with ~ removes. 0 = unlimited. */
 const STREAM_LIMITS = {
   'stream-node-max-bytes': 4_096,
   'stream-node-max-entries': 100,
 } as const
 
-/** Every setting that is a number, with what holds until it is set. */
+/** Every numeric setting, with its default. */
 export const USUAL_LIMITS = { ...ENCODING_LIMITS, ...STREAM_LIMITS }
 
 export type LimitSetting = keyof typeof USUAL_LIMITS
 
-/** Every other replicated setting by its name in Redis. */
+/** All other replicated settings, by their Redis names. */
 const settingForms = {
   'notify-keyspace-events': (value) => {
     const classes = parseNoticeClasses(value)
@@ -47,12 +47,12 @@ export function isSettingName(name: string): name is SettingName {
   return isFirstSetting(name) || isLimit(name)
 }
 
-/** Those that programs of every engine level know. */
+/** Whether the setting exists in every cluster version. */
 export function isFirstSetting(name: string): name is keyof typeof settingForms {
   return Object.hasOwn(settingForms, name)
 }
 
-/** Those that came with streams. */
+/** Whether the setting was introduced with streams. */
 export function isStreamSetting(name: string): boolean {
   return Object.hasOwn(STREAM_LIMITS, name)
 }
@@ -61,7 +61,7 @@ function isLimit(name: string): name is LimitSetting {
   return Object.hasOwn(USUAL_LIMITS, name)
 }
 
-/** The form in which `value` is kept, or null when it is not valid. */
+/** The canonical form of `value`, or null if it is invalid. */
 export function canonicalSetting(name: SettingName, value: string): string | null {
   if (!isLimit(name)) return settingForms[name](value)
   const limit = parseInteger(Buffer.from(value, 'latin1'))
@@ -86,7 +86,7 @@ export class Settings {
     return value === undefined ? USUAL_LIMITS[name] : Number(value)
   }
 
-  /** In the order of their names, so that all replicas save the same bytes. */
+  /** Sorted by name, so that all replicas save the same bytes. */
   save(writer: ByteWriter): void {
     writer.u32(this.#values.size)
     for (const name of [...this.#values.keys()].sort()) {
@@ -95,7 +95,7 @@ export class Settings {
     }
   }
 
-  /** Null: the state is of a version that had no settings. */
+  /** `reader` is null if the saved state predates settings. */
   load(reader: ByteReader | null): void {
     this.#values.clear()
     if (reader === null) return

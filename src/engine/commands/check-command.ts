@@ -1,16 +1,10 @@
-/**
- * What is wrong with a command before it runs: its number of arguments and their sizes (R20). Doors ask this
- * first.
- */
+/** Command validation before execution: the number and sizes of arguments (R20). Frontends call it first. */
 import type { Command, CommandSpec } from '../../protocol/commands.ts'
 import { limits } from '../../protocol/limits.ts'
 import { errorCodeReply } from '../../protocol/reply.ts'
 import { wrongArity } from './arguments.ts'
 
-/**
- * An error reply, or null when the command may be executed. Works for every row with a CommandSpec, local
- * ones too.
- */
+/** An error reply, or null if the command may be executed. Works for any CommandSpec, including local commands. */
 export function checkCommand({ spec, args }: Command): Buffer | null {
   if (!hasArity(spec, args.length)) return wrongArity(spec)
   let total = 0
@@ -29,7 +23,7 @@ export function hasArity({ name, arity }: CommandSpec, count: number): boolean {
   return arity < 0 ? words >= -arity : words === arity
 }
 
-/** Words in front of the arguments, which arity and key positions count: a subcommand has two. */
+/** The number of words in the name (two for a subcommand). Arity and key positions include them. */
 export function nameWords(name: string): number {
   return name.includes('|') ? 2 : 1
 }

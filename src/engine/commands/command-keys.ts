@@ -1,6 +1,4 @@
-/**
- * Which user keys a command names, and which physical keys it will read (R2: what to fetch before it runs).
- */
+/** Key extraction: the user keys that a command names, and the physical keys to prefetch before it runs (R2). */
 import { type ByteString, toByteString } from '../../lib/bytes.ts'
 import type { DecodedCommand } from '../../protocol/commands.ts'
 import { decodeKv } from '../../protocol/kv.ts'
@@ -23,13 +21,13 @@ const KV_CODES: readonly number[] = [
   internalCommands.kvLeased.code,
   internalCommands.kvRead.code,
 ]
-/** Of programs of SQL. */
+/** The codes of the commands that carry SQL write plans. */
 export const PROGRAM_CODES: readonly number[] = [
   internalCommands.changeRows.code,
   internalCommands.deleteRows.code,
 ]
 
-/** Physical keys that `command` reads, as far as it tells without running. */
+/** The physical keys that `command` reads, as far as they are known without running it. */
 export function declaredKeys(state: DeclaringState, command: DecodedCommand): ByteString[] {
   const found = command.warrant === undefined ? [] : warrantKeys(command.warrant)
   declareInto(found, state, command)
@@ -41,12 +39,12 @@ function warrantKeys(bytes: Buffer): ByteString[] {
   return [...(account === '' ? [] : [accountKey(account)]), ...(note.length === 0 ? [] : auditKeys(note))]
 }
 
-/** One by one: a command may name more than a call can be given. */
+/** Pushes one by one, because there may be too many keys to spread into a call. */
 function addAll(found: ByteString[], keys: readonly ByteString[]): void {
   for (const key of keys) found.push(key)
 }
 
-/** What the names of rows depend on. */
+/** The state that physical keys depend on. */
 export type DeclaringState = Pick<
   CommandContext,
   'databases' | 'idempotency' | 'rows' | 'collections' | 'tables'

@@ -1,4 +1,4 @@
-/** The level of a command is the highest of what it holds. */
+/** Tests that a command requires the highest cluster version of the commands that it contains. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { encodeOnce } from '../../protocol/once.ts'

@@ -1,4 +1,4 @@
-/** Which engine level (R7) a command needs, those inside it included. */
+/** The cluster version (R7) that a command requires, including the commands nested in it. */
 import type { Command, DecodedCommand } from '../../protocol/commands.ts'
 import { decodeOnce } from '../../protocol/once.ts'
 import { decodeInner } from '../../protocol/transaction.ts'
@@ -6,7 +6,7 @@ import { commandRow, internalCommands } from './command-table.ts'
 
 const { exec, execRead, once } = internalCommands
 
-/** The lowest level at which the cluster may execute the command. */
+/** The lowest cluster version at which the command may be executed. */
 export function levelOf({ spec, args }: Command): number {
   const { code, level: own, aloneLevel = own } = spec
   if (code !== exec.code && code !== execRead.code && code !== once.code) return aloneLevel

@@ -1,7 +1,4 @@
-/**
- * The table's promises: permanent codes, Redis' specifications, arguments checked early, growth refused when
- * told.
- */
+/** Tests of the command table: permanent codes, Redis' specifications, early validation and rejection of growth. */
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { must } from '../../lib/assert.ts'
@@ -22,8 +19,8 @@ import {
 import { commandKeys } from './key-uses.ts'
 
 /**
- * By engine level. A level that was released is closed: its programs know these commands and end themselves when they
- * find another one in their log. A new command belongs to the newest level; its code is added here before the release.
+ * By cluster version. A released version is closed: its binaries know these commands and exit if they find any other in
+ * their log. A new command belongs to the newest version, and its code is added here before the release.
  */
 const CODES: Readonly<Record<number, Readonly<Record<string, number>>>> = {
   1: {

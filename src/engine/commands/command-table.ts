@@ -1,8 +1,7 @@
 /**
- * The one table of commands that the replica executes: the rows of all folders, by name and by code. Codes are part of
- * the log format: a code is never changed or given to another command. A new command takes a free one of its range, and
- * the newest engine level (level.ts), which no released program has: an older node that finds a code which it does not
- * know ends itself.
+ * Command table: every command that a replica executes, by name and by code. Codes are part of the log format, so a
+ * code is never changed or reused. A new command takes a free code in its range, and the newest cluster version
+ * (level.ts), which must be unreleased: an older node exits when it finds an unknown code.
  *
  *      1-99   internal           400-499  hashes         800-899  streams
  *    100-199  keys               500-599  lists          900-949  geo
@@ -11,20 +10,20 @@
  *    350-399  hyperloglog                               1000-1099 scripts
  *                                                       1100-     Kvorum's own (batches, SQL…)
  *
- * 7 and 8 were given to commands that no log has held. Of the internal ones 30-39 are those of SQL, 40-49 those of
- * accounts and what each owns:
+ * Codes 7 and 8 belonged to commands that were never logged. Among the internal codes, 30-39 are for SQL, and 40-49 for
+ * accounts and the data that they own:
  *
- *     50  what keys hold        51  puts back what was taken    52  where XREAD begins
+ *     50  reads key states      51  puts back popped elements   52  resolves XREAD's start ids
  *
  *     53  puts keys under leases    54-58  grants, renews, revokes, reads and ends leases
  *
- *     30  changes rows          33  gives ids to a node    36-38  flushes
- *     31  only deletes rows     34  fills an index         39     reads rows by their keys
- *     32  changes the schema    35  forgets deleted rows
+ *     30  changes rows          33  reserves ids for a node   36-38  Parquet flushes
+ *     31  only deletes rows     34  index backfill            39     reads rows by key
+ *     32  changes the schema    35  tombstone GC
  *
- *     40  changes an account    44  keys of tokens         47  does what falls due of owners
- *     42  state of a stream     45  writes an audit row    48  reads changed rows
- *     43  counts a login        46  ends live queries      49  erases what a dropped user has left
+ *     40  changes an account    44  token keys                47  per-owner retention
+ *     42  state of a stream     45  writes an audit row       48  reads changed rows
+ *     43  counts a login        46  ends live queries         49  user purge
  */
 import { assert } from '../../lib/assert.ts'
 import { accountCommands } from '../accounts/commands.ts'
@@ -52,10 +51,10 @@ import { sortedSetCommands } from '../values/zset/commands.ts'
 import { programCommands } from '../write-plans/commands.ts'
 import type { CommandRow } from './command.ts'
 
-/** Codes up to this are internal: no client's words lead to them. */
+/** Codes up to this one are internal: clients cannot invoke them. */
 export const INTERNAL_CODE_MAX = 99
 
-/** What no client can send, by the name that the program has for it. */
+/** The commands that clients cannot send, by their names in the source. */
 export const internalCommands = {
   ...clusterCommands,
   ...kvCommands,
@@ -89,7 +88,7 @@ export const commandTable: ReadonlyMap<string, CommandRow> = new Map(
 
 const rowsByCode = indexByCode([...commandTable.values(), ...Object.values(internalCommands)])
 
-/** The row of a code; throws tooNew() when there is none: a later version of this program wrote the log. */
+/** The row of a code. Throws tooNew() if there is none, which means that a newer version wrote the log. */
 export function commandRow(code: number): CommandRow {
   const row = rowsByCode[code]
   if (row === undefined) throw tooNew(`command ${code}`)

@@ -1,6 +1,6 @@
 /**
- * One description of a command, beside its function: all that clients, documents and the engine know of it is made from
- * here. A new command is such a row, and its place in the list of its folder (command-table.ts names the lists).
+ * Command definition: one description next to the implementation, from which clients, docs and the engine derive all
+ * that they know. To add a command, define a row and add it to its folder's list (command-table.ts names the lists).
  */
 import {
   arityOf,
@@ -23,50 +23,50 @@ import { nameWords } from './check-command.ts'
  */
 export type Execute = (context: CommandContext, args: readonly Buffer[]) => Buffer
 
-/** A specification and what executes it; local commands are none of these. */
+/** A specification with its implementation. Local commands have no such row. */
 export interface CommandRow extends CommandSpec {
   readonly kind: 'read' | 'write'
   /** It runs other commands: a transaction, a script, or a command under an idempotency key. */
   readonly runsCommands: boolean
   readonly execute: Execute
-  /** It removes what it answers. */
+  /** It removes the data that it returns, as a pop does. */
   readonly isTaking: boolean
   /**
    * The cost meter does not limit it, unless a transaction or script runs it. Its arguments or a limit of its own
    * must bound its rows and the bytes that it reads.
    */
   readonly isNeverRefused: boolean
-  /** Of a command that clients wait in: for what, and how long. */
+  /** For a blocking command: what it waits for, and how long. */
   readonly waitsFor?: WishOf
 }
 
 export interface Description {
   /** protocol/command-syntax.ts; '' = no arguments. */
   readonly syntax: string
-  /** What it is about, as Redis groups its documentation: 'string', 'hash', 'generic'. */
+  /** Its group in the Redis documentation: 'string', 'hash', 'generic'. */
   readonly group: string
-  /** grow: a write that takes more space, and is refused while disks are low (R6). */
+  /** 'grow' is a write that takes more space. It is rejected while disk space is low (R6). */
   readonly does: 'read' | 'write' | 'grow'
-  /** Its work does not grow with what the key holds, as Redis judges it. */
+  /** Redis' fast flag: the work does not grow with the size of the value. */
   readonly isFast?: boolean
   readonly since: string
-  /** The engine level that brought it (level.ts). */
+  /** The cluster version that introduced it (level.ts). */
   readonly level?: number
-  /** CommandSpec has the meaning. */
+  /** See CommandSpec. */
   readonly aloneLevel?: number
   readonly summary: string
-  /** Where it differs from Redis so that a user could notice: a column of docs/compatibility.md. */
+  /** Any visible difference from Redis. It becomes a column of docs/compatibility.md. */
   readonly note?: string
-  /** CommandRow has the meaning. */
+  /** See CommandRow. */
   readonly runsCommands?: boolean
-  /** Where it is not 'RO access' of a read or 'RW access update' of a write: CommandSpec has the grammar. */
+  /** Overrides 'RO access' for a read or 'RW access update' for a write. See CommandSpec for the grammar. */
   readonly uses?: string
-  /** As COMMAND INFO shows them, in the place of those that follow from `does` and `isFast`. */
+  /** The flags of COMMAND INFO. Overrides those derived from `does` and `isFast`. */
   readonly flags?: readonly string[]
-  /** In the place of those that follow from `does`, `group` and `isFast`. */
+  /** Overrides the ACL categories derived from `does`, `group` and `isFast`. */
   readonly categories?: readonly string[]
   readonly execute: Execute
-  /** CommandRow has the meaning. */
+  /** See CommandRow. */
   readonly waitsFor?: WishOf
   readonly isNeverRefused?: boolean
 }
@@ -74,8 +74,8 @@ export interface Description {
 const FLAGS = { read: ['readonly'], write: ['write'], grow: ['write', 'denyoom'] } as const
 
 /**
- * `code` is part of the log format: never changed or given to another command (command-table.ts has the ranges). `name`
- * is in small letters; a subcommand is 'container|sub'.
+ * `code` is part of the log format and is never changed or reused (command-table.ts has the ranges). `name` is in lower
+ * case; a subcommand is 'container|sub'.
  */
 export function command(code: number, name: string, description: Description): CommandRow {
   const { syntax, group, does, isFast = false, since, summary, execute } = description
@@ -105,7 +105,7 @@ export function command(code: number, name: string, description: Description): C
   }
 }
 
-/** What no client can send, with a code up to INTERNAL_CODE_MAX: doors and the cluster make it. */
+/** Defines a command that only frontends and the cluster can issue. Its code is at most INTERNAL_CODE_MAX. */
 export function internalCommand(
   code: number,
   name: string,
@@ -118,7 +118,7 @@ export function internalCommand(
   return command(code, name, { ...description, group: 'internal', since: '1.0.0', flags, categories: [] })
 }
 
-/** What follows from the arguments. */
+/** The parts of a specification that are derived from the syntax. */
 export function shapeOf(
   name: string,
   syntax: string,
@@ -138,7 +138,7 @@ export function shapeOf(
   }
 }
 
-/** In the order of Redis. */
+/** In the order that Redis uses. */
 function aboutOf(group: string, kind: string): string[] {
   return group === 'generic' ? ['@keyspace', `@${kind}`] : [`@${kind}`, `@${group.replace('-', '')}`]
 }

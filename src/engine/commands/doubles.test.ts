@@ -1,4 +1,4 @@
-/** Doubles: what redis-server 7.4 takes for one, and how it shows it. */
+/** Tests that doubles are parsed and formatted as by redis-server 7.4. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { doubleText, parseBound, parseDouble } from './doubles.ts'

@@ -1,12 +1,12 @@
-/** Doubles as Redis reads and shows them: scores of sorted sets, and what is counted with them. */
+/** Parsing and formatting of doubles as in Redis, for sorted set scores and arithmetic on them. */
 import { toByteString } from '../../lib/bytes.ts'
 import { grisuDigits } from '../../lib/grisu.ts'
 
 /** Whole numbers up to this one are written in full. */
 const WHOLE_MAX = 2 ** 62
-/** A number gets fewer zeros than this before or behind its digits; then an exponent is shorter. */
+/** A number is padded with fewer zeros than this before or after its digits. Otherwise it gets an exponent. */
 const ZEROS = 7
-/** But for fractions whose first digit is this near to the point. */
+/** A fraction whose first digit is this close to the point never gets an exponent. */
 const NEAR = 4
 
 const DECIMAL = /^[+-]?(?:\d+(?:\.\d*)?|\.\d+)(?:[eE][+-]?\d+)?$/
@@ -14,15 +14,15 @@ const HEXADECIMAL = /^([+-]?)0[xX](?=\.?[\da-fA-F])([\da-fA-F]*)(?:\.([\da-fA-F]
 const INFINITY = /^([+-]?)inf(?:inity)?$/i
 const HAS_DIGIT = /[1-9]/
 const HAS_HEX_DIGIT = /[1-9a-fA-F]/
-/** A longer text is no number: it is worth no work. */
+/** A longer text is rejected without being parsed. */
 const TEXT_BYTES_MAX = 64 * 1024
-/** Bits of a double's fraction, and the exponent of its last possible one. */
+/** The bits of a double's significand, and the exponent of the smallest representable bit. */
 const FRACTION_BITS = 53
 const LAST_BIT = -1074
 /** Beyond it a number is infinite or 0, however many digits it has. */
 const EXPONENT_MAX = 2 ** 40
 
-/** The number that `text` spells, or null when it is none, too large, or too small to differ from 0. */
+/** Parses a double. Null if `text` is not a number, overflows, or underflows to 0. */
 export function parseDouble(text: Buffer): number | null {
   if (text.length > TEXT_BYTES_MAX) return null
   const spelled = toByteString(text)
@@ -32,14 +32,14 @@ export function parseDouble(text: Buffer): number | null {
   return value === 0 && isAboveZero(spelled) ? null : value
 }
 
-/** The same of an end of a range, where anything is near enough, and more is taken for a number. */
+/** Parses a range bound, which allows overflow and underflow and accepts more spellings. */
 export function parseBound(text: Buffer): number | null {
   if (text.length > TEXT_BYTES_MAX) return null
   const [spelled = ''] = toByteString(text).split('\0', 1)
   return spelled === '' ? 0 : spelledDouble(spelled.replace(/^[\t-\r ]+/, ''))
 }
 
-/** With the digits that Redis shows. */
+/** Formats a double with the same digits as Redis. */
 export function doubleText(value: number): string {
   if (Number.isSafeInteger(value)) return Object.is(value, -0) ? '-0' : String(value)
   if (Number.isNaN(value)) return 'nan'
@@ -81,7 +81,7 @@ function fromHexadecimal([, sign, whole = '', fraction = '', exponent = '0']: Re
   const power = Math.max(-EXPONENT_MAX, Math.min(Number(exponent), EXPONENT_MAX)) - 4 * fraction.length
   if (bits === 0n) return sign === '-' ? -0 : 0
   const size = bits.toString(2).length
-  // Rounded once: a double near 0 has fewer bits.
+  // Round only once: a subnormal double has fewer bits.
   const extra = Math.max(size - FRACTION_BITS, LAST_BIT - power, 0)
   const value = extra > size + 1 ? 0 : scaled(Number(roundedToEven(bits, BigInt(extra))), power + extra)
   return sign === '-' ? -value : value
@@ -95,7 +95,7 @@ function roundedToEven(bits: bigint, extra: bigint): bigint {
   return rest > half || (rest === half && kept % 2n === 1n) ? kept + 1n : kept
 }
 
-/** `value` * 2 ** `power`, in two steps: the factor alone may be no double. */
+/** `value` * 2 ** `power`, in two steps, because the factor alone may not fit a double. */
 function scaled(value: number, power: number): number {
   const first = Math.max(LAST_BIT, Math.min(power, 971))
   return value * 2 ** first * 2 ** (power - first)

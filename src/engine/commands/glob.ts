@@ -1,7 +1,7 @@
 /**
- * Redis' glob patterns, byte for byte as its matcher judges them: `*`, `?`, `[a-z]`, `[^x]`, `\` before a
- * literal. Its corner cases are kept: ranges compare signed bytes and may be written backwards, an unclosed
- * class ends with the pattern, and nothing but an empty pattern matches an empty text.
+ * Glob matcher, compatible with that of Redis: `*`, `?`, `[a-z]`, `[^x]`, `\` before a literal. Its corner cases are
+ * kept: ranges compare signed bytes and may be written backwards, an unclosed class ends with the pattern, and nothing
+ * but an empty pattern matches an empty text.
  */
 
 import type { CostMeter } from '../../protocol/cost-meter.ts'
@@ -13,7 +13,7 @@ const CLOSE = 0x5d
 const CARET = 0x5e
 const BACKSLASH = 0x5c
 const MINUS = 0x2d
-/** Stars that are tried inside one another; beyond it nothing matches. */
+/** The maximum recursion depth of stars. Beyond it nothing matches. */
 const NESTING_MAX = 1000
 
 /** Steps are charged in groups of about this many, and each costs this much. */
@@ -22,7 +22,7 @@ const STEP_PRICE = 8
 /** What starting a match costs, in steps. */
 const FIRST_STEPS = 4
 
-/** Throws to end a match that costs too much: its time grows with the product of both lengths. */
+/** Throws to abort a match that costs too much. Matching time grows with the product of both lengths. */
 export type MatchMeter = Pick<CostMeter, 'charge'>
 
 interface Search {
@@ -93,10 +93,7 @@ function matchStar(search: Search, star: number, textStart: number, nesting: num
   return false
 }
 
-/**
- * The class whose '[' is at `open`, against one byte: the offset behind the class, or -1 when it does not
- * match.
- */
+/** Matches one byte against the class that starts at `open`. Returns the offset after the class, or -1. */
 function matchClass(search: Search, open: number, byte: number): number {
   const { pattern } = search
   let p = open + 1

@@ -1,16 +1,16 @@
-/** Which commands take space, and are refused while there is none. */
+/** Classification of the commands that take space, which are rejected when there is none left. */
 import type { CommandSpec } from '../../protocol/commands.ts'
 import { decodeInner } from '../../protocol/transaction.ts'
 import type { CommandRow } from './command.ts'
 import { commandRow, INTERNAL_CODE_MAX, internalCommands } from './command-table.ts'
 
-/** R20: also what leaves a value as it is writes its record anew. The cluster's own commands always go on. */
+/** R20: even a write that keeps the value rewrites its record. The cluster's own commands are never held back. */
 export function writesRecords({ code, kind, flags }: CommandSpec): boolean {
   if (flags.includes('denyoom')) return true
   return kind === 'write' && (code > INTERNAL_CODE_MAX || code === internalCommands.kv.code)
 }
 
-/** R20: whether the command itself can add data. Of a transaction or script, the commands that it runs decide. */
+/** R20: whether the command itself can add data. For a transaction or script, the commands that it runs decide. */
 export function addsData(row: CommandRow): boolean {
   const onlyDeletes = row.uses === 'RM delete' || row.uses === 'RW delete' || row === internalCommands.kv
   return !row.runsCommands && !onlyDeletes && writesRecords(row)

@@ -1,4 +1,4 @@
-/** 64-bit arithmetic against BigInt. */
+/** Tests of 64-bit arithmetic against BigInt. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'

@@ -1,6 +1,6 @@
 /**
- * Signed 64-bit integers as Redis reads and adds them: numbers while they are safe (up to 2^53 - 1 either
- * way), BigInt beyond. A bigint here is always outside the safe range.
+ * Signed 64-bit integers, parsed and added as in Redis. A value is a number while its magnitude is at most 2^53 - 1,
+ * and a bigint only beyond that.
  */
 
 import { toByteString } from '../../lib/bytes.ts'
@@ -18,8 +18,8 @@ const SAFE_DIGITS = 15
 const INT64_DIGITS = 19
 
 /**
- * The integer that `text` spells, or null when it is none: no sign but '-', no leading zero, no space, within
- * 64 bits (what a Redis string must look like to count as an integer).
+ * Parses an integer by Redis' rules: no sign but '-', no leading zero, no space, and within 64 bits. Returns null for
+ * anything else.
  */
 export function parseInteger(text: Buffer): Integer | null {
   const negative = text[0] === MINUS

@@ -1,6 +1,6 @@
 /**
- * What commands do with their keys, read from their rows: as COMMAND INFO and COMMAND GETKEYSANDFLAGS tell it, and as
- * access rules judge it.
+ * Key specifications: how commands use their keys, derived from their rows. COMMAND INFO, COMMAND GETKEYSANDFLAGS and
+ * the ACL check all use them.
  */
 import type { KeyOption, KeyPlaces } from '../../protocol/command-syntax.ts'
 import type { CommandSpec } from '../../protocol/commands.ts'
@@ -56,25 +56,25 @@ function countedKeys(args: readonly Buffer[], place: number): Buffer[] {
   return args.slice(first, first + count)
 }
 
-/** A run of keys that are used alike, as COMMAND INFO tells it. */
+/** A run of keys with the same flags, as COMMAND INFO reports it. */
 export interface KeySpec {
   readonly flags: readonly string[]
-  /** Where it begins, with the command's name as 0; or the word in front of it; null: anywhere. */
+  /** The index of the first key (the command's name is 0), or the keyword before it; null if unknown. */
   readonly begin: number | string | null
-  /** From which argument on the word is looked for. */
+  /** The argument at which the search for the keyword starts. */
   readonly from?: number
   /** How the keys are found from there. */
   readonly find: readonly [way: string, numbers: Readonly<Record<string, number>>]
 }
 
-/** The argument at `begin` says how many follow it. */
+/** The argument at `begin` is the number of keys that follow. */
 const COUNTED: KeySpec['find'] = ['keynum', { keynumidx: 0, firstkey: 1, keystep: 1 }]
 const ONE: KeySpec['find'] = ['range', { lastkey: 0, keystep: 1, limit: 0 }]
-/** An option names it. */
+/** The key is named by an option. */
 const UNKNOWN: KeySpec['find'] = ['unknown', {}]
-/** SORT makes keys of patterns and elements. */
+/** SORT builds keys from patterns and elements. */
 const KEY_PATTERN = 'get-pattern:'
-/** Half of what follows. */
+/** The first half of the remaining arguments. */
 const HALF: KeySpec['find'] = ['range', { lastkey: -1, keystep: 1, limit: 2 }]
 
 /** Empty for a command without keys. */
@@ -96,7 +96,7 @@ export function keySpecs(spec: CommandSpec): KeySpec[] {
   return specs
 }
 
-/** Redis tells where the options of GEORADIUS are, and of others only that there are some. */
+/** Redis reports where the key options of GEORADIUS are. For other commands it reports only that they exist. */
 function optionSpecs({ group, arity, keyOptions = [] }: CommandSpec, flags: readonly string[]): KeySpec[] {
   if (group !== 'geo') return [{ flags, begin: null, find: UNKNOWN }]
   return keyOptions
@@ -104,18 +104,18 @@ function optionSpecs({ group, arity, keyOptions = [] }: CommandSpec, flags: read
     .map(({ word }) => ({ flags, begin: word, from: Math.abs(arity), find: ONE }))
 }
 
-/** Whether a call may name keys: a shard channel has a place as a key has, but is none. */
+/** Whether a call may name keys. A shard channel has a key position but is not a key. */
 export function hasKeys(spec: CommandSpec): boolean {
   return (spec.keys[0] > 0 && !hasChannels(spec)) || spec.keyCount >= 0 || spec.keyWord !== undefined
 }
 
-/** A key of a call, and the words for its use. */
+/** A key of a call, with the flags that describe its use. */
 export interface UsedKey {
   readonly key: Buffer
   readonly flags: readonly string[]
 }
 
-/** Every key among `args`, which are without the command's name. */
+/** Every key among `args`, which exclude the command's name. */
 export function keysWithFlags(spec: CommandSpec, args: readonly Buffer[]): UsedKey[] {
   if (!hasKeys(spec)) return []
   const { usual, rare } = knownUses(spec)
@@ -123,22 +123,22 @@ export function keysWithFlags(spec: CommandSpec, args: readonly Buffer[]): UsedK
   return commandKeys(spec, args).map((key, i) => ({ key, flags: i === 0 ? use : others }))
 }
 
-/** Whether one of `words` is among the arguments that may be left out. */
+/** Whether one of `words` is among the optional arguments. */
 function hasWord({ name, arity }: CommandSpec, args: readonly Buffer[], words: readonly string[]): boolean {
   return args
     .slice(Math.abs(arity) - nameWords(name))
     .some((arg) => arg.length <= WORD_MAX && words.includes(arg.toString('latin1').toUpperCase()))
 }
 
-/** No word of a row is longer. */
+/** No keyword in a command row is longer. */
 const WORD_MAX = 16
 
-/** Of the first key and, where it differs, of the others. */
+/** The flags of the first key and, if they differ, of the others. */
 type Uses = readonly [first: readonly string[], others?: readonly string[]]
 
 interface KnownUses {
   readonly usual: Uses
-  /** In the place of the usual ones when one of `words` is there. */
+  /** Replaces the normal flags when one of `words` is present. */
   readonly rare: { readonly words: readonly string[]; readonly uses: Uses } | null
 }
 
@@ -166,7 +166,7 @@ function readUses(spec: CommandSpec): KnownUses {
   }
 }
 
-/** Those of any call. */
+/** The flags that cover every possible call. */
 function usesOf(spec: CommandSpec): Uses {
   const { usual, rare } = knownUses(spec)
   return rare === null ? usual : [[...rare.uses[0], 'variable_flags']]

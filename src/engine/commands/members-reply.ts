@@ -1,4 +1,4 @@
-/** Members of a collection as one reply, if it may be so long. */
+/** Reply builder for the members of a collection, with a check of the reply size limit. */
 import { limits } from '../../protocol/limits.ts'
 import { FRAME_BYTES } from '../../protocol/reply-writer.ts'
 import type { Work } from '../state/work.ts'

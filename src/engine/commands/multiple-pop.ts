@@ -1,4 +1,4 @@
-/** What LMPOP and ZMPOP, and their forms that wait, are asked for, read as Redis reads it. */
+/** Argument parser for LMPOP, ZMPOP and their blocking forms, with Redis' rules. */
 import { errorReply } from '../../protocol/reply.ts'
 import { optionWord, SYNTAX_ERROR } from './arguments.ts'
 import { parseInteger } from './integers.ts'
@@ -6,14 +6,14 @@ import { parseInteger } from './integers.ts'
 const NO_KEYS = errorReply('ERR numkeys should be greater than 0')
 const NO_COUNT = errorReply('ERR count should be greater than 0')
 
-/** Up to `count` elements from that end of the first key that has some. */
+/** Pops up to `count` elements from that end of the first key that is not empty. */
 export interface MultiplePop<End> {
   readonly keys: readonly Buffer[]
   readonly end: End
   readonly count: number
 }
 
-/** Of numkeys key... end [COUNT count], or the error reply. */
+/** Parses `numkeys key... end [COUNT count]`, or returns the error reply. */
 export function parseMultiplePop<End extends string>(
   [word, ...args]: readonly Buffer[],
   ends: readonly End[],

@@ -1,14 +1,14 @@
-/** How long clients wait, as Redis reads it. */
+/** Parser for the timeouts of blocking commands, with Redis' rules. */
 import { errorReply } from '../../protocol/reply.ts'
 import { parseDouble } from './doubles.ts'
 
 const NOT_A_FLOAT = errorReply('ERR timeout is not a float or out of range')
 const NEGATIVE = errorReply('ERR timeout is negative')
 const OUT_OF_RANGE = errorReply('ERR timeout is out of range')
-/** A time-out must end before times do, in ms. */
+/** The longest timeout, in ms: the deadline must still fit a 64-bit time. */
 const END_MS = 2 ** 63 - 2 ** 41
 
-/** Milliseconds, of a word that tells seconds; 0 stands for Infinity: for ever. Or the error reply. */
+/** Parses seconds into milliseconds, where 0 becomes Infinity. Returns an error reply for an invalid value. */
 export function parseTimeout(word: Buffer): number | Buffer {
   const seconds = parseDouble(word)
   if (seconds === null) return NOT_A_FLOAT

@@ -1,4 +1,4 @@
-/** Commands that change nothing and are told to listeners. */
+/** Pub/sub commands: they change no state and only produce effects. */
 import type { CommandRow } from '../commands/command.ts'
 import { publish, spublish } from './publish.ts'
 

@@ -1,4 +1,4 @@
-/** Effects: told once per command that did something, in order, the same on every replica, and nothing for nobody. */
+/** Tests of effects: emitted once per effective command, in order, alike on every replica, and only with a listener. */
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { must } from '../../lib/assert.ts'
@@ -186,7 +186,7 @@ describe('effects', () => {
   })
 })
 
-/** Writes of a few keys, so that they meet. */
+/** Writes to only a few keys, so that they collide. */
 function randomWrites(count: number): Word[][] {
   const random = new SeededRandom(5)
   const key = (): string => `k${random.below(6)}`

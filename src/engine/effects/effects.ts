@@ -1,8 +1,8 @@
 /**
- * Effects: what one committed write did, for those who watch (watches, pub/sub, invalidation). Staged beside the
- * command's overlay and dropped with it, so a command that runs again tells once (R2), and a duplicate of the dedupe
- * table tells nothing. The same log gives the same effects in the same order on every replica. Without a listener
- * nothing is staged. Who waits for keys is served by what stands there behind the whole command (C17).
+ * Effects: what one committed write did, for watches, pub/sub and cache invalidation. They are staged and discarded
+ * together with the command's overlay, so a command that runs again emits them once (R2), and a duplicate found in the
+ * dedupe table emits none. The same log gives the same effects in the same order on every replica. Nothing is staged
+ * without a listener. Blocked clients are served from the state after the whole command (C17).
  */
 import { type ByteString, copyToKeep } from '../../lib/bytes.ts'
 import { StringMap } from '../../lib/string-map.ts'
@@ -10,8 +10,8 @@ import type { Unpool } from '../state/unpool.ts'
 import { type NoticeClass, noticeClasses } from './notice-classes.ts'
 
 /**
- * A change of one key. A command changes a key once, however often it wrote it, unless a flush or a swap of databases
- * lies between. Buffers may be views of a log entry: copy what is kept.
+ * A change of one key. A command yields one change per key, however often it wrote the key, unless a flush or swap of
+ * databases came in between. Buffers may be views of a log entry, so copy whatever you keep.
  */
 export interface RecordChange {
   readonly kind: 'put' | 'delete' | 'expire'
@@ -19,9 +19,9 @@ export interface RecordChange {
   readonly key: Buffer
   /** The encoded record (records.ts) that is there now; null when there is none. */
   readonly record: Buffer | null
-  /** The key was absent, or due, before this command. */
+  /** The key was absent or expired before this command. */
   readonly created: boolean
-  /** The place of this change among the command's, from 0. */
+  /** The zero-based index of this change within the command. */
   readonly sub: number
 }
 
@@ -29,26 +29,26 @@ export interface RecordChange {
 export interface DatabaseChange {
   readonly kind: 'flush' | 'swap'
   readonly database: number
-  /** With which it was exchanged; the same as `database` for a flush. */
+  /** The other database of a swap; equal to `database` for a flush. */
   readonly other: number
   readonly sub: number
 }
 
 export type KeyChange = RecordChange | DatabaseChange
 
-/** A keyspace notice, as Redis names the event. */
+/** A keyspace notification, with Redis' event name. */
 export interface Notice {
   readonly class: NoticeClass
   readonly event: string
   readonly database: number
   readonly key: Buffer
-  /** Its place among the command's notices and messages. */
+  /** Its position among the command's notifications and messages. */
   readonly order: number
-  /** Which command of a transaction it is of, from 0; 0 for others. */
+  /** The zero-based index of the command within its transaction; 0 outside a transaction. */
   readonly place: number
 }
 
-/** A PUBLISH; `sharded` messages go to the subscribers of SSUBSCRIBE, others to all others. */
+/** A published message. `sharded` messages go to subscribers of SSUBSCRIBE, and the rest to all other subscribers. */
 export interface Message {
   readonly channel: Buffer
   readonly payload: Buffer
@@ -59,81 +59,81 @@ export interface Message {
   readonly isScripted: boolean
 }
 
-/** A change of one row of a table. Each change has one, also when a command changed the row before; rows stay valid. */
+/** A change of one table row. Every change has its own event, even within one command. The buffers stay valid. */
 export interface RowEvent {
   readonly table: number
-  /** What the places of all rows begin with that its owner has in the table (sql/rows/places.ts). */
+  /** The key prefix of all rows of this owner in the table (sql/rows/places.ts). */
   readonly prefix: ByteString
-  /** Of the row. */
+  /** The storage key of the row. */
   readonly place: ByteString
-  /** Null: it came. */
+  /** Null for an insert. */
   readonly before: Buffer | null
-  /** Null: it is deleted. */
+  /** Null for a delete. */
   readonly after: Buffer | null
   readonly seq: number
 }
 
-/** An account was made or changed, if only by a login; '': the keys of tokens have changed. */
+/** An account was created or changed, if only by a login. An empty name means that the token keys changed. */
 export interface AccountEvent {
   readonly name: string
   /** As it is stored now (accounts/account.ts, accounts/token-keys.ts). */
   readonly row: Buffer
 }
 
-/** What one command did. Valid during the call that hands it over. */
+/** What one command did. Valid only during the listener's call. */
 export interface Effects {
   /** The revision after the command: that of its changes when there are any. */
   readonly revision: number
   readonly stampMs: number
   readonly changes: readonly KeyChange[]
   readonly notices: readonly Notice[]
-  /** The command caused too many notices, and the later ones are missing. */
+  /** The command caused too many notifications, and the later ones are missing. */
   readonly hasLostNotices: boolean
   readonly messages: readonly Message[]
-  /** Of tables whose rows somebody wants. */
+  /** Only for tables that have subscribers. */
   readonly rows: readonly RowEvent[]
   readonly accounts: readonly AccountEvent[]
   /** A replicated setting (settings.ts) was set. */
   readonly settingsChanged: boolean
-  /** Tables or namespaces are defined in another way than before. */
+  /** The definition of a table or namespace changed. */
   readonly schemaChanged: boolean
-  /** The live query of this name ends; '': none does. */
+  /** The name of a live query to end; '' if none. */
   readonly killed: string
 }
 
 type Mutable<T> = { -readonly [K in keyof T]: T[K] }
-/** `existed`: there was a record before this command, due or not; who watches was told of it. */
+/** `existed`: there was a record before this command, expired or not, so watchers know of it. */
 type StagedRecordChange = Mutable<RecordChange> & { existed: boolean }
 type StagedChange = StagedRecordChange | Mutable<DatabaseChange>
 
 const NOTHING: readonly never[] = []
 const NO_TABLES: ReadonlySet<number> = new Set()
-/** Nobody pushes onto it. */
+/** Shared, so nothing may be pushed onto it. */
 const NO_CHANGES: StagedChange[] = []
 const NO_BYTES = Buffer.alloc(0)
 /**
- * The memory for the notices of one command, and what each takes besides its key. The cost meter cannot count them:
- * whether there are any depends on the subscribers and the configuration of each node.
+ * The memory limit for the notifications of one command, and what each takes besides its key. The cost meter cannot
+ * count them: whether there are any depends on the subscribers and the configuration of each node.
  */
 const NOTICES_BYTES = 64 * 1024 * 1024
 const NOTICE_BYTES = 200
 
-/** What the command in execution has done so far. */
+/** The staged effects of the executing command. */
 export class EffectsStage {
-  /** Somebody listens; else nothing is staged. */
+  /** Whether there is a listener. Nothing is staged without one. */
   isOn = false
-  /** Bits of the classes of notices that somebody wants. */
+  /** A bit mask of the notification classes that have subscribers. */
   wanted = 0
-  /** The tables whose rows somebody wants, by their ids. */
+  /** The ids of the tables that have subscribers. */
   rowTables = NO_TABLES
-  /** Which command of a transaction runs, and whether a script does. */
+  /** The index of the running command in its transaction, and whether a script is running. */
   place = 0
   isScripted = false
   /** Counts the published messages, whether or not anybody listens. It is never reset. */
   published = 0
   /** Null stands for a change that a later one has replaced. */
   #changes: (StagedChange | null)[] = NO_CHANGES
-  /** Most commands change one key: the first change and its list are used again by every command. */
+  /** Most commands change one key, so every command reuses the first change and its list. */
   readonly #first: StagedRecordChange = firstChange()
   readonly #onlyFirst: StagedChange[] = [this.#first]
   readonly #told: Mutable<Effects> = {
@@ -168,7 +168,7 @@ export class EffectsStage {
     return this.#isEmpty
   }
 
-  /** `existed`: a record was there, due or not. `repeated`: this command changed the record before. */
+  /** `existed`: there was a record, expired or not. `repeated`: this command has changed the record before. */
   change(
     kind: RecordChange['kind'],
     database: number,
@@ -244,7 +244,7 @@ export class EffectsStage {
     this.#unpooled = this.#changes.length
   }
 
-  /** For whoever has found its table among `rowTables`. */
+  /** The caller has checked that the table is in `rowTables`. */
   row(event: RowEvent): void {
     this.#isEmpty = false
     this.#rows.push(event)
@@ -274,7 +274,7 @@ export class EffectsStage {
     this.#killed = liveQuery
   }
 
-  /** Tells what was staged, and forgets it. */
+  /** Passes the staged effects to the listener and clears them. */
   tell(listener: (effects: Effects) => void, revision: number, stampMs: number): void {
     const told = this.#told
     told.revision = revision
@@ -292,7 +292,7 @@ export class EffectsStage {
     this.clear()
   }
 
-  /** Forgets what was staged. */
+  /** Discards the staged effects. */
   clear(): void {
     this.place = 0
     if (this.#isEmpty) return
@@ -348,7 +348,7 @@ function firstChange(): StagedRecordChange {
   return { kind: 'put', database: 0, key: NO_BYTES, record: null, created: false, existed: false, sub: 0 }
 }
 
-/** The last change of each key. What came and went is no change, unless it replaced a record that was due. */
+/** The last change of each key. A key that was created and deleted is omitted, unless it replaced an expired record. */
 function netChanges(changes: readonly (StagedChange | null)[]): KeyChange[] {
   const left = changes.filter((change): change is StagedChange => change !== null && !cameAndWent(change))
   for (const [sub, change] of left.entries()) change.sub = sub

@@ -1,4 +1,4 @@
-/** Ends live queries, whichever nodes have them: no state and no revision, as with PUBLISH. */
+/** Internal command that ends live queries on any node. Like PUBLISH, it changes no state and takes no revision. */
 import { integerReply } from '../../protocol/reply.ts'
 import { internalCommand } from '../commands/command.ts'
 import { ACCOUNTS_LEVEL } from '../level.ts'

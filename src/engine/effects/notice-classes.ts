@@ -1,6 +1,6 @@
 /**
- * Classes of keyspace notices, as Redis' notify-keyspace-events names them: one letter each. 'K' and 'E' choose the
- * channels, the other letters what is told.
+ * Keyspace notification classes: the letters of Redis' notify-keyspace-events. 'K' and 'E' select the channels, and the
+ * other letters select the events.
  */
 
 /** Every class and its bit. */
@@ -17,19 +17,19 @@ export const noticeClasses = {
   s: 1 << 5,
   h: 1 << 6,
   z: 1 << 7,
-  /** Keys whose time was up. */
+  /** Expired keys. */
   x: 1 << 8,
-  /** Keys evicted for memory: never here. */
+  /** Evicted keys. Never emitted. */
   e: 1 << 9,
   t: 1 << 10,
   d: 1 << 11,
-  /** Reads of absent keys: never here, because reads leave no trace. */
+  /** Key misses. Never emitted, because reads leave no trace. */
   m: 1 << 12,
-  /** Keys that are new. */
+  /** New keys. */
   n: 1 << 13,
 } as const
 
-/** The class of one notice. */
+/** The class of one notification. */
 export type NoticeClass = Exclude<keyof typeof noticeClasses, 'K' | 'E'>
 
 type Letter = keyof typeof noticeClasses
@@ -40,7 +40,7 @@ const ALL_MASK = ALL.reduce((mask, letter) => mask | noticeClasses[letter], 0)
 const CHANNELS: readonly Letter[] = ['K', 'E']
 const BESIDE_ALL: readonly Letter[] = ['m', 'n']
 
-/** The classes that a value of notify-keyspace-events names; null when a letter is none. */
+/** Parses a value of notify-keyspace-events into a bit mask. Null if a letter is unknown. */
 export function parseNoticeClasses(text: string): number | null {
   let mask = 0
   for (const letter of text) {

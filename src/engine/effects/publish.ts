@@ -1,7 +1,7 @@
 /**
- * PUBLISH and SPUBLISH: a message to the subscribers of every node, in the place of the log that the command got. No
- * state and no revision. The reply that all replicas agree on is 0; the door that the client is at puts the number of
- * its node's receivers there. Scripts are told what their transaction brought along (protocol/receivers.ts).
+ * PUBLISH and SPUBLISH: send a message to the subscribers of every node, in log order. They change no state and take no
+ * revision. The deterministic reply is 0, which the client's frontend replaces with the number of receivers on its
+ * node. Scripts get the counts that their transaction carries (protocol/receivers.ts).
  */
 import { integerReply } from '../../protocol/reply.ts'
 import { command } from '../commands/command.ts'

@@ -1,13 +1,13 @@
 /**
- * Which commands a selector allows: '+get', '-@write', '+config|get', and '+select|0' for one first argument of a
- * command without subcommands. The last rule that speaks of a command counts. Names and categories are those of the
- * commands' rows; a category or a command of Redis that has nothing here is a rule like others, without effect.
+ * ACL command rules of one selector: '+get', '-@write', '+config|get', or '+select|0' to allow one first argument of a
+ * command that has no subcommands. The last rule that matches a command wins. Names and categories come from the
+ * command table. A rule for a Redis category or command that Kvorum lacks is accepted and has no effect.
  */
 import type { CommandSpec } from '../../../protocol/commands.ts'
 
-/** What a name stands for in rules: 'absent' is a command of Redis that is not served here. */
+/** What a name in a rule refers to. 'absent' is a Redis command that Kvorum does not implement. */
 export type CommandKind = 'command' | 'container' | 'absent'
-/** Of 'get' or 'config|get'; null: there is no such command. */
+/** Looks up a name such as 'get' or 'config|get'. Null if there is no such command. */
 export type FindKind = (name: string) => CommandKind | null
 
 /** Redis' categories, without '@'. */
@@ -22,13 +22,13 @@ export const SYNTAX = 'Syntax error'
 const UNKNOWN = 'Unknown command or category name in ACL'
 const TOO_DEEP = 'Allowing first-arg of a subcommand is not supported'
 
-/** Allowed or not, or with one of these first arguments only. */
+/** Allowed, denied, or allowed only with one of these first arguments. */
 type Verdict = boolean | ReadonlySet<string>
 
 export class CommandRules {
-  /** Whether a command is allowed that no rule speaks of. */
+  /** Whether a command that matches no rule is allowed. */
   readonly #isOpen: boolean
-  /** Each name once, in the order that counts. */
+  /** In order of evaluation. Each name occurs once. */
   readonly #rules: readonly string[]
   readonly #verdicts = new Map<CommandSpec, Verdict>()
 
@@ -41,13 +41,13 @@ export class CommandRules {
     return new CommandRules(false, [])
   }
 
-  /** Of the words that `text` gives. */
+  /** Parses the words of `text`. */
   static of(words: readonly string[]): CommandRules {
     const all = words.findLastIndex((word) => word.slice(1) === '@all')
     return new CommandRules(words[all] === '+@all', words.slice(all + 1))
   }
 
-  /** As ACL GETUSER tells them. */
+  /** The rules as ACL GETUSER reports them. */
   get text(): string {
     return [this.#isOpen ? '+@all' : '-@all', ...this.#rules].join(' ')
   }
@@ -62,14 +62,14 @@ export class CommandRules {
     return args[0] !== undefined && verdict.has(args[0].toString('latin1').toLowerCase())
   }
 
-  /** With one more rule, or what is wrong with it. */
+  /** Returns a copy with one more rule, or an error text. */
   changed(rule: string, find: FindKind): CommandRules | string {
     const sign = rule.charAt(0)
     const name = rule.slice(1).toLowerCase()
     if (name === '@all') return new CommandRules(sign === '+', [])
     const error = errorOf(sign, name, find)
     if (error !== null) return error
-    // What an older rule of the same name said is said anew for all that it spoke of.
+    // The new rule supersedes older rules for the same name and its subcommands.
     const others = this.#rules.filter((known) => !isOrIsIn(known.slice(1), name))
     return new CommandRules(this.#isOpen, [...others, `${sign}${name}`])
   }
@@ -97,7 +97,7 @@ function isOrIsIn(name: string, container: string): boolean {
 }
 
 function errorOf(sign: string, name: string, find: FindKind): string | null {
-  // What is kept is read word by word: the rest of it would be another rule.
+  // Stored rules are split at whitespace, so the rest of the name would become a separate rule.
   if (/[\t-\r ]/.test(name)) return UNKNOWN
   if (name.startsWith('@')) return CATEGORIES.has(name.slice(1)) ? null : UNKNOWN
   const bar = name.lastIndexOf('|')

@@ -1,4 +1,4 @@
-/** '~pattern', '%R~pattern', '%W~pattern': keys that a selector opens, and for what. */
+/** ACL key pattern ('~pattern', '%R~pattern', '%W~pattern'): the keys that a selector may read or write. */
 import { type ByteString, fromByteString } from '../../../lib/bytes.ts'
 import { globMatches, type MatchMeter } from '../../commands/glob.ts'
 
@@ -15,7 +15,7 @@ export class KeyPattern {
     this.#bytes = fromByteString(pattern)
   }
 
-  /** Null: the word is none. Spaces are those of ASCII: a byte of UTF-8 may be what \s takes for one, as in 'à'. */
+  /** Null if the word is not a pattern. Only ASCII spaces count: \s would match a UTF-8 byte, as in 'à'. */
   static of(word: ByteString): KeyPattern | null {
     const [, uses = 'RW', pattern] = /^(?:~|%(R|W|RW|WR)~)([^\t-\r \0]*)$/i.exec(word) ?? []
     if (pattern === undefined) return null
@@ -27,7 +27,7 @@ export class KeyPattern {
     return `${uses}~${this.pattern}`
   }
 
-  /** Whether it opens every key. */
+  /** Whether it allows reading and writing every key. */
   get isAll(): boolean {
     return this.reads && this.writes && this.pattern === '*'
   }
@@ -36,12 +36,12 @@ export class KeyPattern {
     return new KeyPattern(this.pattern, this.reads || reads, this.writes || writes)
   }
 
-  /** Whether `key` may be used so; `flags` are those of keysWithFlags(). */
+  /** Whether `key` may be used as `flags` describe. The flags come from keysWithFlags(). */
   opens(key: Buffer, flags: readonly string[], meter: MatchMeter | null = null): boolean {
     return this.#isFor(flags) && globMatches(this.#bytes, key, meter)
   }
 
-  /** The same for every key that begins with `prefix`; a pattern with a class in it is not looked at. */
+  /** The same for every key that begins with `prefix`. A pattern with a character class never qualifies. */
   opensAll(prefix: Buffer, flags: readonly string[]): boolean {
     if (!this.#isFor(flags)) return false
     if (/^\*+$/.test(this.pattern)) return true

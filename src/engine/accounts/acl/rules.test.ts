@@ -1,4 +1,4 @@
-/** What redis-server cannot judge of access rules: whole ranges of keys, and bounds. */
+/** Tests of ACL rules for which redis-server is no oracle: key ranges and size limits. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { toByteString } from '../../../lib/bytes.ts'
@@ -53,7 +53,7 @@ test('names may have any letters, and no rule hides behind a space', () => {
     if (typeof changed === 'string') assert.fail(`${word}: ${changed}`)
     rules = changed
   }
-  // As it is read from the account's row.
+  // Parse the rules again, as when they are read from the account's row.
   const again = AclRules.of(rules.text)
   assert.equal(again.refusal(get, [Buffer.from('à:Р')]), null)
   assert.notEqual(again.refusal(get, [Buffer.from('other')]), null)

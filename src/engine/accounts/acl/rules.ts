@@ -1,6 +1,7 @@
 /**
- * What an account may do: one selector that ACL SETUSER changes word by word, and further ones in parentheses. A
- * command runs when one of them allows all of it. Doors, scripts and ACL DRYRUN ask here.
+ * ACL rules: the privileges of an account. They consist of a root selector, which ACL SETUSER changes word by word, and
+ * further selectors in parentheses. A command is authorized if one selector allows all of it. Frontends, scripts and
+ * ACL DRYRUN all use this check.
  */
 import type { ByteString } from '../../../lib/bytes.ts'
 import type { CommandSpec } from '../../../protocol/commands.ts'
@@ -10,21 +11,21 @@ import type { FindKind } from './command-rules.ts'
 import type { Denial } from './denial.ts'
 import { Selector } from './selector.ts'
 
-/** Opens every key, channel and command. */
+/** Allows every key, channel and command. */
 export const ALL_RIGHTS = '~* &* +@all'
-/** Texts whose rules are kept: accounts are alike, and scripts ask at every call. */
+/** Parsed rules are cached by their text: many accounts share one, and scripts check on every call. */
 const KEPT = 1_000
 const kept = new Map<ByteString, AclRules>()
-/** Between selectors: no word has it. */
+/** Separates selectors. No word can contain it. */
 const BETWEEN = '\n'
-/** The text of a selector that allows nothing, and what stands before it. */
+/** The text length of a selector that allows nothing, including its separator. */
 const EMPTY_SIZE = Selector.none().text.length + BETWEEN.length
 
 export class AclRules {
-  /** The one that ACL SETUSER changes first. */
+  /** The first is the root selector, which ACL SETUSER changes. */
   readonly selectors: readonly [Selector, ...Selector[]]
   #text: ByteString | null = null
-  /** The length of the text, or more. */
+  /** An upper bound on the length of the text. */
   #size: number
 
   private constructor(selectors: readonly [Selector, ...Selector[]], size: number) {
@@ -32,19 +33,19 @@ export class AclRules {
     this.#size = size
   }
 
-  /** What of() makes the same rules of. */
+  /** The stored form, which of() parses back into the same rules. */
   get text(): ByteString {
     this.#text ??= this.selectors.map(({ text }) => text).join(BETWEEN)
     return this.#text
   }
 
-  /** As ACL LIST tells them. */
+  /** The rules as ACL LIST reports them. */
   get shown(): ByteString {
     const [first, ...others] = this.selectors
     return [first.text, ...others.map(({ text }) => `(${text})`)].join(' ')
   }
 
-  /** Of the text of others; '' = what needs no right at all. */
+  /** Parses the stored form. '' allows only commands that need no privilege. */
   static of(text: ByteString): AclRules {
     const known = kept.get(text)
     if (known !== undefined) return known
@@ -56,7 +57,7 @@ export class AclRules {
     return rules
   }
 
-  /** With one more word of ACL SETUSER, or what Redis says is wrong with it. */
+  /** Returns a copy with one more word of ACL SETUSER applied, or Redis' error text. */
   changed(word: ByteString, find: FindKind): AclRules | string {
     if (word === '') return this
     const [first, ...others] = this.selectors
@@ -69,14 +70,14 @@ export class AclRules {
     return rules.#isTooLong ? `the rules of a user have ${limits.aclBytes} bytes at most` : rules
   }
 
-  /** Looks at the text when it may be: words come by thousands. */
+  /** Builds the text only if the bound exceeds the limit, because there may be thousands of words. */
   get #isTooLong(): boolean {
     if (this.#size <= limits.aclBytes) return false
     this.#size = this.text.length
     return this.#size > limits.aclBytes
   }
 
-  /** Null: the command may run. `args` are without its name. Scripts pass their `meter`. */
+  /** Null if the command is authorized. `args` exclude its name. Scripts pass their `meter`. */
   refusal(spec: CommandSpec, args: readonly Buffer[], meter: MatchMeter | null = null): Denial | null {
     let worst: Denial | null = null
     for (const selector of this.selectors) {
@@ -87,23 +88,23 @@ export class AclRules {
     return worst
   }
 
-  /** Whether the command, which has one key, may run for every key that begins with `prefix`. */
+  /** Whether a single-key command is authorized for every key that begins with `prefix`. */
   covers(spec: CommandSpec, prefix: Buffer): boolean {
     return this.selectors.some((selector) => selector.covers(spec, prefix))
   }
 
-  /** Whether the command may run and read whatever it comes upon: one selector must allow both. */
+  /** Whether a single selector allows both the command and reading every key. */
   mayReadAll(spec: CommandSpec, args: readonly Buffer[]): boolean {
     return this.selectors.some((selector) => selector.mayReadAll(spec, args))
   }
 
-  /** Whether the key may be read, by whatever command. */
+  /** Whether the key patterns allow reading the key, regardless of the command. */
   mayRead(key: Buffer): boolean {
     return this.selectors.some((selector) => selector.mayRead(key))
   }
 }
 
-/** Of the words that stand in parentheses. */
+/** Parses the words between parentheses. */
 function selectorOf(words: ByteString, find: FindKind): Selector | string {
   let selector = Selector.none()
   for (const word of words.split(/[\t-\r ]+/)) {
@@ -114,7 +115,7 @@ function selectorOf(words: ByteString, find: FindKind): Selector | string {
   return selector
 }
 
-/** Redis names the last key or channel that no selector allows, and a command when none allows that. */
+/** Redis reports the last key or channel that was denied, and the command only if no selector allows it. */
 function isWorse(one: Denial, other: Denial): boolean {
   const rank = RANKS[one.what] - RANKS[other.what]
   return rank > 0 || (rank === 0 && one.place > other.place)

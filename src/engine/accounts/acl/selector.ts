@@ -1,6 +1,6 @@
 /**
- * One selector of an account's access rules, as Redis 7 judges it: commands, keys and channels that go together. It is
- * made of words as ACL SETUSER takes them, and its text, in Redis' own order, gives the same selector again.
+ * ACL selector, evaluated as in Redis 7: commands, keys and channels that are allowed together. It is built from the
+ * words of ACL SETUSER. Its text, in Redis' order, parses back into the same selector.
  */
 import { type ByteString, fromByteString, toByteString } from '../../../lib/bytes.ts'
 import type { CommandSpec } from '../../../protocol/commands.ts'
@@ -35,12 +35,12 @@ export class Selector {
     this.#parts = parts
   }
 
-  /** It allows nothing. */
+  /** A selector that allows nothing. */
   static none(): Selector {
     return new Selector({ commands: CommandRules.none(), keys: [], channels: [] })
   }
 
-  /** Of the text of one: all words at once, for there may be thousands, and each command may have to wait for them. */
+  /** Parses a selector's text in one pass, because it may have thousands of words and any command may wait for it. */
   static of(text: ByteString): Selector {
     const words = text.split(' ')
     const keys = words.flatMap((word) => KeyPattern.of(word) ?? [])
@@ -52,7 +52,7 @@ export class Selector {
     })
   }
 
-  /** As ACL GETUSER tells it. */
+  /** The selector as ACL GETUSER reports it. */
   get facts(): { readonly commands: string; readonly keys: ByteString; readonly channels: ByteString } {
     const { commands, keys, channels } = this.#parts
     return {
@@ -62,14 +62,14 @@ export class Selector {
     }
   }
 
-  /** As ACL LIST tells it. */
+  /** The selector as ACL LIST reports it. */
   get text(): ByteString {
     const { commands, keys, channels } = this.facts
     const reset = this.#parts.channels === null ? '' : 'resetchannels'
     return [keys, reset, channels, commands].filter((part) => part !== '').join(' ')
   }
 
-  /** With one more word, or what Redis says is wrong with it. */
+  /** Returns a copy with one more word applied, or Redis' error text. */
   changed(word: ByteString, find: FindKind): Selector | string {
     const parts = this.#parts
     switch (word.toLowerCase()) {
@@ -102,7 +102,7 @@ export class Selector {
     }
   }
 
-  /** Null: the command may run. `args` are without its name. */
+  /** Null if the command is authorized. `args` exclude its name. */
   refusal(spec: CommandSpec, args: readonly Buffer[], meter: MatchMeter | null = null): Denial | null {
     const { commands, keys, channels } = this.#parts
     meter?.charge(SELECTOR_COST + args.length * (ARGUMENT_COST + (keys?.length ?? 0) * PATTERN_COST))
@@ -123,10 +123,10 @@ export class Selector {
     return null
   }
 
-  /** Whether the command, which has one key, may run for every key that begins with `prefix`. */
+  /** Whether a single-key command is authorized for every key that begins with `prefix`. */
   covers(spec: CommandSpec, prefix: Buffer): boolean {
     const { commands, keys } = this.#parts
-    // A rule for one first argument speaks of one key.
+    // A first-argument rule allows only one key, so it cannot cover a prefix.
     if (!commands.allow(spec, [])) return false
     if (keys === null) return true
     return keysWithFlags(spec, [prefix]).every(({ flags }) =>
@@ -134,13 +134,13 @@ export class Selector {
     )
   }
 
-  /** Whether its patterns open the key for reading, by whatever command. */
+  /** Whether the key patterns allow reading the key, regardless of the command. */
   mayRead(key: Buffer): boolean {
     const { keys } = this.#parts
     return keys === null || keys.some((pattern) => pattern.opens(key, READ))
   }
 
-  /** Whether the command may run and, beyond the keys that it names, read any other. */
+  /** Whether the command is authorized and may also read any key that it does not name. */
   mayReadAll(spec: CommandSpec, args: readonly Buffer[]): boolean {
     const { keys } = this.#parts
     if (this.refusal(spec, args) !== null) return false
@@ -183,13 +183,13 @@ function denial(what: 'key' | 'channel', name: Buffer, args: readonly Buffer[]):
   return { what, name: toByteString(name), place: args.indexOf(name) }
 }
 
-/** What the command sends to or listens to; who ends a subscription needs no right. */
+/** The channels that the command publishes or subscribes to. Unsubscribing needs no privilege. */
 function channelsOf({ name }: CommandSpec, args: readonly Buffer[]): readonly Buffer[] {
   if (name === 'publish' || name === 'spublish') return args.slice(0, 1)
   return name === 'subscribe' || name === 'psubscribe' || name === 'ssubscribe' ? args : []
 }
 
-/** A pattern must be allowed as it stands: others could match more. */
+/** A subscription pattern must be allowed literally, since a different pattern could match more. */
 function isHeard(
   allowed: ByteString,
   channel: Buffer,

@@ -1,6 +1,6 @@
 /**
- * Which rows a command leads to, by its names and by what it takes, as soon as the record is in memory: they are
- * fetched together with those of the other commands of an entry, so that many cold ones stop it twice at most.
+ * Prefetch of collection rows. Once a collection's record is in memory, the rows that a command will need follow from
+ * its arguments. They are fetched together for all commands of an entry, so that the entry stalls at most twice.
  */
 import type { ByteString } from '../../../lib/bytes.ts'
 import { KeyRecord, RecordType } from '../records.ts'
@@ -13,7 +13,7 @@ import { collectionPrefix, RowKind, rowKey } from './row-keys.ts'
 
 const NONE: readonly ByteString[] = []
 
-/** `names`: members or fields that the command asks for; `isTaking`: it may take what stands at the ends of a list. */
+/** `names` are the members or fields that the command names. With `isTaking` it may pop from the ends of a list. */
 export function rowsAhead(
   { rows, collections }: Pick<CollectionHost, 'rows' | 'collections'>,
   physicalDatabase: number,
@@ -39,7 +39,7 @@ export function rowsAhead(
   return keys
 }
 
-/** Rows of the first and the last element of a list, where they are long. */
+/** The value rows of the first and last elements of a list, if those are stored out of line. */
 function valuesAtEnds({ front, back }: Head): number[] {
   const found: number[] = []
   const ends = front.length === 0 ? back : front

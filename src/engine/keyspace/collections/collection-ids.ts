@@ -1,6 +1,6 @@
 /**
- * The counter that ids of collections come from, and the salt of their hashes: replicated state. An id is never used
- * twice (C1); a command that runs again takes the same ones (R2).
+ * Collection id allocator and hash salt, both replicated state. An id is never reused (C1), and a command that runs
+ * again gets the same ids (R2).
  */
 import type { ByteReader } from '../../../lib/byte-reader.ts'
 import type { ByteWriter } from '../../../lib/byte-writer.ts'
@@ -8,28 +8,28 @@ import { HalfSipHash } from '../../../lib/half-sip-hash.ts'
 
 const SALT_SIZE = 8
 
-/** C3: when collections change their shape, in bytes. Tests choose smaller ones (C19); readers take any valid shape. */
+/** C3: the size thresholds of collections, in bytes. Tests use smaller ones (C19); readers accept any valid shape. */
 export interface Shape {
   /** Entries stay in the record up to this size. */
   readonly smallBytes: number
-  /** Load per bucket at which one is added, and below which the last one goes. */
+  /** The load per bucket above which a bucket is added, and below which the last one is removed. */
   readonly splitBytes: number
   readonly joinBytes: number
-  /** What a longer entry counts for in the load. */
+  /** The most that one entry contributes to the load. */
   readonly entryBytes: number
-  /** The ends of an order, and its nodes: where they split, join, and what is full enough (order-tree.ts). */
+  /** The size of an ordered collection's ends, and the split, fill and merge sizes of its nodes (order-tree.ts). */
   readonly endBytes: number
   readonly nodeBytes: number
   readonly fullBytes: number
   readonly smallNodeBytes: number
-  /** Fewer entries are taken out of their leaves; of more, what stays may be built anew. */
+  /** Fewer entries than this are deleted from their leaves. For more, the rest may be rebuilt instead. */
   readonly anewFrom: number
-  /** More of long values that stay are never written anew. */
+  /** A rebuild never rewrites more bytes of long values than this. */
   readonly anewBytes: number
-  /** Longer elements of lists are rows of their own, and longer entries of streams. */
+  /** Longer list elements and stream entries are stored in their own rows. */
   readonly elementBytes: number
   readonly streamEntryBytes: number
-  /** Buckets that a read goes through in one turn, if who asked can wait. */
+  /** The most buckets or entries that a read visits at once, if its caller allows slicing. */
   readonly turnRows: number
 }
 
@@ -54,19 +54,19 @@ export class CollectionIds {
   #next = 1
   #committedNext = 1
   #salt: Buffer = Buffer.alloc(SALT_SIZE)
-  /** Of names, under the salt: nobody can choose names that lie in one bucket. */
+  /** Hashes names with the salt, so that an attacker cannot choose names that share a bucket. */
   hash = new HalfSipHash(this.#salt)
 
   constructor(shape: Partial<Shape> = SHAPE) {
     this.shape = { ...SHAPE, ...shape }
   }
 
-  /** For a collection that gets its first row. */
+  /** Allocates the id for a collection that gets its first row. */
   take(): number {
     return this.#next++
   }
 
-  /** Once, when the cluster reaches the level of collections. */
+  /** Called once, when the cluster reaches the version that introduced collections. */
   begin(salt: Buffer): void {
     this.#salt = Buffer.from(salt)
     this.hash = new HalfSipHash(this.#salt)
@@ -85,7 +85,7 @@ export class CollectionIds {
     writer.u64(this.#next)
   }
 
-  /** Null: the state is of a version without collections. */
+  /** `reader` is null if the saved state predates collections. */
   load(reader: ByteReader | null): void {
     this.begin(reader?.raw(SALT_SIZE) ?? Buffer.alloc(SALT_SIZE))
     this.#next = reader?.u64() ?? 1

@@ -1,4 +1,6 @@
-/** C1: the rows of one collection. Nobody else numbers, reads, writes or counts them, or builds their keys. */
+/**
+ * Row access for one collection (C1). No other code numbers, reads, writes or counts its rows, or builds their keys.
+ */
 import type { ByteString } from '../../../lib/bytes.ts'
 import type { Rows } from '../../state/rows.ts'
 import type { Work } from '../../state/work.ts'
@@ -8,7 +10,7 @@ import type { Head } from './head.ts'
 import { leaveAll } from './removal-mark.ts'
 import { collectionPrefix, RowKind, rowKey } from './row-keys.ts'
 
-/** What collections take from the engine. */
+/** What collections need from the engine. */
 export interface CollectionHost {
   readonly rows: Rows
   readonly work: Work
@@ -19,9 +21,9 @@ export class CollectionRows {
   readonly #host: CollectionHost
   readonly #physicalDatabase: number
   readonly #head: Head
-  /** Longer texts are rows of their own (entries.ts, longText()). */
+  /** Longer texts are stored in their own rows (entries.ts, longText()). */
   readonly inlineBytes: number
-  /** 0 = the record names none. */
+  /** The id in the stored record; 0 if it has none. */
   readonly #storedId: number
   #prefix: ByteString = ''
 
@@ -37,7 +39,7 @@ export class CollectionRows {
     return this.#host.work
   }
 
-  /** All of them, buckets first. */
+  /** The key range of all its rows. Buckets sort first. */
   get range(): KeyRange {
     const prefix = collectionPrefix(this.#physicalDatabase, this.takeId())
     return { from: prefix, to: `${prefix}\xff` }
@@ -48,7 +50,7 @@ export class CollectionRows {
     return this.#host.rows.get(this.keyOf(kind, number))
   }
 
-  /** All of them; what is not in memory is one miss. */
+  /** Reads several rows. All that are not in memory cause a single miss. */
   getAll(kind: RowKind, numbers: readonly number[]): (Buffer | null)[] {
     const { rows, work } = this.#host
     work.rows(numbers.length)
@@ -57,29 +59,29 @@ export class CollectionRows {
     return found
   }
 
-  /** `existed`: there is a row of that number. Null takes it away. */
+  /** `existed` says whether a row of that number exists. A null value deletes it. */
   put(kind: RowKind, number: number, value: Buffer | null, existed: boolean): void {
     if (value === null && !existed) return
     this.#head.rows += (value === null ? 0 : 1) - (existed ? 1 : 0)
     this.#host.rows.put(this.keyOf(kind, number), value)
   }
 
-  /** A row for a value that is too long for its entry; its number. */
+  /** Stores a value that is too long for its entry in a new row, and returns the row's number. */
   addValue(value: Buffer): number {
     const number = this.#head.nextRow++
     this.put(RowKind.value, number, value, false)
     return number
   }
 
-  /** For a row that the collection gets now. */
+  /** Allocates the number of a new row. */
   takeNumber(): number {
     this.#host.work.rows(1)
     return this.#head.nextRow++
   }
 
   /**
-   * All rows are left, and others come in their place under another id. Those that the record names go when it is
-   * replaced; of others, which this command has made, nobody else knows.
+   * Abandons all rows and starts over under a new id. Rows under the stored id are released when the record is
+   * replaced. Rows under an id that this command allocated must be released here, since nothing else knows of them.
    */
   renew(): void {
     const { id, rows } = this.#head
@@ -90,13 +92,13 @@ export class CollectionRows {
     this.#prefix = ''
   }
 
-  /** The collection has rows, or gets some now. */
+  /** Returns the id, allocating one if the collection has none yet. */
   takeId(): number {
     if (this.#head.id === 0) this.#head.id = this.#host.collections.take()
     return this.#head.id
   }
 
-  /** For who reads a pinned state: everybody else asks for rows. */
+  /** For readers of a pinned state. All other callers use get() and put(). */
   keyOf(kind: RowKind, number: number): ByteString {
     if (this.#prefix === '') this.#prefix = collectionPrefix(this.#physicalDatabase, this.takeId())
     return rowKey(this.#prefix, kind, number)

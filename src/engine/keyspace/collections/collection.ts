@@ -1,6 +1,6 @@
 /**
- * A collection while a command works on it: its numbers, its names or its order, and its rows. What the command changes
- * reaches the record with save(); one without members is no key, unless it is a stream.
+ * A collection opened by a command: its head, its dictionary or ordered entries, and its rows. save() writes the
+ * changes to the record. An empty collection is deleted, unless it is a stream.
  */
 import { assert, must } from '../../../lib/assert.ts'
 import { WRONG_TYPE } from '../../commands/arguments.ts'
@@ -52,7 +52,7 @@ export class Collection {
   #names: Dictionary | null = null
   #order: Order | null = null
 
-  /** Of the current database. `record` is that of the key; null = the collection is new. */
+  /** Opens a collection in the current database. `record` is the key's record, or null for a new collection. */
   constructor(context: CommandContext, key: Buffer, type: CollectionType, record: KeyRecord | null) {
     context.work.objects(OBJECTS_PER_COLLECTION)
     this.#context = context
@@ -69,19 +69,19 @@ export class Collection {
     return this.#context.work
   }
 
-  /** Of hashes, sets, and sorted sets whose entries are rows. */
+  /** For hashes, sets, and sorted sets that are stored as rows. */
   get names(): Dictionary {
     this.#names ??= this.#openNames()
     return this.#names
   }
 
-  /** Of lists, streams and sorted sets. */
+  /** For lists, streams and sorted sets. */
   get order(): Order {
     this.#order ??= this.#openOrder()
     return this.#order
   }
 
-  /** Writes what the command changed; the expiry stays unless one is given. Without members the key goes: false. */
+  /** Writes the changes, keeping the TTL unless one is given. Deletes the key and returns false if it is empty. */
   save(expiresAt = this.#record?.expiresAt ?? 0): boolean {
     this.#names?.flush()
     this.#order?.flush()
@@ -97,7 +97,7 @@ export class Collection {
     return false
   }
 
-  /** Takes everything away at once; rows that there were are left under the old id, until save() removes them (C10). */
+  /** Removes all members at once. Existing rows stay under the old id until save() releases them (C10). */
   clear(): void {
     this.order.clear()
     if (this.type !== RecordType.sortedSet) return
@@ -105,7 +105,7 @@ export class Collection {
     this.#names = null
   }
 
-  /** The same for one that lost members, of which `event` tells; and the loss of the key, when none is left. */
+  /** Saves after members were removed. Emits the notification `event`, and 'del' if no member is left. */
   saveFewer(event: string): void {
     const isLeft = this.save()
     this.#context.notify(NOTICES[this.type], event, this.key)
@@ -134,7 +134,7 @@ export function openCollection(
   return record.type === type ? new Collection(context, key, type, record) : WRONG_TYPE
 }
 
-/** The rows of the collection in `record` belong to `key` of the same database now: one of them names it (C9). */
+/** Transfers the rows of the collection in `record` to `key` in the same database. One row stores the key (C9). */
 export function giveRowsTo(context: CommandContext, record: KeyRecord, key: Buffer): void {
   if (record.type === RecordType.string) return
   const head = decodeHead(record.type, record.value)

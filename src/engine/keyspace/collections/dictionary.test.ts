@@ -1,4 +1,4 @@
-/** C6 to C8: names beside a plain map, while buckets split and join all the time; scans and draws among them. */
+/** Tests of Dictionary against a plain map (C6 to C8), with scans and sampling while buckets split and merge. */
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { type Random, SeededRandom } from '../../../lib/random.ts'
@@ -24,7 +24,7 @@ import { bucketOf, endOfInterval, partnerOf, reverseBits } from './linear-hashin
 /** So small that a hundred names go through every form. */
 const SHAPE = { smallBytes: 60, splitBytes: 48, joinBytes: 16, entryBytes: 32, turnRows: 8 }
 
-/** One collection, whose commands each begin with what the last one wrote. */
+/** One collection. Each command starts from what the previous one wrote. */
 class Fixture {
   readonly store = new MapStore({ random: new SeededRandom(3) })
   readonly work = new Work(new CostMeter())
@@ -68,7 +68,7 @@ function collect(found: [string, string][]): VisitEntry {
   }
 }
 
-/** Changes some names; `many` says which way it goes. */
+/** Changes some names. `many` says whether the collection should grow or shrink. */
 function change(fixture: Fixture, plain: Map<string, string>, random: Random, many: boolean): void {
   fixture.command((names) => {
     for (let left = 1 + random.below(4); left > 0; left--) {

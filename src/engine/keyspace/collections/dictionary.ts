@@ -1,10 +1,10 @@
 /**
- * The names of a hash or set with what belongs to each: in the record while they are small, then in buckets that are
- * added and joined one by one (linear-hashing.ts). A command changes buckets in memory; flush() writes each once. The
- * numbers in the head are those of the entries, always (C8).
+ * Dictionary: the hash table of a hash or set, which maps each name to a payload. Small ones are stored in the record.
+ * Large ones use buckets that are split and merged one at a time (linear-hashing.ts). A command changes buckets in
+ * memory, and flush() writes each once. The counts in the head always match the entries (C8).
  *
- * Load is the sum of what the entries take, long ones counted for less. Entries stand in the order in which they came,
- * changed ones in their place. An empty bucket has no row.
+ * The load is the total size of the entries, with a cap per entry. Entries are in insertion order, and an update keeps
+ * an entry's position. An empty bucket has no row.
  */
 import type { ByteString } from '../../../lib/bytes.ts'
 import { varintSize } from '../../../lib/varint.ts'
@@ -37,13 +37,13 @@ interface Bucket {
 
 export type IsBehind = (entries: Buffer, nameAt: number, nameEnd: number) => boolean
 
-/** Buckets that a page of a scan may look into for each name that it wants: most may be empty after many deletions. */
+/** How many buckets a scan page may visit per requested name. Most may be empty after many deletions. */
 const BUCKETS_PER_NAME = 10
-/** Names whose buckets are read together. */
+/** How many random names have their buckets read in one batch. */
 const DRAWN_TOGETHER = 4_096
-/** So many names to look for are worth an index of small entries, each of which is gone through otherwise. */
+/** From this many lookups on, a small dictionary is indexed instead of searched linearly. */
 const INDEXED_FROM = 32
-/** What a bucket of short names takes. */
+/** The typical size of a bucket of short names. */
 const BUCKET_BYTES = 384
 const NOTHING = Buffer.alloc(0)
 
@@ -54,7 +54,7 @@ export class Dictionary {
   readonly #ids: CollectionIds
   readonly #work: Work
   readonly #buckets = new Map<number, Bucket>()
-  /** Small entries for which #places tells where the names begin; changed ones are others. */
+  /** The inline entries that #offsets describes. Any change creates a new buffer, which invalidates the index. */
   #indexed: Buffer | null = null
   #places = new Map<ByteString, number>()
 
@@ -66,7 +66,7 @@ export class Dictionary {
     this.#work = work
   }
 
-  /** C2: makes sure of what the names lead to, before any is looked at. Small ones get an index for many names. */
+  /** C2: loads the buckets of all names before any is looked up. A small dictionary is indexed for many names. */
   need(names: readonly Buffer[]): void {
     const { entries } = this.#head
     this.#work.look(names.length)
@@ -75,7 +75,7 @@ export class Dictionary {
     this.#needBuckets(names.map((name) => this.#numberOf(name)))
   }
 
-  /** What belongs to the name, a view; null when it is not there. */
+  /** A view of the name's payload; null if the name is absent. */
   get(name: Buffer): Buffer | null {
     const entries = this.#head.entries ?? this.#bucket(this.#numberOf(name)).entries
     const isIndexed = entries === this.#indexed
@@ -87,12 +87,12 @@ export class Dictionary {
     return this.get(name) !== null
   }
 
-  /** Adds the name or changes what belongs to it; gives what did before, or null when it is new. */
+  /** Adds or updates the name. Returns its previous payload, or null if it is new. */
   set(name: Buffer, rest: Buffer): Buffer | null {
     return this.update(name, () => rest)
   }
 
-  /** The same with what `next` makes of what belonged to the name; it must leave names alone. */
+  /** Like set(), but `next` computes the payload from the previous one. `next` must not change the dictionary. */
   update(name: Buffer, next: (before: Buffer | null) => Buffer): Buffer | null {
     this.#work.entries(1)
     const bucket = this.#head.entries === null ? this.#bucket(this.#numberOf(name)) : null
@@ -115,8 +115,8 @@ export class Dictionary {
   }
 
   /**
-   * As set(), but while they are small the name comes to stand in front of the first that `isBehind` says to be behind
-   * it, by where its name lies; else at the end.
+   * Like set(), but a small dictionary inserts the name before the first entry for which `sortsAfter` is true, or else
+   * at the end.
    */
   place(name: Buffer, rest: Buffer, isBehind: IsBehind): void {
     if (this.#head.entries !== null) this.delete(name)
@@ -136,21 +136,21 @@ export class Dictionary {
     this.#setSmall(spliced(entries, place, place, encodeEntry(name, rest)))
   }
 
-  /** Gives a new collection all of its names, which differ, in one step. */
+  /** Fills a new collection with all of its entries at once. The names must be distinct. */
   fill(entries: Buffer, members: number): void {
     this.#work.entries(members)
     this.#head.members = members
     this.#setSmall(entries)
   }
 
-  /** The same of one that is large, whatever its size. */
+  /** Like fill(), but always uses buckets, whatever the size. */
   fillBuckets(entries: Buffer, members: number): void {
     this.#work.entries(members)
     this.#head.members = members
     this.#toRows(entries)
   }
 
-  /** What belonged to the name; null when it was not there. */
+  /** Returns the name's payload, or null if it was absent. */
   delete(name: Buffer): Buffer | null {
     this.#work.entries(1)
     const { entries } = this.#head
@@ -163,7 +163,7 @@ export class Dictionary {
     return before
   }
 
-  /** Every name, in the order of buckets, and within one as they came. Nothing may change meanwhile. */
+  /** Visits every name by bucket, and in insertion order within a bucket. Nothing may change meanwhile. */
   each(visit: VisitEntry): void {
     const { entries, buckets, members } = this.#head
     this.#work.look(members)
@@ -174,8 +174,8 @@ export class Dictionary {
   }
 
   /**
-   * C6: about `count` names from `cursor` on (0 = the first), and the cursor that goes on, 0 = none. What is there from
-   * the first page to the last is told exactly once, however the buckets change. Small ones come whole.
+   * C6: visits about `count` names from `cursor` (0 = the start) and returns the next cursor (0 = done). A name that
+   * exists throughout the scan is visited exactly once, however the buckets change. A small dictionary is one page.
    */
   page(cursor: number, count: number, visit: VisitEntry): number {
     const { entries, buckets, members } = this.#head
@@ -193,7 +193,7 @@ export class Dictionary {
       this.#work.scan(bucket.entries.length)
       const from = at
       eachEntry(bucket.entries, this.#form, (all, nameAt, nameEnd, end) => {
-        // A bucket that was two: its first half was told.
+        // Two buckets were merged, and the first half has already been visited.
         if (reverseBits(this.#ids.hash.hash(all, nameAt, nameEnd)) < from) return
         found++
         visit(all, nameAt, nameEnd, end)
@@ -204,14 +204,14 @@ export class Dictionary {
     return at
   }
 
-  /** C7: `count` names by chance, perhaps the same again; `next` gives uniform integers in [0, 2^32). */
+  /** C7: visits `count` random names, with replacement. `next` returns uniform integers in [0, 2^32). */
   draw(count: number, next: () => number, visit: VisitEntry): void {
     const { entries, buckets, members } = this.#head
     if (entries !== null) return this.#drawSmall(entries, count, next, visit)
-    // A place below three times the average: what lies behind it in a crowded bucket comes up less often.
+    // Draw a slot below three times the average bucket size. Entries beyond it in a crowded bucket are undersampled.
     const places = 3 * Math.ceil(members / buckets) + 3
     for (let left = count; left > 0; ) {
-      // One in three or four holds a name: so most names cost one miss.
+      // One draw in three or four hits a name, so most names are found with a single miss.
       this.#work.charge(3 * Math.min(left, DRAWN_TOGETHER) * PRICE.draw)
       const drawn = Array.from({ length: 3 * Math.min(left, DRAWN_TOGETHER) }, () => {
         return { number: next() % buckets, place: next() % places }
@@ -238,7 +238,7 @@ export class Dictionary {
     return findEntry(entries, name, this.#form)
   }
 
-  /** Going through the entries of the record, or of one bucket. */
+  /** Charges a linear search of the inline entries, or of one bucket. */
   #chargeSearch(entries: Buffer): void {
     const count =
       entries === this.#head.entries ? this.#head.members : Math.min(entries.length, BUCKET_BYTES) / 4
@@ -271,7 +271,7 @@ export class Dictionary {
     this.#change(bucket, replaced(bucket.entries, at, name, before, NOTHING))
     this.#head.load -= this.#loadOf(sizeOf(name, before))
     this.#head.members--
-    // Two at most: with one, a set of long names that shrinks would keep most of its buckets.
+    // Merge up to two: with only one, a shrinking set of long names would keep most of its buckets.
     this.#joinLast()
     this.#joinLast()
     return before
@@ -304,7 +304,7 @@ export class Dictionary {
     this.#head.buckets--
   }
 
-  /** About two thirds full each. */
+  /** Moves the entries into buckets that are each about two thirds full. */
   #toRows(entries: Buffer): void {
     const head = this.#head
     this.#work.objects(head.members)
@@ -322,7 +322,7 @@ export class Dictionary {
       const number = bucketOf(this.#ids.hash.hash(all, nameAt, nameEnd), head.buckets)
       parts[number]?.push(all.subarray(nameAt - varintSize(2 * (nameEnd - nameAt)), end))
     })
-    // Of empty ones, too, it is known that there are no rows.
+    // Cache the empty buckets too, since they are known to have no rows.
     for (const [number, part] of parts.entries()) {
       this.#buckets.set(number, { entries: Buffer.concat(part), existed: false, isChanged: part.length > 0 })
     }
@@ -341,7 +341,7 @@ export class Dictionary {
     return this.#buckets.get(number) ?? this.#keep(number, this.#rows.get(RowKind.bucket, number))
   }
 
-  /** It has no row to be looked for, unless this command took it away. */
+  /** A new bucket has no row to read, unless this command removed it earlier. */
   #addedBucket(number: number): Bucket {
     const known = this.#buckets.get(number)
     if (known !== undefined) return known
@@ -363,7 +363,7 @@ export class Dictionary {
     bucket.isChanged = true
   }
 
-  /** Reads all of them, together. */
+  /** Reads the buckets in one batch. */
   #needBuckets(numbers: readonly number[]): void {
     const unknown = [...new Set(numbers)].filter((number) => !this.#buckets.has(number))
     const rows = this.#rows.getAll(RowKind.bucket, unknown)

@@ -1,5 +1,5 @@
 /**
- * Entries, one behind the other, as records of small collections and buckets hold them. The layout is final.
+ * Entry encoding: the packed entries in buckets and in the records of small collections. The layout is final.
  *
  *   text    varint t: even = t/2 bytes follow; odd = (t-1)/2 bytes are a row of kind `value`, whose u48 number follows
  *   set     name text
@@ -21,13 +21,13 @@ const TIME_SIZE = 6
 const EXPIRES = 1
 const SCORE_SIZE = 8
 
-/** How entries of one type go on behind their names. */
+/** The layout of what follows the name in the entries of one type. */
 export interface EntryForm {
-  /** The offset behind the entry whose name ends at `at`. */
+  /** The offset after the entry whose name ends at `at`. */
   end(entries: Buffer, at: number): number
 }
 
-/** An entry where it lies: its name is bytes [nameAt, nameEnd) of `entries`, and what belongs to it [nameEnd, end). */
+/** The location of an entry: its name is bytes [nameAt, nameEnd) of `entries`, and its payload [nameEnd, end). */
 export interface EntryPlace {
   readonly entries: Buffer
   readonly nameAt: number
@@ -35,27 +35,27 @@ export interface EntryPlace {
   readonly end: number
 }
 
-/** The name is bytes [nameAt, nameEnd) of `entries`, and what belongs to it [nameEnd, end). */
+/** The name is bytes [nameAt, nameEnd) of `entries`, and its payload [nameEnd, end). */
 export type VisitEntry = (entries: Buffer, nameAt: number, nameEnd: number, end: number) => void
 
 export const SET_ENTRY: EntryForm = { end: (_entries, at) => at }
 
-/** Of a sorted set, in buckets. */
+/** The entries in the buckets of a sorted set. */
 export const SCORED_ENTRY: EntryForm = { end: (_entries, at) => at + SCORE_SIZE }
 
 export const HASH_ENTRY: EntryForm = { end: (entries, at) => textEnd(entries, valueAt(entries, at)) }
 
-/** When the field expires whose name ends at `at`; 0 = never. */
+/** The expiry time of the field whose name ends at `at`; 0 = never. */
 export function expiryOf(entries: Buffer, at: number): number {
   return entries[at] === EXPIRES ? readU48(entries, at + 1) : 0
 }
 
-/** Where its value begins, a text. */
+/** The offset of the field's value, which is a text. */
 export function valueAt(entries: Buffer, at: number): number {
   return entries[at] === EXPIRES ? at + 1 + TIME_SIZE : at + 1
 }
 
-/** The bytes of a text that stands in its place; `row`: it is a row of that number instead. */
+/** A decoded text: either inline `bytes`, or the number of the `row` that holds them. */
 export interface Text {
   readonly length: number
   readonly bytes: Buffer | null
@@ -70,18 +70,18 @@ export function readText(entries: Buffer, at: number): Text {
   return { length, bytes: entries.subarray(start, start + length), row: 0 }
 }
 
-/** The number of the row that holds the text at `at`; 0 = it stands in its place. */
+/** The number of the row that holds the text at `at`; 0 if the text is inline. */
 export function rowOfText(entries: Buffer, at: number): number {
   const tag = readVarint(entries, at)
   return tag % 2 === 0 ? 0 : readU48(entries, at + varintSize(tag))
 }
 
-/** Where the bytes begin of a text that stands in its place. */
+/** The offset of the bytes of an inline text. */
 export function textStart(entries: Buffer, at: number): number {
   return at + varintSize(readVarint(entries, at))
 }
 
-/** The offset behind the text at `at`. */
+/** The offset after the text at `at`. */
 export function textEnd(entries: Buffer, at: number): number {
   const tag = readVarint(entries, at)
   return at + varintSize(tag) + (tag % 2 === 1 ? ROW_NUMBER_SIZE : tag / 2)
@@ -91,21 +91,21 @@ export function textSize(length: number): number {
   return varintSize(2 * length) + length
 }
 
-/** Writes a text in its place; returns the offset behind it. */
+/** Writes an inline text and returns the offset after it. */
 export function writeText(out: Buffer, at: number, text: Buffer): number {
   const start = writeVarint(out, at, 2 * text.length)
   text.copy(out, start)
   return start + text.length
 }
 
-/** What a hash holds behind a field's name. */
+/** The payload of a hash field. */
 export interface FieldRest {
   /** 0 = never. */
   readonly expiresAt: number
   readonly value: Text
 }
 
-/** `rest` begins behind the name. */
+/** `rest` begins after the name. */
 export function readFieldRest(rest: Buffer): FieldRest {
   return { expiresAt: expiryOf(rest, 0), value: readText(rest, valueAt(rest, 0)) }
 }
@@ -122,7 +122,7 @@ export function encodeFieldRest(expiresAt: number, { length, bytes, row }: Text)
   return out
 }
 
-/** `rest` is what belongs to the name. */
+/** `rest` is the name's payload. */
 export function encodeEntry(name: Buffer, rest: Buffer): Buffer {
   const out = Buffer.allocUnsafe(textSize(name.length) + rest.length)
   rest.copy(out, writeText(out, 0, name))
@@ -136,7 +136,7 @@ export function nameIn(entries: Buffer, at: number): { nameAt: number; nameEnd: 
   return { nameAt, nameEnd: nameAt + tag / 2 }
 }
 
-/** The offset behind the entry at `at`. */
+/** Returns the offset after the entry at `at`. */
 export function visitEntry(entries: Buffer, at: number, form: EntryForm, visit: VisitEntry | null): number {
   const { nameAt, nameEnd } = nameIn(entries, at)
   const end = form.end(entries, nameEnd)
@@ -174,7 +174,7 @@ export function findScored(entries: Buffer, name: Buffer): number {
   return -1
 }
 
-/** `entries` with `middle` in the place of bytes [start, end). */
+/** A copy of `entries` in which `middle` replaces bytes [start, end). */
 export function spliced(entries: Buffer, start: number, end: number, middle: Buffer): Buffer {
   const out = Buffer.allocUnsafe(entries.length - (end - start) + middle.length)
   entries.copy(out, 0, 0, start)
@@ -187,7 +187,7 @@ export function sizeOf(name: Buffer, rest: Buffer): number {
   return textSize(name.length) + rest.length
 }
 
-/** `entry` in the place of what stands at `at`, or at the end when that is -1. */
+/** A copy in which `entry` replaces the entry at `at`, or is appended if `at` is -1. */
 export function replaced(
   entries: Buffer,
   at: number,
@@ -199,7 +199,7 @@ export function replaced(
   return spliced(entries, at, at + sizeOf(name, before), entry)
 }
 
-/** Visits the entry that is `place` entries after the first; false when there are fewer. */
+/** Visits the entry at the zero-based `index`. False if there are too few entries. */
 export function visitPlace(entries: Buffer, place: number, form: EntryForm, visit: VisitEntry): boolean {
   let at = 0
   for (let left = place; left > 0 && at < entries.length; left--) at = visitEntry(entries, at, form, null)
@@ -225,7 +225,7 @@ export function scoreBytes(score: number): Buffer {
   double.setFloat64(0, score)
   const flipped = score < 0 ? ALL_BITS : 0
   for (let i = 0; i < SCORE_SIZE; i++) out[i] = (scratch[i] as number) ^ flipped
-  // Of both zeros, too.
+  // This covers both zeros.
   if (flipped === 0) out[0] = (out[0] as number) | SIGN
   return out
 }
@@ -239,7 +239,7 @@ export function scoreOf(bytes: Buffer, at: number): number {
   return double.getFloat64(0)
 }
 
-/** A value as a text, which is a row of its own when it is long. */
+/** Encodes a value as a text. A long value is stored in its own row. */
 export function longText(rows: CollectionRows, value: Buffer): Buffer {
   const { length } = value
   if (length <= rows.inlineBytes) {
@@ -253,13 +253,13 @@ export function longText(rows: CollectionRows, value: Buffer): Buffer {
   return out
 }
 
-/** The bytes of the text at `at`, wherever they are. */
+/** The bytes of the text at `at`, whether inline or in a row. */
 export function textOf(rows: CollectionRows, entries: Buffer, at: number): Buffer {
   const { bytes, row } = readText(entries, at)
   return bytes ?? must(rows.get(RowKind.value, row), 'long value')
 }
 
-/** The same of many entries, whose texts begin `at` bytes behind their start: what is not in memory is one miss. */
+/** The same for many entries, each with its text at offset `at`. All rows not in memory cause a single miss. */
 export function textsOf(rows: CollectionRows, entries: readonly Buffer[], at: number): Buffer[] {
   rows.work.objects(entries.length)
   const texts = entries.map((entry) => readText(entry, at))

@@ -1,19 +1,19 @@
 /**
- * Fields of hashes that are due: their rows of the index (row-keys.ts, fieldExpiryUntil() gives the range) and the
- * arguments of the internal command that removes them, one for each row.
+ * TTL expiry of hash fields: the arguments of the internal command that removes expired fields. There is one argument
+ * per row of the expiry index (fieldExpiryUntil() in row-keys.ts gives the range).
  */
 import { type ByteString, fromByteString, toByteString } from '../../../lib/bytes.ts'
 import type { Row } from '../../state/store.ts'
 import { collectionPrefix, fieldOfExpiry, RowKind, rowKey } from './row-keys.ts'
 
-/** A field as its row of the index names it. */
+/** An expired field, decoded from its index row. */
 export interface DueField {
   readonly row: ByteString
   readonly name: Buffer
   readonly expiresAt: number
 }
 
-/** Due fields of one hash. */
+/** The expired fields of one hash. */
 export interface DueFields {
   readonly physicalDatabase: number
   readonly id: number
@@ -27,7 +27,7 @@ export function encodeDueFields(rows: readonly Row[]): Buffer[] {
   return rows.map(({ key }) => fromByteString(key))
 }
 
-/** The same fields, hash by hash. */
+/** Decodes the arguments and groups the fields by hash. */
 export function decodeDueFields(args: readonly Buffer[]): DueFields[] {
   const hashes = new Map<ByteString, DueFields>()
   for (const arg of args) {

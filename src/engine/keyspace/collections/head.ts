@@ -1,16 +1,16 @@
 /**
- * What the record of a collection holds behind its header (records.ts): the numbers below, then the entries while they
- * are small, or how many buckets there are. Little-endian. The layout is final.
+ * Collection head: the value of a collection's record, after the record header (records.ts). It holds the counters
+ * below, followed by the entries of a small collection or the roots of a large one. Little-endian. The layout is final.
  *
  *   offset size
  *        0    1  form: 1 = the entries follow, 2 = they are rows
- *        1    1  encoding as Redis tells it
+ *        1    1  encoding, as Redis reports it
  *        2    7  id of the collection's rows; 0 = it has none yet
  *        9    6  members
- *       15    6  bytes of all names and values, with scores and ids; of a list those of its listpack in Redis
- *       21    6  number of the next row that is none of the buckets, from 1
- *       27    6  rows that there are
- *       33    6  hashes only: fields that expire
+ *       15    6  bytes of all names and values, with scores and ids; for a list, its listpack size in Redis
+ *       21    6  number of the next row that is not a bucket, from 1
+ *       27    6  number of rows
+ *       33    6  hashes only: fields with a TTL
  *       33   40  streams only: last id 16 BE, highest deleted id 16 BE, u64 entries that were ever added
  *        -    -  form 1: the entries
  *        -    4  form 2 of hashes, sets and sorted sets: buckets
@@ -40,7 +40,7 @@ const COMMON_SIZE = 33
 const EXPIRING_SIZE = 6
 const BUCKETS_SIZE = 10
 const ORDER_SIZE = 10
-/** Of the id of a stream's entry. */
+/** The size of a stream entry's id. */
 export const STREAM_ID_SIZE = 16
 const STREAM_SIZE = 2 * STREAM_ID_SIZE + 8
 const NO_ENTRIES = Buffer.alloc(0)
@@ -55,11 +55,11 @@ export interface Head {
   rows: number
   /** Hashes only. */
   expiring: number
-  /** Null = they are rows, or stand in the ends of an order. */
+  /** The inline entries. Null if they are in rows, or in the ends of an ordered collection. */
   entries: Buffer | null
   buckets: number
   load: number
-  /** Of an order: the root of its tree, 0 = it has none, and its two ends. */
+  /** Ordered collections only: the root of the tree (0 = none), and the two ends. */
   root: number
   front: Buffer
   back: Buffer
@@ -69,7 +69,7 @@ export interface Head {
   added: number
 }
 
-/** Lists and streams are orders from the beginning. */
+/** Lists and streams are ordered collections from the start. */
 export function newHead(type: RecordType): Head {
   const isOrder = type === RecordType.list || type === RecordType.stream
   return {
@@ -92,7 +92,7 @@ export function newHead(type: RecordType): Head {
   }
 }
 
-/** Of a record's value; entries and ids are views of it. */
+/** Decodes a record's value. Entries and ids are views of it. */
 export function decodeHead(type: RecordType, value: Buffer): Head {
   const form = value[0]
   assert(form === SMALL || form === ROWS, () => `Collection has unknown form ${form}`)
@@ -187,22 +187,22 @@ export function hasOrder(type: RecordType): boolean {
   return type === RecordType.list || type === RecordType.sortedSet || type === RecordType.stream
 }
 
-/** Bytes in front of a record's value that idOf() and membersOf() look at. */
+/** How many leading bytes of a record's value idOf() and membersOf() read. */
 export const HEAD_START_SIZE = 15
 
-/** The members alone, of a record's value. */
+/** Reads only the member count from a record's value. */
 export function membersOf(value: Buffer): number {
   return readU48(value, 9)
 }
 
-/** The encoding as OBJECT tells it, of a record's value. */
+/** Reads the name that OBJECT ENCODING reports from a record's value. */
 export function encodingName(value: Buffer): string {
   const name = Object.entries(Encoding).find(([, encoding]) => encoding === value[1])?.[0]
   assert(name !== undefined, () => `Collection has unknown encoding ${value[1]}`)
   return name
 }
 
-/** The id alone, of a record's value. */
+/** Reads only the id from a record's value. */
 export function idOf(value: Buffer): number {
   const high = (value[6] as number) + (value[7] as number) * 2 ** 8 + (value[8] as number) * 2 ** 16
   return high * 2 ** 32 + readU32(value, 2)

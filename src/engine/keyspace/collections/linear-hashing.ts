@@ -1,8 +1,7 @@
 /**
- * Which bucket a name lies in, by its hash, while buckets are added one by one: with n buckets and m the smallest power
- * of two that is not below n, bucket h mod m, or h mod m/2 if that one does not exist yet. Also the order in which a
- * scan goes through them: by the hash with its bits reversed, where each bucket is one interval and splits into two
- * halves.
+ * Linear hashing: maps a hash h to a bucket while buckets are added one at a time. With n buckets and m the smallest
+ * power of two not below n, the bucket is h mod m, or h mod m/2 if that one does not exist yet. Scans go in the order
+ * of the bit-reversed hash, in which each bucket is one interval that splits into two halves.
  */
 
 /** The smallest power of two that is not below `count`. */
@@ -16,7 +15,7 @@ export function bucketOf(hash: number, buckets: number): number {
   return number < buckets ? number : number - size / 2
 }
 
-/** The bucket from which `number`, the last of `number` + 1, took its names, and to which it gives them back. */
+/** The bucket that `number`, the last of `number` + 1 buckets, was split from and merges back into. */
 export function partnerOf(number: number): number {
   return number - roundUp(number + 1) / 2
 }
@@ -30,7 +29,7 @@ export function reverseBits(value: number): number {
   return ((v >>> 16) | (v << 16)) >>> 0
 }
 
-/** Where the interval of the bucket ends in which `cursor`, a reversed hash, lies; 0 = at the end of all. */
+/** The end of the bucket interval that contains `cursor`, a reversed hash; 0 after the last interval. */
 export function endOfInterval(cursor: number, buckets: number): number {
   const size = roundUp(buckets)
   const number = bucketOf(reverseBits(cursor), buckets)

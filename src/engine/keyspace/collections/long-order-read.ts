@@ -1,7 +1,7 @@
 /**
- * Entries of an order as a reply. C13: those that are too many for one turn are told in slices. The command that meets
- * them throws a LongOrderRead instead of a reply; who asked pins the state, gives it the rows that it wants, some at a
- * time, and takes the reply.
+ * Range reads of an ordered collection. C13: a range that is too large for one time slice is read in several. The
+ * command then throws a LongRangeRead instead of replying. The caller pins the state, supplies the requested rows in
+ * batches, and takes the reply.
  */
 import { must } from '../../../lib/assert.ts'
 import type { ByteString } from '../../../lib/bytes.ts'
@@ -13,21 +13,21 @@ import { CONTENT_AT, childAt } from './order-node.ts'
 import { type EntryTelling, type Frame, NO_FRAME, OrderReply } from './order-reply.ts'
 import { RowKind } from './row-keys.ts'
 
-/** Entries of some ranks, from the last one on when `isBackwards`. */
+/** A range of entries by rank. With `isBackwards` they are returned last first. */
 export interface ToldRanks {
   readonly start: number
   readonly count: number
   readonly isBackwards: boolean
 }
 
-/** What an entry takes besides its text, about. */
+/** The approximate size of an entry in a reply, besides its text. */
 const ENTRY_FRAME_BYTES = 32
-/** Setting up a reply. */
+/** The cost of setting up a reply. */
 const REPLY_PRICE = 3_000
-/** Nodes that are read, and leaves that are told, in one turn. */
+/** How many nodes are read, and leaves written to the reply, in one time slice. */
 const NODES_TOGETHER = 256
 
-/** Entries from `at` on, or a node that is still to be read; the first entry has the rank `start`. */
+/** Entries from `at` on, or a node that is still to be read. The first entry has the rank `start`. */
 interface Part {
   readonly bytes: Buffer | null
   readonly at: number
@@ -35,7 +35,7 @@ interface Part {
   readonly start: number
 }
 
-/** The entries as a reply, or the error reply when they are too much for one. */
+/** The entries as a reply, or an error reply if they exceed the reply size limit. */
 export function ranksReply(
   context: CommandContext,
   { head, order, rows }: Collection,
@@ -58,7 +58,7 @@ export function ranksReply(
 }
 
 export class LongOrderRead {
-  /** Entries of orders do not expire. */
+  /** Entries of ordered collections do not expire. */
   readonly needsTick = false
   readonly #rows: CollectionRows
   readonly #telling: EntryTelling
@@ -66,9 +66,9 @@ export class LongOrderRead {
   readonly #from: number
   readonly #to: number
   readonly #isBackwards: boolean
-  /** What is not told yet, the next part last. */
+  /** A stack of the parts that are not in the reply yet. The next one is last. */
   readonly #left: Part[] = []
-  /** What wanted() has named: nodes, or long texts when there are none. */
+  /** The nodes that nextKeys() asked for. Empty if it asked for long texts. */
   #asked: Part[] = []
 
   constructor(
@@ -92,12 +92,12 @@ export class LongOrderRead {
     ])
   }
 
-  /** What the reply takes so far, with the rows that wanted() has named. */
+  /** The size of the reply so far, including the rows that nextKeys() asked for. */
   get bytes(): number {
     return this.#reply.bytes
   }
 
-  /** The rows that take() is to be given next; none: the reply is complete. */
+  /** The keys of the rows to pass to take() next. Empty once the reply is complete. */
   wanted(): ByteString[] {
     this.#tellReady()
     this.#asked = []
@@ -114,7 +114,7 @@ export class LongOrderRead {
   take(values: readonly (Buffer | null)[]): void {
     if (this.#asked.length === 0) return this.#reply.fill(values)
     const read = this.#asked.map((part, i) => ({ ...part, bytes: must(values[i], 'node'), at: CONTENT_AT }))
-    // They stand as they are told; parts are pushed in their order.
+    // The nodes are in reply order, but #push() takes them in rank order.
     if (this.#isBackwards) read.reverse()
     this.#push(read.flatMap((node) => (node.bytes[0] === 0 ? [node] : this.#childrenOf(node))))
   }
@@ -123,7 +123,7 @@ export class LongOrderRead {
     return this.#reply.finish()
   }
 
-  /** Parts in their order. */
+  /** `parts` are in rank order. */
   #push(parts: readonly Part[]): void {
     this.#left.push(...(this.#isBackwards ? parts : parts.toReversed()))
   }
@@ -140,7 +140,7 @@ export class LongOrderRead {
     return children
   }
 
-  /** Tells what is in front of the next node that is to be read. */
+  /** Writes all parts before the next node that has to be read. */
   #tellReady(): void {
     for (let part = this.#left.at(-1); part !== undefined && part.bytes !== null; part = this.#left.at(-1)) {
       if (this.#reply.isTooLarge) return

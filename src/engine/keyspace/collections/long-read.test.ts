@@ -1,4 +1,4 @@
-/** C13: large collections are told in slices, with the same reply as in one turn. */
+/** Tests that reading a large collection in time slices gives the same reply as reading it at once (C13). */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { must } from '../../../lib/assert.ts'
@@ -38,14 +38,14 @@ test('C13: what a large hash or set tells in slices is what it tells in one turn
   client.run('SADD', 'set', ...names)
   client.run('HPEXPIRE', 'hash', 10, 'FIELDS', 2, 'name 5', 'name 7')
   client.nowMs += 10
-  // R12: fields that are due by now, and not by the stamp, want a tick.
+  // R12: fields that have expired by now, but not by the stamp, require a tick.
   const early = must(client.command('HGETALL', 'hash'), 'HGETALL')
   const hidden = client.engine.executeRead(early, client.nowMs)
   const slices = client.engine.executeRead(early, client.nowMs, true)
   assert(hidden.kind === 'tick' && slices.kind === 'long')
   assert.ok(tell(client, slices.read).equals(hidden.reply))
   assert.ok(slices.read.needsTick)
-  // It has come once this is answered.
+  // The tick has been applied once this read returns.
   assert.equal(client.run('HGET', 'hash', 'name 5'), '$-1\r\n')
   for (const words of [
     ['HGETALL', 'hash'],

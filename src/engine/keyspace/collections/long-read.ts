@@ -1,6 +1,7 @@
 /**
- * C13: a whole collection that is too large to be read in one turn. The command that meets one throws this instead of a
- * reply; who asked pins the state, gives it the rows of `range` in their order, in slices, and takes the reply.
+ * Time-sliced read of a whole hash or set that is too large to read at once (C13). The command throws a LongRead
+ * instead of replying. The caller pins the state, supplies the rows of `range` in order and in slices, and takes the
+ * reply.
  */
 import { bulkReply } from '../../../protocol/reply.ts'
 import { FRAME_BYTES, ReplyWriter } from '../../../protocol/reply-writer.ts'
@@ -12,7 +13,7 @@ import type { Collection } from './collection.ts'
 import { eachEntry, HASH_ENTRY, readFieldRest, SET_ENTRY } from './entries.ts'
 import { placeOfRow, RowKind } from './row-keys.ts'
 
-/** What of each entry is told, and as what: a map, a set, or a list. */
+/** Which parts of each entry the reply contains, and its type: map, set or array. */
 export interface Telling {
   readonly type: '%' | '~' | '*'
   readonly names: boolean
@@ -21,7 +22,7 @@ export interface Telling {
 
 const NOTHING = Buffer.alloc(0)
 
-/** Throws what reads the collection in slices, when it is too large for one turn and who asked can wait. */
+/** Throws a LongRead if the collection is too large for one time slice and the caller allows slicing. */
 export function unlessLong(context: CommandContext, collection: Collection, telling: Telling): void {
   if (!context.takesTurns || collection.head.buckets <= context.collections.shape.turnRows) return
   throw new LongRead(collection, telling, context)
@@ -29,16 +30,16 @@ export function unlessLong(context: CommandContext, collection: Collection, tell
 
 export class LongRead {
   readonly range: KeyRange
-  /** What the reply will take, about. */
+  /** The approximate size of the reply. */
   readonly bytes: number
   readonly #telling: Telling
   readonly #isHash: boolean
   readonly #nowMs: number
   readonly #stampMs: number
-  /** R12, as CommandContext.needsTick: a field that is left out is due by the read's time, but not by the stamp. */
+  /** R12, as CommandContext.needsTick: an omitted field has expired by the read's time, but not by the stamp. */
   needsTick = false
   readonly #pieces: Buffer[] = []
-  /** Places among the pieces for values that are rows of their own, which come behind all buckets. */
+  /** Maps a value row to the chunk reserved for it. Value rows sort after all buckets. */
   readonly #late = new Map<number, number>()
   #count = 0
 

@@ -1,15 +1,15 @@
 /**
- * Entries of an order, one behind the other: how each begins, which key it is sorted by, and where a run is cut.
- * Lists have no keys. Key of a sorted set's entry: 8-byte score and member; of a stream's: its 16-byte id.
+ * Packed entries of an ordered collection: their layout, their sort keys, and how runs of them are split. List entries
+ * have no key. The key of a sorted set entry is its 8-byte score and member; that of a stream entry is its 16-byte id.
  */
 import { readVarint, varintSize } from '../../../lib/varint.ts'
 import { textEnd, textStart } from './entries.ts'
 import { packedSize } from './packed-size.ts'
 
 export interface OrderForm {
-  /** Bytes that stand in front of the text of an entry, and belong to its key. */
+  /** The number of bytes before an entry's text. They are part of its key. */
   readonly prefix: number
-  /** The text belongs to the key, too. */
+  /** The text is part of the key too. */
   readonly isByText: boolean
 }
 
@@ -17,28 +17,28 @@ export const LIST_ORDER: OrderForm = { prefix: 0, isByText: false }
 export const SORTED_SET_ORDER: OrderForm = { prefix: 8, isByText: true }
 export const STREAM_ORDER: OrderForm = { prefix: 16, isByText: false }
 
-/** The offset behind the entry at `at`. */
+/** The offset after the entry at `at`. */
 export function entryEnd({ prefix }: OrderForm, entries: Buffer, at: number): number {
   const textAt = at + prefix
   const tag = entries[textAt] as number
   return tag < 0x80 && (tag & 1) === 0 ? textAt + 1 + (tag >>> 1) : textEnd(entries, textAt)
 }
 
-/** The offset of the entry `count` places behind the one at `at`. */
+/** The offset of the entry that is `count` entries after the one at `at`. */
 export function skipEntries(form: OrderForm, entries: Buffer, at: number, count: number): number {
   let place = at
   for (let left = count; left > 0; left--) place = entryEnd(form, entries, place)
   return place
 }
 
-/** From `at` to the end. */
+/** Counts the entries from `at` to the end. */
 export function countEntries(form: OrderForm, entries: Buffer, at: number): number {
   let count = 0
   for (let place = at; place < entries.length; count++) place = entryEnd(form, entries, place)
   return count
 }
 
-/** What the entry at `at` adds to the bytes of its collection: of a list as Redis counts them (C5). */
+/** What the entry at `at` adds to the collection's byte count. For a list this is its size in Redis (C5). */
 export function bytesOfEntry({ prefix }: OrderForm, entries: Buffer, at: number): number {
   if (prefix === 0) return packedSize(entries, at)
   return prefix + Math.floor(readVarint(entries, at + prefix) / 2)
@@ -55,7 +55,7 @@ export function keyOfEntry({ prefix, isByText }: OrderForm, entries: Buffer, at:
   return key
 }
 
-/** Below 0 when the entry at `at` comes before `key`, which may be the beginning of one; 0: it has just this key. */
+/** Negative if the entry at `at` sorts before `key`, which may be a key prefix; 0 if it has exactly this key. */
 export function compareEntry(
   { prefix, isByText }: OrderForm,
   entries: Buffer,
@@ -74,7 +74,7 @@ export function compareEntry(
   return compareBytes(entries, start, start + tag / 2, key, prefix)
 }
 
-/** Bytes [start, end) of `bytes` beside those of `key` from `from` on. */
+/** Compares bytes [start, end) of `bytes` with those of `key` from `from` on. */
 export function compareBytes(bytes: Buffer, start: number, end: number, key: Buffer, from: number): number {
   const shared = Math.min(end - start, key.length - from)
   for (let i = 0; i < shared; i++) {
@@ -100,14 +100,14 @@ export function entriesBelow(
   return { count, at: place }
 }
 
-/** The shortest bytes that are above the key `left` and not above `right`, the next one. */
+/** The shortest separator that is above the key `left` and not above the next key, `right`. */
 export function separatorOf(left: Buffer, right: Buffer): Buffer {
   let length = 0
   while (length < left.length && left[length] === right[length]) length++
   return right.subarray(0, length + 1)
 }
 
-/** Entries from `at` on without those at `places`, which ascend, and these. */
+/** Splits the entries from `at` on into those at the ascending `positions` and the rest. */
 export function takenOut(
   form: OrderForm,
   entries: Buffer,
@@ -132,7 +132,7 @@ export function takenOut(
   }
 }
 
-/** Some entries that stand together. */
+/** A run of adjacent entries. */
 export interface Run {
   readonly bytes: Buffer
   readonly count: number
@@ -175,7 +175,7 @@ export function cutEntries(form: OrderForm, entries: Buffer, full: number, max: 
   let count = 0
   for (let at = 0; at < entries.length; ) {
     const end = entryEnd(form, entries, at)
-    // An entry that passes the share belongs where more of it lies.
+    // An entry that straddles the boundary goes to the run that holds more of it.
     if (count > 0 && (end - start > max || at + end > 2 * share * (runs.length + 1))) {
       runs.push({ bytes: entries.subarray(start, at), count })
       start = at
@@ -188,10 +188,10 @@ export function cutEntries(form: OrderForm, entries: Buffer, full: number, max: 
   return runs
 }
 
-/** The entry is bytes [at, end) of `entries`; false = enough. */
+/** The entry is bytes [at, end) of `entries`. Returning false stops the iteration. */
 export type VisitOrdered = (entries: Buffer, at: number, end: number) => unknown
 
-/** Of the entries that begin at `start`, those of the places [from, to). False: the visitor had enough. */
+/** Visits positions [from, to) of the entries that begin at `start`. False if the visitor stopped. */
 export function visitEntries(
   form: OrderForm,
   entries: Buffer,

@@ -1,16 +1,16 @@
 /**
- * Rows of the tree of an order (order-tree.ts). The layout is final.
+ * Node format of the counted B-tree (order-tree.ts). Each node is one row. The layout is final.
  *
  *   leaf         u8 0, entries
  *   inner node   u8 level; for each child varint number, varint entries below it, separator text
  *
- * Keys of a child are not below its separator, and those of the children in front of it are. The first child has an
- * empty one, as in lists all have.
+ * A child's keys are at or above its separator, and those of earlier children are below it. The first child has an
+ * empty separator, as do all children in a list.
  */
 import { readVarint, varintSize, writeVarint } from '../../../lib/varint.ts'
 import { compareBytes } from './order-form.ts'
 
-/** A child where it stands in its parent. */
+/** A child pointer, with its offsets in the parent. */
 export interface Child {
   readonly at: number
   readonly number: number
@@ -41,7 +41,7 @@ export function childAt(node: Buffer, at: number): Child {
   return { at, number, count, separatorAt, end: separatorAt + tag / 2 }
 }
 
-/** A child, and how many entries are in front of it. */
+/** A child, and the number of entries before it. */
 export interface Found {
   readonly child: Child
   readonly before: number
@@ -83,7 +83,7 @@ function behindVarint(bytes: Buffer, at: number): number {
   return end + 1
 }
 
-/** The offset behind a text that stands in its place. */
+/** The offset after an inline text. */
 function behindName(bytes: Buffer, at: number): number {
   return behindVarint(bytes, at) + readVarint(bytes, at) / 2
 }
@@ -102,7 +102,7 @@ export function separatorIn(node: Buffer, { separatorAt, end }: Child): Buffer {
   return node.subarray(separatorAt, end)
 }
 
-/** `node` with other children in the place of its bytes [start, end). */
+/** A copy of `node` in which `children` replace bytes [start, end). */
 export function withChildren(
   node: Buffer,
   start: number,

@@ -1,6 +1,6 @@
 /**
- * Entries of an order as one reply: those that stand in their place are written as they come, and texts that are rows
- * of their own are put in once they were read.
+ * Reply builder for entries of an ordered collection. Inline entries are written as they arrive. Texts that have their
+ * own rows are filled in once they have been read.
  */
 import { must } from '../../../lib/assert.ts'
 import { limits } from '../../../protocol/limits.ts'
@@ -9,27 +9,27 @@ import { REPLY_TOO_LARGE } from '../../commands/arguments.ts'
 import { readText, rowOfText } from './entries.ts'
 import type { OrderForm } from './order-form.ts'
 
-/** What a reply has around its entries. */
+/** What surrounds the entries in a reply. */
 export interface Frame {
-  /** Of their list: pairs or elements. */
+  /** The type of the list of entries: elements or pairs. */
   readonly type: '*' | '&'
   readonly before: Buffer
   readonly after: Buffer
-  /** Others follow in the same reply: it is not told in slices, and whoever asks bounds it. */
+  /** This is one of several parts of a reply. It is never read in slices, and the caller bounds its size. */
   readonly isPart?: boolean
 }
 
-/** How entries of one type stand in a reply. */
+/** How entries of one type are written to a reply. */
 export interface EntryTelling {
   readonly form: OrderForm
   /** What writing an entry costs, beyond visiting and copying it. */
   readonly price?: number
-  /** The entry at `at`; `isLong`: all but its text, which comes behind it. */
+  /** Writes the entry at `at`. With `isLong` it omits the text, which is appended later. */
   write(reply: ReplyWriter, entries: Buffer, at: number, isLong: boolean): void
   longText(text: Buffer): Buffer
 }
 
-/** A reply is begun with room for so much at most. */
+/** The maximum initial capacity of a reply. */
 const FIRST_BYTES_MAX = 1024 * 1024
 const LATER_BYTES = 256
 const NOTHING = Buffer.alloc(0)
@@ -41,13 +41,13 @@ export class OrderReply {
   readonly #after: Buffer
   readonly #pieces: Buffer[] = []
   #piece: ReplyWriter
-  /** Of all pieces that are complete, and of texts that are to come. */
+  /** The size of all finished chunks and pending texts. */
   #bytes = 0
-  /** Texts that are to come: their rows, and their places among the pieces. */
+  /** Pending texts: their rows, and the chunks reserved for them. */
   #rows: number[] = []
   #places: number[] = []
 
-  /** `count` entries follow, which take `bytes`, about. `allocations` is null for a reply that is built in slices. */
+  /** `count` entries of about `bytes` in total follow. `allocations` is null for a reply that is built in slices. */
   constructor(
     telling: EntryTelling,
     { type, before, after }: Frame,
@@ -72,12 +72,12 @@ export class OrderReply {
     return this.bytes > limits.multipleReplyBytes
   }
 
-  /** Rows of values that fill() is to be given. */
+  /** The value rows to pass to fill(). */
   get rows(): readonly number[] {
     return this.#rows
   }
 
-  /** False: no reply may be as long. */
+  /** Returns false once the reply exceeds the size limit. */
   readonly add = (entries: Buffer, at: number): boolean => {
     const { form, write } = this.#telling
     const textAt = at + form.prefix
@@ -96,7 +96,7 @@ export class OrderReply {
   fill(values: readonly (Buffer | null)[]): void {
     for (const [i, place] of this.#places.entries()) {
       const value = must(values[i], 'long value')
-      // Its piece, and its part of the whole reply.
+      // Once for its chunk, and once for its part of the whole reply.
       this.#allocations?.allocate(2 * value.length)
       this.#pieces[place] = this.#telling.longText(value)
     }
@@ -104,7 +104,7 @@ export class OrderReply {
     this.#places = []
   }
 
-  /** What was written so far takes no more room than it needs: more comes in another turn. */
+  /** Ends a time slice. A large chunk is finished, so that it takes no more memory than it needs. */
   pause(): void {
     if (this.#piece.size < FIRST_BYTES_MAX) return
     this.#bytes += this.#piece.size

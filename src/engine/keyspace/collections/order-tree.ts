@@ -1,6 +1,7 @@
 /**
- * The middle of an order: entries in leaves, which a tree finds by rank or by key. Each inner node counts what is below
- * its children (C8). A command changes nodes in memory; flush() writes each once. order-node.ts has the layout.
+ * Counted B-tree: the middle of an ordered collection, searchable by rank or by key. Entries are in the leaves, and
+ * each inner node counts the entries below each child (C8). A command changes nodes in memory, and flush() writes each
+ * once. order-node.ts has the layout.
  */
 import { assert, must } from '../../../lib/assert.ts'
 import { PRICE } from '../../state/work.ts'
@@ -34,19 +35,19 @@ import { RowKind } from './row-keys.ts'
 
 interface Node {
   readonly number: number
-  /** Never changed in its place: views of entries live on. Without content the node is gone. */
+  /** Never changed in place, because views of entries outlive changes. A node without content is deleted. */
   bytes: Buffer
   readonly existed: boolean
   isChanged: boolean
 }
 
-/** An inner node on the way to a leaf, and the child through which it goes. */
+/** An inner node on the path to a leaf, and the child that the path takes. */
 interface Step {
   readonly node: Node
   readonly child: Child
 }
 
-/** A leaf and the rank of its first entry, the offset of an entry in it, and the rank of that one. */
+/** A leaf with the rank of its first entry, and the offset and rank of one entry in it. */
 interface Place {
   readonly leaf: Node
   readonly start: number
@@ -70,11 +71,11 @@ export class OrderTree {
   readonly #form: OrderForm
   readonly #shape: Shape
   readonly #nodes = new Map<number, Node>()
-  /** The way to the leaf that was looked for last. */
+  /** The path to the leaf that was looked up last. */
   readonly #steps: Step[] = []
   #length: number
 
-  /** `length`: its entries. */
+  /** `length` is the number of entries in the tree. */
   constructor(head: Head, rows: CollectionRows, form: OrderForm, shape: Shape, length: number) {
     this.#head = head
     this.#rows = rows
@@ -87,7 +88,7 @@ export class OrderTree {
     return this.#length
   }
 
-  /** The leaves that hold ranks [from, to), in their order. C2: those that are not in memory are one miss a level. */
+  /** The leaves that hold ranks [from, to), in order. C2: nodes that are not in memory cause one miss per level. */
   leavesWithin(from: number, to: number): PlacedLeaf[] {
     let level = [{ number: this.#head.root, start: 0 }]
     for (;;) {
@@ -107,24 +108,24 @@ export class OrderTree {
     }
   }
 
-  /** Entries whose key is below `key`. */
+  /** The number of entries whose key is below `key`. */
   countBelow(key: Buffer): number {
     return this.#goToKey(key).rank
   }
 
-  /** Puts entries in front of what has that rank, or at the end. */
+  /** Inserts entries before the one with that rank, or at the end. */
   insert(rank: number, { bytes, count }: Run): void {
     const { leaf, at } = this.#goToRank(rank)
     this.#change(leaf, spliced(leaf.bytes, at, at, bytes), count)
   }
 
-  /** Puts one entry where its key belongs. */
+  /** Inserts one entry by its key. */
   add(key: Buffer, entry: Buffer): void {
     const { leaf, at } = this.#goToKey(key)
     this.#change(leaf, spliced(leaf.bytes, at, at, entry), 1)
   }
 
-  /** What stood at that rank. */
+  /** Returns the entry that was replaced. */
   replace(rank: number, entry: Buffer): Buffer {
     const { leaf, at } = this.#goToRank(rank)
     const end = skipEntries(this.#form, leaf.bytes, at, 1)
@@ -133,7 +134,7 @@ export class OrderTree {
     return before
   }
 
-  /** What went, run by run. */
+  /** Returns the deleted entries as runs. */
   delete(rank: number, count: number): Run[] {
     if (count > 1) this.leavesWithin(rank, rank + count)
     const gone: Run[] = []
@@ -151,7 +152,7 @@ export class OrderTree {
     return gone
   }
 
-  /** The same of single ones, whose ranks ascend: each leaf is changed once. */
+  /** Deletes single entries by ascending `ranks`, changing each leaf only once. */
   deleteEach(ranks: readonly number[]): Run[] {
     const runs: Run[] = []
     for (let end = ranks.length; end > 0; ) {
@@ -167,7 +168,7 @@ export class OrderTree {
     return runs
   }
 
-  /** Takes the first leaf out, or the last one. */
+  /** Removes and returns the first or last leaf. */
   take(isFirst: boolean): Run {
     const { leaf } = this.#goToRank(isFirst ? 0 : this.#length)
     const run = this.#runOf(leaf)
@@ -175,7 +176,7 @@ export class OrderTree {
     return run
   }
 
-  /** Adds leaves in front of all, or behind. */
+  /** Adds leaves at the front or at the back. */
   give(isFirst: boolean, runs: readonly Run[]): void {
     const count = runs.reduce((sum, run) => sum + run.count, 0)
     if (this.#length === 0) {
@@ -208,7 +209,7 @@ export class OrderTree {
     this.#length += more
   }
 
-  /** Puts children in the place of the node at `depth` of the way, which is one of them or gone; `more` entries. */
+  /** Replaces the node at `depth` of the path with `children`, which may include it. `delta` entries were added. */
   #put(depth: number, children: readonly NewChild[], more: number): void {
     const step = this.#steps[depth - 1]
     if (step === undefined) return this.#plant(children)
@@ -220,7 +221,7 @@ export class OrderTree {
     this.#put(depth - 1, this.#partsOf(node, self), more)
   }
 
-  /** Makes a root of these nodes of one level. */
+  /** Builds the root from these nodes, which are all of one level. */
   #plant(children: readonly NewChild[]): void {
     const [first] = children
     this.#head.root = first?.number ?? 0
@@ -240,7 +241,7 @@ export class OrderTree {
     }
   }
 
-  /** What stands for a changed node in its parent: nothing when it is empty, several children after a split. */
+  /** The child pointers that replace a changed node in its parent: none if it is empty, several after a split. */
   #partsOf(node: Node, self: NewChild): readonly NewChild[] {
     const { nodeBytes, fullBytes } = this.#shape
     const { bytes } = node
@@ -265,7 +266,7 @@ export class OrderTree {
     })
   }
 
-  /** A leaf for each run; `known` is that of the run at `place`, whose entries may be others now. */
+  /** Makes a leaf for each run. The node `known` is reused for the run at `knownIndex`. */
   #leavesOf(runs: readonly Run[], separator: Buffer, place: number, known: Node | null): NewChild[] {
     return runs.map(({ bytes, count }, i) => {
       this.#rows.work.charge(PRICE.changedNode)
@@ -285,7 +286,7 @@ export class OrderTree {
     return separatorOf(keyOfEntry(this.#form, bytes, last), keyOfEntry(this.#form, right, 0))
   }
 
-  /** Joins a child with the next one, or the one before, when it has become small and both fit into one. */
+  /** Merges a child that has become small with its right or left sibling, if both fit into one node. */
   #joinIfSmall(parent: Node, at: number): void {
     const { smallNodeBytes } = this.#shape
     const child = childAt(parent.bytes, at)
@@ -347,7 +348,7 @@ export class OrderTree {
     return { leaf: node, start: rank, at, rank: rank + count }
   }
 
-  /** The node at `depth` of the way, as its parent names it, with `more` entries. */
+  /** The child pointer for the node at `depth` of the path, with its count changed by `delta`. */
   #selfAt(depth: number, { number }: Node, more: number): NewChild {
     const step = this.#steps[depth - 1]
     if (step === undefined) return { number, count: this.#length + more, separator: NOTHING }
@@ -355,7 +356,7 @@ export class OrderTree {
     return { number, count: child.count + more, separator: separatorIn(node.bytes, child) }
   }
 
-  /** The entries of the leaf at the end of the way. */
+  /** The entries of the leaf at the end of the path. */
   #runOf({ bytes }: Node): Run {
     return { bytes: bytes.subarray(CONTENT_AT), count: this.#steps.at(-1)?.child.count ?? this.#length }
   }
@@ -367,7 +368,7 @@ export class OrderTree {
     return node
   }
 
-  /** Reads all of them, together. */
+  /** Reads the nodes in one batch. */
   #nodesOf(numbers: readonly number[]): Node[] {
     const unknown = numbers.filter((number) => !this.#nodes.has(number))
     const rows = unknown.length === 0 ? [] : this.#rows.getAll(RowKind.node, unknown)
