@@ -7,6 +7,7 @@ import type { Backups } from '../backup/source.ts'
 import type { SettingName } from '../engine/cluster/settings.ts'
 import type { Effects } from '../engine/effects/effects.ts'
 import type { Histogram } from '../lib/histogram.ts'
+import type { Scheduler } from '../lib/scheduler.ts'
 import type { Command, CommandSpec } from '../protocol/commands.ts'
 import type { ErrorCode } from '../protocol/errors.ts'
 import type { Member, PeerId } from '../protocol/members.ts'
@@ -240,6 +241,8 @@ export interface Executor {
   readonly sql: SqlExecutor
   readonly accounts: Accounts
   readonly live: LiveQueries
+  /** Runs the long work of the whole node, including that of the frontends. */
+  readonly scheduler: Scheduler
   openSession(): Session
   closeSession(session: Session): void
   /** Every replica's effects of every command, in log order; the returned function ends it. */

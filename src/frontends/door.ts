@@ -108,10 +108,9 @@ export class Door {
       flushes: this.flushes,
       statsOf: (name) => this.commands.find(name)?.stats ?? null,
       durationsOf: (kind) => this.commands.durations.of(kind),
-      pace: (snapshot) => this.httpReplies.turns.pace(snapshot),
       onPause: () => this.#pauseChanged(),
     })
-    this.httpReplies = new Answers(this.clock, this.config, this.gate.budget)
+    this.httpReplies = new Answers(this.clock, this.executor.scheduler, this.config, this.gate.budget)
     this.live = new Live(options, this.clients.resp)
     this.backups = new BackupLeases(this)
     this.backupList = new BackupList(this.clock, options.backupPlan ?? (() => null))

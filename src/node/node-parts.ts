@@ -9,6 +9,7 @@ import { BackupSources } from '../backup/source.ts'
 import { KvEngine } from '../engine/engine.ts'
 import { CollectionIds } from '../engine/keyspace/collections/collection-ids.ts'
 import { ENGINE_LEVEL } from '../engine/level.ts'
+import type { Scheduler } from '../lib/scheduler.ts'
 import type { Command } from '../protocol/commands.ts'
 import { entryChecksum } from '../protocol/entry.ts'
 import { limits } from '../protocol/limits.ts'
@@ -42,6 +43,7 @@ export const GROUP = 0
 /** What a process of a node has from its start on. */
 export interface NodeBasis {
   readonly options: NodeOptions
+  readonly scheduler: Scheduler
   readonly storage: NodeStorage
   readonly transport: Transport
   readonly self: Member
@@ -87,12 +89,13 @@ export class NodeParts {
     this.engine = new KvEngine(store, () => seams.clock.monotonicMs(), settings.engineLevel, ids)
     this.effects = new EffectsHub(this.engine)
     this.watches = new WatchHub({
-      clock: seams.clock,
+      scheduler: basis.scheduler,
       history: new WatchHistory(settings.watchHistoryBytes),
       engine: this.engine,
     })
     this.effects.listen(this.watches)
     const reading = {
+      scheduler: basis.scheduler,
       engine: this.engine,
       store,
       nowMs: (): number => node.host()?.replica.time.staleMs() ?? 0,

@@ -7,11 +7,13 @@
  *   <data>/log/                  the write-ahead log
  *   <data>/store/                tables and manifest
  */
+
 import { ENGINE_LEVEL } from '../engine/level.ts'
 import type { Clock } from '../lib/clock.ts'
 import { codedError } from '../lib/coded-error.ts'
 import type { Logger } from '../lib/logger.ts'
 import type { Random } from '../lib/random.ts'
+import type { Scheduler } from '../lib/scheduler.ts'
 import { type Member, peerIdOf } from '../protocol/members.ts'
 import { type ApplyTrace, isCrashLoop, openApplyTrace, worstFailure } from '../replica/apply-trace.ts'
 import { DamageRegister } from '../storage/damage.ts'
@@ -29,6 +31,7 @@ import { judgeFolder, type ReadParts } from './missing-files.ts'
 
 export interface NodeStorageOptions {
   readonly clock: Clock
+  readonly scheduler: Scheduler
   readonly random: Random
   readonly disk: Disk
   readonly jobs: Jobs
@@ -124,6 +127,7 @@ function openBoth(
         disk,
         jobs,
         clock,
+        scheduler: options.scheduler,
         filePrefix: filePrefix(dataFolder.identity),
         pendingInstall: install?.manifest ?? null,
         onFatal,

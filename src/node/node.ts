@@ -26,6 +26,7 @@ import type { SettingName } from '../engine/cluster/settings.ts'
 import { commandTable } from '../engine/commands/command-table.ts'
 import type { KvEngine } from '../engine/engine.ts'
 import { assert } from '../lib/assert.ts'
+import type { Scheduler } from '../lib/scheduler.ts'
 import type { Command } from '../protocol/commands.ts'
 import type { OrderedSession } from '../replica/clients/pending.ts'
 import { type RandomPlace, randomPlace } from '../replica/clients/random-key.ts'
@@ -118,6 +119,10 @@ export class Node implements Executor {
 
   get accounts(): Accounts {
     return this.#parts.accounts
+  }
+
+  get scheduler(): Scheduler {
+    return this.#basis.scheduler
   }
 
   get live(): LiveQueries {

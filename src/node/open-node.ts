@@ -2,6 +2,7 @@
  * Opens a node in the order that crash recovery and formation need: storage with the formation record, the transport,
  * and then the node, which takes part in formation (R8) from there on.
  */
+import { Scheduler } from '../lib/scheduler.ts'
 import type { Member } from '../protocol/members.ts'
 import { linkSilentMs } from '../replica/timing.ts'
 import type { Callback } from '../storage/disk.ts'
@@ -19,21 +20,26 @@ const BOOT_ID_BYTES = 16
 export function openNode(options: NodeOptions, done: Callback<Node>): void {
   const { seams, settings, logger, onFatal } = options
   const fail = (error: Error): void => done(error, undefined as never)
-  const storageOptions = { ...seams, ...settings, node: settings.name, logger, onFatal }
+  const scheduler = new Scheduler(seams.clock)
+  const storageOptions = { ...seams, ...settings, scheduler, node: settings.name, logger, onFatal }
   openNodeStorage(storageOptions, (error, storage) => {
     if (error !== null) return fail(error)
-    new NodeOpening(options, storage, selfMember(storage.dataFolder, settings.peerAddress)).run(done)
+    new NodeOpening(options, scheduler, storage, selfMember(storage.dataFolder, settings.peerAddress)).run(
+      done,
+    )
   })
 }
 
 /** The last step of opening: the transport, whose handlers need the node and which the node needs. */
 class NodeOpening {
   readonly #options: NodeOptions
+  readonly #scheduler: Scheduler
   readonly #storage: NodeStorage
   readonly #self: Member
 
-  constructor(options: NodeOptions, storage: NodeStorage, self: Member) {
+  constructor(options: NodeOptions, scheduler: Scheduler, storage: NodeStorage, self: Member) {
     this.#options = options
+    this.#scheduler = scheduler
     this.#storage = storage
     this.#self = self
   }
@@ -70,6 +76,7 @@ class NodeOpening {
         if (error !== null) return this.#storage.close(() => done(error, undefined as never))
         const node = new Node({
           options: this.#options,
+          scheduler: this.#scheduler,
           storage: this.#storage,
           transport,
           self,

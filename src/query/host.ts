@@ -6,6 +6,7 @@ import type { LiveFacts } from '../api/live.ts'
 import type { ParameterValue, SqlRequest, StatementError, StatementResult } from '../api/sql.ts'
 import type { Engine } from '../engine/types.ts'
 import type { Clock } from '../lib/clock.ts'
+import type { Scheduler } from '../lib/scheduler.ts'
 import type { Command } from '../protocol/commands.ts'
 import type { KvIdempotency } from '../protocol/kv.ts'
 import type { ParsedStatement } from '../sql/parser/syntax.ts'
@@ -16,6 +17,7 @@ import type { TableFiles } from './parquet/table-files.ts'
 
 export interface QueryHost {
   readonly clock: Clock
+  readonly scheduler: Scheduler
   readonly accounts: Accounts
   readonly engine: Engine
   readonly store: Pick<Store, 'pin' | 'hasPinRoom'>

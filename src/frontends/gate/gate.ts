@@ -14,7 +14,7 @@ import type {
   Principal,
   Session,
 } from '../../api/execute.ts'
-import type { PinnedSnapshot, SnapshotDone, SnapshotOptions } from '../../api/listing.ts'
+import type { SnapshotDone, SnapshotOptions } from '../../api/listing.ts'
 import type { LiveRequest, LiveSink, LiveSubscription } from '../../api/live.ts'
 import type { SqlAnswer, SqlRequest } from '../../api/sql.ts'
 import type { Watch, WatchOptions } from '../../api/watch.ts'
@@ -56,8 +56,6 @@ export interface GateOptions {
   readonly flushes: FlushList
   readonly statsOf: (name: string) => CommandStats | null
   readonly durationsOf: (kind: CommandSpec['kind']) => Histogram
-  /** The same snapshot; its pages are read in turns. */
-  readonly pace: (snapshot: PinnedSnapshot) => PinnedSnapshot
   /** CLIENT PAUSE began or ended. */
   readonly onPause: () => void
 }
@@ -168,7 +166,7 @@ export class Gate {
       this.#executor.openSnapshot({ ...options, deadlineMs }, (snapshot, error) => {
         this.inFlight.remove(0)
         if (snapshot === null) return done(null, error)
-        if (mayReadRange(options.principal, range)) return done(this.#options.pace(snapshot), null)
+        if (mayReadRange(options.principal, range)) return done(snapshot, null)
         snapshot.release()
         done(null, 'FORBIDDEN')
       })

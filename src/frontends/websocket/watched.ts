@@ -101,7 +101,7 @@ export class Watched {
     if (events.length === 0) return
     this.#send(events.map(eventJson))
     this.#goesOn = true
-    this.#door.httpReplies.turns.add(() => {
+    this.#door.executor.scheduler.enqueue(() => {
       this.#goesOn = false
       this.#pump()
     })

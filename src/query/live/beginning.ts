@@ -13,8 +13,8 @@ import { StoredRow } from '../../sql/rows/row-codec.ts'
 import { isOwned, SEQ_COLUMN } from '../../sql/schema/definition.ts'
 import type { SqlType } from '../../sql/types/sql-type.ts'
 import type { PinnedState } from '../../storage/store/types.ts'
+import type { QueryExecution } from '../reads/query-task.ts'
 import { accessRows } from '../reads/table-rows.ts'
-import type { Work } from '../reads/work.ts'
 import type { LivePlan } from './live-plan.ts'
 import type { LiveQuery } from './live-query.ts'
 import { NewestRows } from './newest-rows.ts'
@@ -29,7 +29,7 @@ const SEQ: Expression = { kind: 'column', type: BIGINT, column: SEQ_COLUMN }
 
 export interface Beginning {
   /** May be called again, when the state before was lost. */
-  begin(state: PinnedState, ready: () => void): Work
+  begin(state: PinnedState, ready: () => void): QueryExecution
   /** In the order of `_seq`, once the work is done. */
   readonly rows: readonly LiveRow[]
 }
@@ -125,7 +125,7 @@ function byChanges(
         return rows.length < count
       }
       const newest = new NewestRows(state, query.plan.places, ({ key, value }) => visit(key, value), ready)
-      let work: Work = newest
+      let work: QueryExecution = newest
       return {
         step: (slice) => {
           const outcome = work.step(slice)

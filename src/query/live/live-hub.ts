@@ -16,10 +16,10 @@ import type {
 import type { Effects, RowEvent } from '../../engine/effects/effects.ts'
 import type { ByteString } from '../../lib/bytes.ts'
 import type { Clock } from '../../lib/clock.ts'
+import type { Task } from '../../lib/scheduler.ts'
 import { limits } from '../../protocol/limits.ts'
 import type { QueryHost } from '../host.ts'
 import { Reads } from '../reads/reads.ts'
-import { Turns } from '../reads/turns.ts'
 import { LiveFailure } from './live-failure.ts'
 import { type LivePlan, LivePlans } from './live-plan.ts'
 import type { LiveMember, LiveQuery } from './live-query.ts'
@@ -28,9 +28,8 @@ import { liveId } from './statements.ts'
 import { Subscription } from './subscription.ts'
 import type { SubscriptionHost } from './subscription-host.ts'
 
-/** A turn's share of telling changes, in milliseconds, and how many members are told between looks at the clock. */
-const SLICE_MS = 4
-const TOLD_PER_LOOK = 16
+/** Members that are notified between two clock reads. */
+const MEMBERS_PER_CHECK = 16
 /** What an event takes beside its row. */
 const EVENT_BYTES = 100
 
@@ -40,7 +39,6 @@ type Queued = RowEvent | 'schema'
 /** Listens to the effects of this node's state. */
 export class LiveHub implements EffectsListener, LiveQueries, SubscriptionHost {
   readonly host: QueryHost
-  readonly turns: Turns
   readonly reads: Reads
   readonly plans: LivePlans
   readonly #clock: Clock
@@ -57,14 +55,12 @@ export class LiveHub implements EffectsListener, LiveQueries, SubscriptionHost {
   #bytes = 0
   /** All changes up to it were told to every member. */
   #doneSeq = 0
-  #isCalled = false
   /** Tells those of the event that is next who have not heard of it yet. */
   #telling: Iterator<void> | null = null
 
   constructor(host: QueryHost) {
     this.host = host
     this.#clock = host.clock
-    this.turns = new Turns(host.clock)
     this.reads = new Reads(host)
     this.plans = new LivePlans(host)
   }
@@ -77,7 +73,7 @@ export class LiveHub implements EffectsListener, LiveQueries, SubscriptionHost {
     this.#textBytes += subscription.textBytes
     const isTooMany = this.#subscriptions.size > limits.liveQueries || this.#textBytes > limits.liveTextsBytes
     if (isTooMany) this.#clock.defer(() => subscription.fail(tooMany()))
-    else this.turns.wake(subscription)
+    else this.host.scheduler.wake(subscription)
     return subscription
   }
 
@@ -98,7 +94,7 @@ export class LiveHub implements EffectsListener, LiveQueries, SubscriptionHost {
     }
     if (schemaChanged) this.#queue.push('schema')
     if (this.#bytes > limits.liveQueueBytes) this.reset()
-    else if (this.#queue.length > 0) this.#call()
+    else if (this.#queue.length > 0) this.host.scheduler.wake(this.#delivery, 'high')
   }
 
   /** What is in the queue is told to nobody: each member reads what it has missed. */
@@ -172,35 +168,29 @@ export class LiveHub implements EffectsListener, LiveQueries, SubscriptionHost {
     this.#telling = null
   }
 
-  /** Q13: what is in the queue, in its order. Many members take their time: others get their turns in between. */
-  readonly #turn = (): void => {
-    this.#isCalled = false
-    const clock = this.#clock
-    const endMs = clock.monotonicMs() + SLICE_MS
-    for (let next = this.#queue[this.#next]; next !== undefined; next = this.#queue[this.#next]) {
-      if (next === 'schema') {
+  /** Q13: delivers the queued changes in their order. */
+  readonly #delivery: Task = {
+    step: (slice) => {
+      for (let next = this.#queue[this.#next]; next !== undefined; next = this.#queue[this.#next]) {
+        if (next === 'schema') {
+          this.#next++
+          this.#adoptSchema()
+          continue
+        }
+        this.#telling ??= this.#tell(next)
+        while (this.#telling.next().done !== true) if (!slice.hasTime()) return 'again'
+        this.#telling = null
+        this.#doneSeq = next.seq
         this.#next++
-        this.#adoptSchema()
-        continue
+        if (!slice.hasTime()) return 'again'
       }
-      this.#telling ??= this.#tell(next)
-      while (this.#telling.next().done !== true) if (clock.monotonicMs() >= endMs) return this.#call()
-      this.#telling = null
-      this.#doneSeq = next.seq
-      this.#next++
-      if (clock.monotonicMs() >= endMs) return this.#call()
-    }
-    this.#doneSeq = this.#toldSeq
-    this.#empty()
-  }
+      this.#doneSeq = this.#toldSeq
+      this.#empty()
+      return 'waiting'
+    },
+  };
 
-  #call(): void {
-    if (this.#isCalled) return
-    this.#isCalled = true
-    this.#clock.defer(this.#turn)
-  }
-
-  /** Stops where it may go on in another turn. A condition that cannot be judged ends its subscriptions. */
+  /** Yields wherever the time slice may end. A condition that cannot be evaluated ends its subscriptions. */
   *#tell(event: RowEvent): Generator<void> {
     let told = 0
     for (const query of this.#tables.get(event.prefix)?.concernedBy(event) ?? []) {
@@ -214,7 +204,7 @@ export class LiveHub implements EffectsListener, LiveQueries, SubscriptionHost {
       if (change === null) continue
       for (const member of query.members) {
         member.tell(change)
-        if (++told % TOLD_PER_LOOK === 0) yield
+        if (++told % MEMBERS_PER_CHECK === 0) yield
       }
     }
   }
@@ -236,7 +226,7 @@ export class LiveHub implements EffectsListener, LiveQueries, SubscriptionHost {
       this.#watch(definition.id, -1)
     }
     const leaving = leave(tables, seq)
-    this.turns.wake({
+    this.host.scheduler.wake({
       step: (slice) => {
         while (leaving.next().done !== true) if (!slice.goesOn()) return 'again'
         return 'done'

@@ -6,15 +6,15 @@ import { readChange } from '../../sql/rows/changes.ts'
 import type { TablePlaces } from '../../sql/rows/places.ts'
 import type { VisitPlaced, Walk } from '../../storage/store/types.ts'
 import { lookUp } from '../reads/index-rows.ts'
+import type { QueryExecution } from '../reads/query-task.ts'
 import { RangeRows } from '../reads/range-rows.ts'
 import { type ReadState, within } from '../reads/within.ts'
-import type { Work } from '../reads/work.ts'
 
 /** Rows that are looked up together: few at first, for few may be wanted. */
 const LOOKUPS_MIN = 16
 const LOOKUPS_MAX = 1_024
 
-export class NewestRows implements Work {
+export class NewestRows implements QueryExecution {
   readonly #state: ReadState
   readonly #ready: () => void
   readonly #visit: VisitPlaced

@@ -3,14 +3,12 @@
 import type { LiveSubscription } from '../../api/live.ts'
 import type { QueryHost } from '../host.ts'
 import type { Reads } from '../reads/reads.ts'
-import type { Turns } from '../reads/turns.ts'
 import type { LivePlan, LivePlans } from './live-plan.ts'
 import type { LiveMember, LiveQuery } from './live-query.ts'
 
 export interface SubscriptionHost {
   readonly host: QueryHost
   readonly reads: Reads
-  readonly turns: Turns
   readonly plans: LivePlans
   readonly doneSeq: number
   join(plan: LivePlan, member: LiveMember): LiveQuery

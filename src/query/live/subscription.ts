@@ -23,6 +23,7 @@ import {
 } from '../../engine/tables/changed-since.ts'
 import type { Timer } from '../../lib/clock.ts'
 import { setPatientTimer } from '../../lib/patient-timer.ts'
+import type { Task } from '../../lib/scheduler.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { sizeOfValues } from '../../sql/executor/kept-values.ts'
 import { readDeletion } from '../../sql/rows/changes.ts'
@@ -30,7 +31,6 @@ import { bornOf, seqOf } from '../../sql/rows/row-codec.ts'
 import { isOwned } from '../../sql/schema/definition.ts'
 import { actorOf } from '../actor.ts'
 import type { QueryMemory } from '../reads/query-memory.ts'
-import type { Task } from '../reads/turns.ts'
 import { errorOf } from '../schema/runner.ts'
 import { OriginMoment } from '../writes/gateway-context.ts'
 import { type Beginning, beginningOf } from './beginning.ts'
@@ -114,7 +114,7 @@ export class Subscription implements Task, LiveMember, LiveSubscription {
     if (this.#slow === null) return
     this.#slow.cancel()
     this.#slow = null
-    this.#hub.turns.wake(this)
+    this.#hub.host.scheduler.wake(this)
   }
 
   close(): void {
@@ -137,7 +137,7 @@ export class Subscription implements Task, LiveMember, LiveSubscription {
   fallBehind(seq: number): void {
     this.#leave()
     this.#toldSeq = Math.max(this.#toldSeq, seq)
-    this.#hub.turns.wake(this)
+    this.#hub.host.scheduler.wake(this)
   }
 
   fail(error: Error): void {
@@ -157,7 +157,7 @@ export class Subscription implements Task, LiveMember, LiveSubscription {
     this.#try(() =>
       this.#advance((outcome) => {
         if (isWithin) next = outcome
-        else if (outcome === 'again') this.#hub.turns.wake(this)
+        else if (outcome === 'again') this.#hub.host.scheduler.wake(this)
       }),
     )
     isWithin = false

@@ -3,8 +3,6 @@
  * deletions, in the order of their changes, as much as one file takes.
  */
 import type { ByteString } from '../../lib/bytes.ts'
-import type { Clock } from '../../lib/clock.ts'
-import { CountedSlice } from '../../lib/slice.ts'
 import { readChange } from '../../sql/rows/changes.ts'
 import { seqOfChange, type TablePlaces } from '../../sql/rows/places.ts'
 import type { Callback } from '../../storage/disk.ts'
@@ -17,8 +15,6 @@ const STRETCH = 1_000
 const FORGOTTEN_MAX = 10_000
 /** Lookups at one time: each waits for the disk where rows are not in memory. */
 const LOOKUPS = 8
-/** Rows of one turn of a lookup: all of them together look at one stretch in a turn. */
-const SLICE_ROWS = STRETCH / LOOKUPS
 
 /** What a file holds at most; one larger row has a file of its own. */
 export interface FileLimits {
@@ -38,7 +34,6 @@ export interface ChangedRows {
 }
 
 export interface ChangedRowsOptions {
-  readonly clock: Clock
   readonly pin: PinnedState
   /** Whose rows. */
   readonly places: TablePlaces
@@ -51,7 +46,7 @@ export interface ChangedRowsOptions {
 }
 
 export function readChangedRows(options: ChangedRowsOptions, done: Callback<ChangedRows>): void {
-  const { clock, pin, places, batch, afterSeq, forgottenSeq, limits } = options
+  const { pin, places, batch, afterSeq, forgottenSeq, limits } = options
   let seq = afterSeq
   const finish = (error: Error | null, isAll: boolean): void => done(error, { seq, isAll })
 
@@ -80,11 +75,12 @@ export function readChangedRows(options: ChangedRowsOptions, done: Callback<Chan
           stretch()
         }
       },
+      'high',
     )
   }
 
   const look = (keys: readonly ByteString[], seqs: readonly number[]): void =>
-    lookUp(clock, pin, keys, (error, values) => {
+    lookUp(pin, keys, (error, values) => {
       if (error !== null) return finish(error, false)
       for (const [at, value] of values.entries()) {
         // A deletion may be forgotten already: who reads the files does not miss it, for none of them has the row.
@@ -100,29 +96,23 @@ export function readChangedRows(options: ChangedRowsOptions, done: Callback<Chan
 
 /** What is stored at each of the keys. */
 export function lookUp(
-  clock: Clock,
   pin: PinnedState,
   keys: readonly ByteString[],
   done: Callback<readonly (Buffer | null)[]>,
 ): void {
   const values: (Buffer | null)[] = new Array(keys.length).fill(null)
   const size = Math.ceil(keys.length / LOOKUPS)
-  let left = 0
+  let left = Math.ceil(keys.length / size)
   let failure: Error | null = null
   for (let from = 0; from < keys.length; from += size) {
-    left++
     const visit = (value: Buffer | null, at: number): boolean => {
       values[from + at] = value
       return true
     }
-    const slice = (): void => {
-      const outcome = walk.step(new CountedSlice(SLICE_ROWS))
-      if (outcome === 'again') clock.defer(slice)
-      if (outcome === 'again' || outcome === 'waiting') return
-      if (outcome !== 'done') failure = outcome
+    const onDone = (error: Error | null): void => {
+      failure ??= error
       if (--left === 0) done(failure, values)
     }
-    const walk = pin.get(keys.slice(from, from + size), visit, slice)
-    clock.defer(slice)
+    pin.lookUp(keys.slice(from, from + size), visit, onDone, 'high')
   }
 }

@@ -158,12 +158,12 @@ export class Flush {
   }
 
   #read(moment: Moment): void {
-    const { clock, fileLimits } = this.#host
+    const { fileLimits } = this.#host
     const { pin, table, archive } = moment
     const { seq: afterSeq, forgottenSeq } = this.#rewriting ?? { seq: archive.seq, forgottenSeq: 0 }
     const batch = new RowBatch()
     const places = TablePlaces.of(table, '')
-    const options = { clock, pin, places, batch, afterSeq, forgottenSeq, limits: fileLimits }
+    const options = { pin, places, batch, afterSeq, forgottenSeq, limits: fileLimits }
     readChangedRows(options, (error, rows) => {
       pin.release()
       // Writes may have needed the memory that the pin held.

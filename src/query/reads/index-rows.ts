@@ -13,9 +13,9 @@ import { columnOf } from '../../sql/rows/layout.ts'
 import type { TablePlaces } from '../../sql/rows/places.ts'
 import type { IndexDefinition, TableDefinition } from '../../sql/schema/definition.ts'
 import type { Row, ScanRange, VisitPlaced, VisitValue, Walk } from '../../storage/store/types.ts'
+import type { QueryExecution } from './query-task.ts'
 import { RangeRows } from './range-rows.ts'
 import type { ReadState } from './within.ts'
-import type { Work } from './work.ts'
 
 /** Keys of index rows that are looked up together, in the index's order: few at first, for LIMIT. */
 const BATCH_MIN = 16
@@ -47,7 +47,7 @@ function indexedKey({ table, places, index }: IndexRead): (row: Row) => ByteStri
 }
 
 /** In the order of the index. */
-export class OrderedIndexRows implements Work {
+export class OrderedIndexRows implements QueryExecution {
   readonly #read: IndexRead
   readonly #index: RangeRows
   #keys: ByteString[] = []
@@ -98,19 +98,19 @@ export class OrderedIndexRows implements Work {
 }
 
 /** In the order of the primary key. */
-export class GatheredIndexRows implements Work {
+export class GatheredIndexRows implements QueryExecution {
   readonly #read: IndexRead
   readonly #index: RangeRows
   readonly #keys = new StepSort<ByteString>((a, b) => (a < b ? -1 : a > b ? 1 : 0))
   #count = 0
   readonly #most: number
-  readonly #all: () => Work
+  readonly #all: () => QueryExecution
   /** Once the index is read. */
-  #rows: Work | null = null
+  #rows: QueryExecution | null = null
   #isRead = false
 
   /** From more than `most` keys on, `all` is done instead: it visits every row of the table. */
-  constructor(read: IndexRead, most: number, all: () => Work) {
+  constructor(read: IndexRead, most: number, all: () => QueryExecution) {
     this.#read = read
     this.#most = most
     this.#all = all

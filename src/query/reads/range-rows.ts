@@ -2,10 +2,10 @@
 
 import type { Slice } from '../../lib/slice.ts'
 import type { ScanRange, VisitPlaced, Walk } from '../../storage/store/types.ts'
+import type { QueryExecution } from './query-task.ts'
 import type { ReadState } from './within.ts'
-import type { Work } from './work.ts'
 
-export class RangeRows implements Work {
+export class RangeRows implements QueryExecution {
   readonly #state: ReadState
   readonly #ranges: readonly ScanRange[]
   readonly #visit: VisitPlaced

@@ -25,10 +25,9 @@ import type { Actor } from '../actor.ts'
 import type { QueryHost, StatementCall } from '../host.ts'
 import { NodeIds } from '../writes/node-ids.ts'
 import { NodeMemory } from './query-memory.ts'
+import { type Caller, type QueryExecution, QueryTask, weighed } from './query-task.ts'
 import { accessRows } from './table-rows.ts'
-import { Turns } from './turns.ts'
 import { livingRows } from './unexpired-rows.ts'
-import { type Caller, type Work, WorkTask, weighed } from './work.ts'
 
 /** again: the table is not any more what the statement was planned with. */
 export type ReadOutcome =
@@ -37,7 +36,7 @@ export type ReadOutcome =
   | { readonly kind: 'error'; readonly error: StatementError }
 
 /** Makes the work on a pinned state; `ready` goes on with it after 'waiting'. May throw SqlFailure. */
-export type BeginRead = (state: PinnedState, ready: () => void) => Work
+export type BeginRead = (state: PinnedState, ready: () => void) => QueryExecution
 
 export interface RowSearch {
   readonly call: StatementCall
@@ -65,12 +64,10 @@ export class Reads {
   /** For queries that make some. */
   readonly ids: NodeIds
   readonly #host: QueryHost
-  readonly #turns: Turns
 
   constructor(host: QueryHost) {
     this.#host = host
     this.ids = new NodeIds(host)
-    this.#turns = new Turns(host.clock)
   }
 
   /**
@@ -87,18 +84,18 @@ export class Reads {
   }
 
   /** Works on what is at hand. */
-  run(caller: Caller, begin: () => Work, done: (outcome: ReadOutcome) => void): void {
-    new WorkTask(this.#turns, this.#host.clock, caller, (error) =>
+  run(caller: Caller, begin: () => QueryExecution, done: (outcome: ReadOutcome) => void): void {
+    new QueryTask(this.#host.scheduler, this.#host.clock, caller, (error) =>
       done(error === null ? { kind: 'done' } : { kind: 'error', error: this.#errorOf(error) }),
     ).start(begin)
   }
 
   /** Like run(), but begins within this call: most work on a few rows ends there too. */
-  runAtOnce(caller: Caller, begin: () => Work, done: (outcome: ReadOutcome) => void): void {
+  runAtOnce(caller: Caller, begin: () => QueryExecution, done: (outcome: ReadOutcome) => void): void {
     const { clock } = this.#host
     const beganMs = clock.monotonicMs()
-    let work: Work
-    let outcome: ReturnType<Work['step']>
+    let work: QueryExecution
+    let outcome: ReturnType<QueryExecution['step']>
     try {
       work = begin()
       outcome = work.step(new WeighedSlice(AT_ONCE_BYTES))
@@ -112,7 +109,7 @@ export class Reads {
   }
 
   /** Does what surely takes no longer than a command. */
-  runNow({ worked }: Caller, work: () => Work): ReadOutcome {
+  runNow({ worked }: Caller, work: () => QueryExecution): ReadOutcome {
     const { clock } = this.#host
     const beganMs = clock.monotonicMs()
     try {
@@ -194,7 +191,7 @@ export class Reads {
       if (error !== null) return done({ kind: 'error', error })
       if (table !== null && !isCurrent(table, engine.tables.catalogue)) return done({ kind: 'again' })
       const state = this.#pin(table, caller.options)
-      new WorkTask(this.#turns, clock, caller, (failure) => {
+      new QueryTask(this.#host.scheduler, clock, caller, (failure) => {
         state.release()
         if (failure === null) done({ kind: 'done' })
         else if (errorCode(failure) === 'GONE' && !wasGone) this.#attempt(read, true)

@@ -19,10 +19,10 @@ import type { Tuple } from '../../sql/types/value.ts'
 import type { PinnedState, VisitPlaced } from '../../storage/store/types.ts'
 import type { StatementCall, StatementOutcome } from '../host.ts'
 import type { QueryMemory } from './query-memory.ts'
+import type { QueryExecution } from './query-task.ts'
 import { RangeRows } from './range-rows.ts'
 import type { ReadOutcome } from './reads.ts'
 import { accessRows, deletedRows } from './table-rows.ts'
-import type { Work } from './work.ts'
 
 /** A plan, ready to be executed. */
 export interface PreparedSelect {
@@ -87,14 +87,14 @@ export class SelectRun {
   }
 
   /** Goes on with the counter of a table that nothing else is asked of. */
-  overCount(rows: number): Work {
+  overCount(rows: number): QueryExecution {
     const groups = this.#begin('as groups')
     const counts = new Places(this.plan.grouping?.aggregates.map(() => rows))
     return this.#work(new GivenRows([counts], (row) => groups.add(row)), groups)
   }
 
   /** What gives `tuples` through the operators; `isByAccess`: they come as the plan's access says. */
-  over(tuples: Iterable<Tuple>, isByAccess = false): Work {
+  over(tuples: Iterable<Tuple>, isByAccess = false): QueryExecution {
     const rows = this.#begin(isByAccess ? 'by access' : 'by key')
     const visit = (row: Tuple): boolean => {
       this.#beginRow()
@@ -104,7 +104,7 @@ export class SelectRun {
   }
 
   /** The same of a table's rows in a pinned state; `tableRows` by its counter. */
-  overTable(source: TableSource, tableRows: number, state: PinnedState, ready: () => void): Work {
+  overTable(source: TableSource, tableRows: number, state: PinnedState, ready: () => void): QueryExecution {
     const { table, access, isDeleted } = source
     const rows = this.#begin('by access')
     const places = TablePlaces.reachedBy(this.call.actor.owner, table)
@@ -132,7 +132,7 @@ export class SelectRun {
     tupleOf: (row: Row) => Tuple,
     state: PinnedState,
     ready: () => void,
-  ): Work {
+  ): QueryExecution {
     const rows = this.#begin('by key')
     const visit = (row: Tuple): boolean => {
       this.#beginRow()
@@ -146,7 +146,7 @@ export class SelectRun {
   }
 
   /** Rows that are read, and then what operators still have to give. */
-  #work(source: Work, rows: Operator): Work {
+  #work(source: QueryExecution, rows: Operator): QueryExecution {
     let isRead = false
     return {
       step: (slice) => {
@@ -172,14 +172,14 @@ export class SelectRun {
 }
 
 /** One after the other. */
-class InTurn implements Work {
-  readonly #parts: Work[]
+class InTurn implements QueryExecution {
+  readonly #parts: QueryExecution[]
 
-  constructor(parts: readonly Work[]) {
+  constructor(parts: readonly QueryExecution[]) {
     this.#parts = [...parts]
   }
 
-  step(slice: Slice): ReturnType<Work['step']> {
+  step(slice: Slice): ReturnType<QueryExecution['step']> {
     for (;;) {
       const outcome = this.#parts[0]?.step(slice) ?? 'done'
       if (outcome !== 'done') return outcome
@@ -190,7 +190,7 @@ class InTurn implements Work {
 }
 
 /** Rows that are at hand. */
-class GivenRows implements Work {
+class GivenRows implements QueryExecution {
   readonly #tuples: Iterator<Tuple>
   readonly #visit: (row: Tuple) => boolean
 

@@ -9,9 +9,9 @@ import type { TableSource } from '../../sql/planner/plan.ts'
 import { kinds, type TablePlaces } from '../../sql/rows/places.ts'
 import type { PinnedState, ScanRange, VisitPlaced } from '../../storage/store/types.ts'
 import { GatheredIndexRows, lookUp, OrderedIndexRows } from './index-rows.ts'
+import type { QueryExecution } from './query-task.ts'
 import { RangeRows } from './range-rows.ts'
 import { within } from './within.ts'
-import type { Work } from './work.ts'
 
 export interface AccessRead extends Pick<TableSource, 'table' | 'access'> {
   readonly places: TablePlaces
@@ -28,12 +28,12 @@ export function deletedRows(
   { table, places, access, frame, visit }: AccessRead,
   state: PinnedState,
   ready: () => void,
-): Work {
+): QueryExecution {
   const ranges = keyRanges(table, access, frame)
   return new RangeRows(state, placed(places, kinds.deleted, ranges, access.isReverse), visit, ready)
 }
 
-export function accessRows(read: AccessRead, pinned: PinnedState, ready: () => void): Work {
+export function accessRows(read: AccessRead, pinned: PinnedState, ready: () => void): QueryExecution {
   const { table, places, access, frame, memory, visit } = read
   const state = within(places, pinned)
   const { index, isReverse } = access

@@ -23,8 +23,8 @@ export function livingRows(state: PinnedState, expiredSeq: number): PinnedState 
       return state.walk(range, (row) => !isLiving(row.bytes, row.start) || visit(row), ready)
     },
     get: (keys, visit, ready) => state.get(keys, living(visit), ready),
-    scan: (range, visit, done) => state.scan(range, visit, done),
-    lookUp: (keys, visit, done) => state.lookUp(keys, living(visit), done),
+    scan: (range, visit, done, priority) => state.scan(range, visit, done, priority),
+    lookUp: (keys, visit, done, priority) => state.lookUp(keys, living(visit), done, priority),
     release: () => state.release(),
   }
 }

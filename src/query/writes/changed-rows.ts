@@ -10,16 +10,16 @@ import { ownPart, type TablePlaces } from '../../sql/rows/places.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
 import type { TableDefinition } from '../../sql/schema/definition.ts'
 import type { PinnedState } from '../../storage/store/types.ts'
+import type { QueryExecution } from '../reads/query-task.ts'
 import { RangeRows } from '../reads/range-rows.ts'
 import { within } from '../reads/within.ts'
-import type { Work } from '../reads/work.ts'
 
-export class ChangedRows implements Work {
+export class ChangedRows implements QueryExecution {
   readonly changed: ByteString[] = []
   readonly matching: ByteString[] = []
-  readonly #changes: Work
-  readonly #makeRows: () => Work
-  #rows: Work | null = null
+  readonly #changes: QueryExecution
+  readonly #makeRows: () => QueryExecution
+  #rows: QueryExecution | null = null
 
   /** `seq`: the last that the search knew. */
   constructor(

@@ -6,8 +6,8 @@ import { limits } from '../../protocol/limits.ts'
 import type { Template } from '../../sql/write-plan/program.ts'
 import { leastBytes, type ResultRows } from '../../sql/write-plan/results-reply.ts'
 import type { StatementCall, StatementOutcome } from '../host.ts'
+import type { QueryExecution } from '../reads/query-task.ts'
 import type { ReadOutcome, Reads } from '../reads/reads.ts'
-import type { Work } from '../reads/work.ts'
 
 export interface ComputedResult {
   readonly kind: Template['kind']
@@ -34,7 +34,7 @@ export function deliverResult(
     }
     return 'again'
   }
-  const work = (): Work => ({ step })
+  const work = (): QueryExecution => ({ step })
   const end = (outcome: ReadOutcome): void => {
     if (outcome.kind !== 'done') done(outcome)
     else if (kind === 'select') done({ kind: 'result', result: { kind: 'rows', ...returned } })

@@ -14,9 +14,9 @@ import type { TableDefinition } from '../../sql/schema/definition.ts'
 import type { Value } from '../../sql/types/value.ts'
 import type { WritePlan } from '../../sql/write-plan/plan.ts'
 import type { StatementCall } from '../host.ts'
-import type { Work } from '../reads/work.ts'
+import type { QueryExecution } from '../reads/query-task.ts'
 
-export class Returning implements Work {
+export class Returning implements QueryExecution {
   /** Whole once the work is done. */
   readonly result: {
     readonly columns: readonly ResultColumn[]

@@ -16,7 +16,7 @@ import { isOwned } from '../../sql/schema/definition.ts'
 import type { Access } from '../../sql/write-plan/plan.ts'
 import type { Found } from '../../sql/write-plan/program.ts'
 import type { StatementCall } from '../host.ts'
-import { weighed } from '../reads/work.ts'
+import { weighed } from '../reads/query-task.ts'
 import { ChangedRows } from './changed-rows.ts'
 import { type Finder, type FinderDone, type FinderOutcome, failed, type Tools } from './part.ts'
 

@@ -2,19 +2,22 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { encodeAccount, newAccount } from '../../engine/accounts/account.ts'
+import { Scheduler } from '../../lib/scheduler.ts'
 import { KnownAccounts } from './account-cache.ts'
 
 test('of many who hold an account some are told in each turn, and none that has let go', () => {
   const turns: (() => void)[] = []
   let nowMs = 0
-  const known = new KnownAccounts({ defer: (turn) => turns.push(turn), monotonicMs: () => nowMs })
+  const known = new KnownAccounts(
+    new Scheduler({ defer: (turn) => turns.push(turn), monotonicMs: () => nowMs }),
+  )
   const account = newAccount('ann', null)
   const live = known.add(account)
   const told: number[] = []
   const letGo = Array.from({ length: 10 }, (_none, number) =>
     live.hold(() => {
       told.push(number)
-      nowMs++
+      nowMs += 1.25
       if (number === 3) letGo[7]?.()
     }),
   )

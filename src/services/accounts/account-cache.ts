@@ -6,11 +6,8 @@
 import type { LiveAccount } from '../../api/accounts.ts'
 import { type Account, decodeAccount } from '../../engine/accounts/account.ts'
 import type { AccountEvent } from '../../engine/effects/effects.ts'
-import type { Clock } from '../../lib/clock.ts'
+import type { Scheduler, Task } from '../../lib/scheduler.ts'
 import { limits } from '../../protocol/limits.ts'
-
-/** A turn's share of telling who holds accounts, in milliseconds: each may have to look at much. */
-const SLICE_MS = 2
 
 class KnownAccount implements LiveAccount {
   readonly name: string
@@ -35,17 +32,17 @@ class KnownAccount implements LiveAccount {
 }
 
 export class KnownAccounts {
-  readonly #clock: Pick<Clock, 'defer' | 'monotonicMs'>
+  readonly #scheduler: Scheduler
   readonly #held = new Map<string, KnownAccount>()
   /** The one that was used last stands last. */
   readonly #others = new Map<string, KnownAccount>()
-  /** Of which is to be told in later turns. */
+  /** Accounts whose holders have yet to be notified. */
   readonly #changed = new Set<KnownAccount>()
-  /** Null: nobody is to be told anything. */
-  #telling: Iterator<void> | null = null
+  /** Null when no notification is in progress. */
+  #notifying: Iterator<void> | null = null
 
-  constructor(clock: Pick<Clock, 'defer' | 'monotonicMs'>) {
-    this.#clock = clock
+  constructor(scheduler: Scheduler) {
+    this.#scheduler = scheduler
   }
 
   /** Null: it is not known here whether there is one. */
@@ -102,22 +99,21 @@ export class KnownAccounts {
     }
     if (isAlike || known.holders.size === 0) return
     this.#changed.add(known)
-    if (this.#telling !== null) return
-    this.#telling = this.#tellHolders()
-    this.#clock.defer(this.#turn)
+    this.#scheduler.wake(this.#notification, 'high')
   }
 
-  readonly #turn = (): void => {
-    const endMs = this.#clock.monotonicMs() + SLICE_MS
-    while (this.#telling?.next().done === false) {
-      if (this.#clock.monotonicMs() >= endMs) return this.#clock.defer(this.#turn)
-    }
-    this.#telling = null
+  readonly #notification: Task = {
+    step: (slice) => {
+      this.#notifying ??= this.#notifyHolders()
+      while (this.#notifying.next().done !== true) if (!slice.hasTime()) return 'again'
+      this.#notifying = null
+      return 'waiting'
+    },
   };
 
-  *#tellHolders(): Generator<void> {
+  *#notifyHolders(): Generator<void> {
     for (const account of this.#changed) {
-      // Another change tells them again.
+      // A further change notifies them again.
       this.#changed.delete(account)
       for (const holder of [...account.holders]) {
         if (account.holders.has(holder)) holder.changed()

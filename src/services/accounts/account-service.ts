@@ -24,6 +24,7 @@ import { stateCommand } from '../../engine/kv/kv-command.ts'
 import { decodeRows, keysToRead } from '../../engine/tables/read-rows.ts'
 import type { ByteString } from '../../lib/bytes.ts'
 import { errorCode } from '../../lib/coded-error.ts'
+import type { Scheduler } from '../../lib/scheduler.ts'
 import type { Command, CommandSpec } from '../../protocol/commands.ts'
 import type { ErrorCode } from '../../protocol/errors.ts'
 import { errorCodeOf } from '../../protocol/kv-reply.ts'
@@ -43,6 +44,7 @@ const LOOKS_MAX = 3
 const CHANGED = ':1\r\n'
 
 export interface AccountDeskOptions extends PasswordsOptions {
+  readonly scheduler: Scheduler
   readonly store: Pick<Store, 'pin'>
   /** R12: log time as this node knows it, in ms. */
   readonly nowMs: () => number
@@ -62,7 +64,7 @@ export class AccountDesk implements Accounts, EffectsListener {
 
   constructor(options: AccountDeskOptions) {
     this.#options = options
-    this.#known = new KnownAccounts(options.clock)
+    this.#known = new KnownAccounts(options.scheduler)
     this.#passwords = new Passwords(options)
   }
 

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
 import type { Watch, WatchEvent, WatchOptions } from '../../api/watch.ts'
+import { Scheduler } from '../../lib/scheduler.ts'
 import { EffectsHub } from '../../replica/effects-hub.ts'
 import { EngineClient } from '../../testing/engine/engine-client.ts'
 import { kvPut, runKv } from '../../testing/engine/kv-requests.ts'
@@ -22,16 +23,10 @@ class World {
 
   constructor(historyBytes = MANY) {
     const defer = (run: () => void): void => void this.#turns.push(run)
-    const clock = {
-      defer,
-      monotonicMs: () => this.nowMs,
-      wallMs: () => 0,
-      uptimeMs: () => 0,
-      setTimer: () => ({ cancel() {} }),
-    }
+    const scheduler = new Scheduler({ defer, monotonicMs: () => this.nowMs })
     const history = new WatchHistory(historyBytes)
     const { engine } = this.client
-    this.hub = new WatchHub({ clock, history, engine })
+    this.hub = new WatchHub({ scheduler, history, engine })
     this.effects.listen(this.hub)
   }
 
@@ -278,7 +273,7 @@ test('many watches that resume at once are called over several turns, in order',
   for (let i = 0; i < 20; i++) {
     world.hub.open({ database: 0, ...prefix(''), after: 0 }, () => {
       called.push(i)
-      world.nowMs += 1
+      world.nowMs += 0.5
     })
   }
   const turns: number[] = []
@@ -286,7 +281,7 @@ test('many watches that resume at once are called over several turns, in order',
     world.turn()
     turns.push(called.length)
   }
-  assert.deepEqual(turns, [0, 5, 10, 15, 20])
+  assert.deepEqual(turns, [5, 10, 15, 20])
   assert.deepEqual(
     called,
     Array.from({ length: 20 }, (_, i) => i),

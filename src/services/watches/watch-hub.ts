@@ -10,18 +10,15 @@ import type { Effects, KeyChange } from '../../engine/effects/effects.ts'
 import type { WallTime } from '../../engine/keyspace/wall-time.ts'
 import type { Engine } from '../../engine/types.ts'
 import { assert } from '../../lib/assert.ts'
-import type { Clock } from '../../lib/clock.ts'
+import type { Scheduler, Task } from '../../lib/scheduler.ts'
 import { limits } from '../../protocol/limits.ts'
 import { HistoryWatch, type WatchHost } from './history-watch.ts'
 import type { HistoryPlace, WatchHistory } from './watch-history.ts'
 import { WatchIndex } from './watch-index.ts'
 import { WatchSweep } from './watch-sweep.ts'
 
-/** A turn's share of calling watches, in milliseconds. */
-const SLICE_MS = 4
-
 export interface WatchHubOptions {
-  readonly clock: Clock
+  readonly scheduler: Scheduler
   readonly history: WatchHistory
   readonly engine: Pick<Engine, 'revision' | 'wallTime'>
 }
@@ -34,14 +31,14 @@ export class WatchHub implements EffectsListener, WatchHost {
   readonly #index = new WatchIndex<HistoryWatch>()
   readonly #sweep: WatchSweep
   #idle = 0
-  #due: HistoryWatch[] = []
+  readonly #due = new Set<HistoryWatch>()
   #place: HistoryPlace | null = null
 
   constructor(options: WatchHubOptions) {
     this.#options = options
     this.history = options.history
     this.wallTime = options.engine.wallTime
-    this.#sweep = new WatchSweep(options.clock, this.#index)
+    this.#sweep = new WatchSweep(options.scheduler, this.#index)
   }
 
   /** Watches that are open. */
@@ -81,8 +78,8 @@ export class WatchHub implements EffectsListener, WatchHost {
   // --- For watches ---
 
   call(watch: HistoryWatch): void {
-    if (this.#due.length === 0) this.#options.clock.defer(() => this.#callDue())
-    this.#due.push(watch)
+    this.#due.add(watch)
+    this.#options.scheduler.wake(this.#delivery, 'high')
   }
 
   sweep(watch: HistoryWatch): void {
@@ -103,17 +100,16 @@ export class WatchHub implements EffectsListener, WatchHost {
     if (watch.isIdle) watch.onEvent(this.#place as HistoryPlace)
   }
 
-  /** Many watches at once take their time: others get their turns in between. */
-  #callDue(): void {
-    const due = this.#due
-    this.#due = []
-    const { clock } = this.#options
-    const deadlineMs = clock.monotonicMs() + SLICE_MS
-    let called = 0
-    while (called < due.length && clock.monotonicMs() <= deadlineMs) due[called++]?.onCalled()
-    if (called === due.length) return
-    if (this.#due.length === 0) clock.defer(() => this.#callDue())
-    this.#due = [...due.slice(called), ...this.#due]
+  /** Calls the watches that are due, in their order. */
+  readonly #delivery: Task = {
+    step: (slice) => {
+      for (const watch of this.#due) {
+        this.#due.delete(watch)
+        watch.onCalled()
+        if (!slice.hasTime()) break
+      }
+      return this.#due.size > 0 ? 'again' : 'waiting'
+    },
   }
 }
 

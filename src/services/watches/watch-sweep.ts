@@ -2,27 +2,23 @@
  * Finds the next event for watches that stand somewhere back in the history: one walk for all of them, in slices,
  * asking the index about each event. So looking for a thousand watches costs about what it costs for one.
  */
-import type { Clock } from '../../lib/clock.ts'
+import type { Scheduler, Task } from '../../lib/scheduler.ts'
+import type { Slice } from '../../lib/slice.ts'
 import type { HistoryWatch } from './history-watch.ts'
 import { eventKeyAt, type HistoryPlace, isBefore, placeAfter } from './watch-history.ts'
 import type { WatchIndex } from './watch-index.ts'
 
-/** A turn's share, in milliseconds, and how many events pass between looks at the clock. */
-const SLICE_MS = 4
-const EVENTS_PER_LOOK = 256
-
-export class WatchSweep {
-  readonly #clock: Clock
+export class WatchSweep implements Task {
+  readonly #scheduler: Scheduler
   readonly #index: WatchIndex<HistoryWatch>
   /** Watches that stand at or behind the walk's place, and those that stand before it: the next walk is theirs. */
   #current = new Set<HistoryWatch>()
   #later = new Set<HistoryWatch>()
   /** The next event; null between walks. */
   #place: HistoryPlace | null = null
-  #isScheduled = false
 
-  constructor(clock: Clock, index: WatchIndex<HistoryWatch>) {
-    this.#clock = clock
+  constructor(scheduler: Scheduler, index: WatchIndex<HistoryWatch>) {
+    this.#scheduler = scheduler
     this.#index = index
   }
 
@@ -32,7 +28,7 @@ export class WatchSweep {
     const isAhead = this.#place !== null && at !== null && !isBefore(at, this.#place)
     if (isAhead) this.#current.add(watch)
     else this.#later.add(watch)
-    this.#schedule()
+    this.#scheduler.wake(this, 'high')
   }
 
   leave(watch: HistoryWatch): void {
@@ -40,23 +36,13 @@ export class WatchSweep {
     this.#later.delete(watch)
   }
 
-  #schedule(): void {
-    if (this.#isScheduled) return
-    this.#isScheduled = true
-    this.#clock.defer(() => {
-      this.#isScheduled = false
-      this.#walk(this.#clock.monotonicMs() + SLICE_MS)
-      if (this.#current.size + this.#later.size > 0) this.#schedule()
-    })
-  }
-
-  #walk(deadlineMs: number): void {
+  step(slice: Slice): 'again' | 'waiting' {
     if (this.#place === null || this.#place.chunk.isEvicted) this.#begin()
-    for (let looked = 1; this.#place !== null; looked++) {
+    while (this.#place !== null && slice.goesOn()) {
       if (this.#current.size === 0) this.#place = null
       else this.#look(this.#place)
-      if (looked % EVENTS_PER_LOOK === 0 && this.#clock.monotonicMs() >= deadlineMs) return
     }
+    return this.#place !== null || this.#later.size > 0 ? 'again' : 'waiting'
   }
 
   /** From the lowest place of all that wait; those whose place is gone are told. */

@@ -6,8 +6,8 @@
  */
 import { must } from '../../lib/assert.ts'
 import type { ByteString } from '../../lib/bytes.ts'
-import type { Clock } from '../../lib/clock.ts'
-import { CountedSlice, type Slice } from '../../lib/slice.ts'
+import type { Priority, Scheduler, Task } from '../../lib/scheduler.ts'
+import type { Slice } from '../../lib/slice.ts'
 import type { Callback } from '../disk.ts'
 import type { DropSet } from './drops.ts'
 import { GoneError } from './errors.ts'
@@ -19,10 +19,8 @@ import type { State } from './state.ts'
 import type { PinnedState, ScanRange, VisitPlaced, VisitRow, VisitValue, Walk } from './types.ts'
 import { type BlockHolder, loadMissing, type Missing, type Version } from './version.ts'
 
-/** The keys that a scan examines in one time slice. */
-const SCAN_SLICE = 2_000
 /** A scan that skips this many tombstones triggers a scan of the newest state, so later pins know its gaps. */
-const DELETED_MANY = 4 * SCAN_SLICE
+const DELETED_MANY = 8_000
 
 /** A reader that works in time slices and returns the blocks that it needs for the next one. */
 interface PinnedReader extends BlockHolder {
@@ -38,19 +36,25 @@ export class StatePin implements PinnedState {
   readonly gaps: Gaps
   #memtables: readonly Memtable[]
   #version: Version | null
-  readonly #clock: Clock
+  readonly #scheduler: Scheduler
   readonly #findGaps: FindGaps
   readonly #onEnd: (pin: StatePin) => void
   #hasEnded = false
 
   /** Pins the state at `index`, which must be an entry boundary. */
-  constructor(state: State, index: number, clock: Clock, findGaps: FindGaps, onEnd: (pin: StatePin) => void) {
+  constructor(
+    state: State,
+    index: number,
+    scheduler: Scheduler,
+    findGaps: FindGaps,
+    onEnd: (pin: StatePin) => void,
+  ) {
     this.index = index
     this.#memtables = [...state.sealed.map(({ memtable }) => memtable), state.active]
     this.#version = state.version.retain()
     this.drops = state.drops
     this.gaps = state.gaps.copy()
-    this.#clock = clock
+    this.#scheduler = scheduler
     this.#findGaps = findGaps
     this.#onEnd = onEnd
     state.active.pin(index)
@@ -66,22 +70,27 @@ export class StatePin implements PinnedState {
     return must(this.#version, 'version of a pinned state that has ended')
   }
 
-  scan(range: ScanRange, visit: VisitRow, done: Callback): void {
-    this.#inSlices((slice) => this.walk(range, ({ key, value }) => visit({ key, value }), slice), done)
+  scan(range: ScanRange, visit: VisitRow, done: Callback, priority?: Priority): void {
+    const visitRow: VisitPlaced = ({ key, value }) => visit({ key, value })
+    this.#schedule((ready) => this.walk(range, visitRow, ready), done, priority)
   }
 
-  lookUp(keys: readonly ByteString[], visit: VisitValue, done: Callback): void {
-    this.#inSlices((slice) => this.get(keys, visit, slice), done)
+  lookUp(keys: readonly ByteString[], visit: VisitValue, done: Callback, priority?: Priority): void {
+    this.#schedule((ready) => this.get(keys, visit, ready), done, priority)
   }
 
-  #inSlices(begin: (ready: () => void) => Walk, done: Callback): void {
-    const slice = (): void => {
-      const outcome = walk.step(new CountedSlice(SCAN_SLICE))
-      if (outcome === 'again') this.#clock.defer(slice)
-      else if (outcome !== 'waiting') done(outcome === 'done' ? null : outcome)
+  #schedule(begin: (ready: () => void) => Walk, done: Callback, priority?: Priority): void {
+    const task: Task = {
+      step: (slice) => {
+        const outcome = walk.step(slice)
+        if (outcome === 'again' || outcome === 'waiting') return outcome
+        done(outcome === 'done' ? null : outcome)
+        return 'done'
+      },
     }
-    const walk = begin(slice)
-    this.#clock.defer(slice)
+    const wake = (): void => this.#scheduler.wake(task, priority)
+    const walk = begin(wake)
+    wake()
   }
 
   walk(range: ScanRange, visit: VisitPlaced, ready: () => void): Walk {
@@ -129,15 +138,15 @@ export class StatePin implements PinnedState {
 /** The pins of one store. */
 export class StatePins {
   readonly #state: State
-  readonly #clock: Clock
+  readonly #scheduler: Scheduler
   readonly #memoryLimit: number
   readonly #findGaps: FindGaps
   /** Oldest first. */
   readonly #open = new Set<StatePin>()
 
-  constructor(state: State, clock: Clock, memoryLimit: number, findGaps: FindGaps) {
+  constructor(state: State, scheduler: Scheduler, memoryLimit: number, findGaps: FindGaps) {
     this.#state = state
-    this.#clock = clock
+    this.#scheduler = scheduler
     this.#memoryLimit = memoryLimit
     this.#findGaps = findGaps
   }
@@ -169,7 +178,7 @@ export class StatePins {
   }
 
   pin(index: number): StatePin {
-    const pin = new StatePin(this.#state, index, this.#clock, this.#findGaps, (ended) =>
+    const pin = new StatePin(this.#state, index, this.#scheduler, this.#findGaps, (ended) =>
       this.#open.delete(ended),
     )
     this.#open.add(pin)

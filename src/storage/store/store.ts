@@ -5,10 +5,12 @@
  * write-ahead log: after a crash the store is at its last durable manifest, and the replica replays the entries after
  * it.
  */
+
 import type { ValuePrefix } from '../../engine/state/value-prefix.ts'
 import type { BlockingReads, FetchPlan } from '../../engine/types.ts'
 import { assert } from '../../lib/assert.ts'
 import type { ByteString } from '../../lib/bytes.ts'
+import { Scheduler } from '../../lib/scheduler.ts'
 import { limits } from '../../protocol/limits.ts'
 import type { Callback } from '../disk.ts'
 import { DropSet } from './drops.ts'
@@ -114,7 +116,8 @@ class LogStructuredStore implements Store {
     this.#pins = new Pins(this.#state)
     this.#fetches = new Fetches(this.#state, this.#pins, options.clock)
     this.#scans = new LiveScans(this.#state, options.clock)
-    this.#statePins = new StatePins(this.#state, options.clock, options.pinnedBytes, (from, to) =>
+    const scheduler = options.scheduler ?? new Scheduler(options.clock)
+    this.#statePins = new StatePins(this.#state, scheduler, options.pinnedBytes, (from, to) =>
       this.fetchRange(from, to, GAP_ROWS, () => {}),
     )
     this.#index = this.manifestIndex

@@ -2,10 +2,12 @@
  * Interface of the store, the LSM tree under the replica and the engine: an ordered map from bytes to bytes for one
  * shard. Its write-ahead log is the Raft log. Keys are ByteStrings (one code unit per byte, compared as bytes).
  */
+
 import type { ValuePrefix } from '../../engine/state/value-prefix.ts'
 import type { BlockingReads, FetchPlan, Row, RowRange } from '../../engine/types.ts'
 import type { ByteString } from '../../lib/bytes.ts'
 import type { Clock } from '../../lib/clock.ts'
+import type { Priority, Scheduler } from '../../lib/scheduler.ts'
 import type { Slice } from '../../lib/slice.ts'
 import type { OnDamage } from '../damage.ts'
 import type { Callback, Disk } from '../disk.ts'
@@ -83,10 +85,10 @@ export interface PinnedState {
   walk(range: ScanRange, visit: VisitPlaced, ready: () => void): Walk
   /** Reads the values of `keys`, in the given order. */
   get(keys: readonly ByteString[], visit: VisitValue, ready: () => void): Walk
-  /** Like walk(), but schedules its own time slices. `done` gets null at the end, or GONE or CORRUPT. */
-  scan(range: ScanRange, visit: VisitRow, done: Callback): void
-  /** Like get(), but schedules its own time slices. */
-  lookUp(keys: readonly ByteString[], visit: VisitValue, done: Callback): void
+  /** Runs walk() as a task of the scheduler. `done` gets null at the end, or GONE or CORRUPT. */
+  scan(range: ScanRange, visit: VisitRow, done: Callback, priority?: Priority): void
+  /** Runs get() in the same way. */
+  lookUp(keys: readonly ByteString[], visit: VisitValue, done: Callback, priority?: Priority): void
   /** Idempotent. */
   release(): void
 }
@@ -249,6 +251,8 @@ export interface StoreOptions {
   readonly jobs: Jobs
   /** Schedules the time slices of long scans and the retries of failed jobs. */
   readonly clock: Clock
+  /** The node's, for scans of pinned states. A store that is opened outside a node creates its own. */
+  readonly scheduler?: Scheduler
   /** The prefix of this node's file names, unique across nodes (peer id and incarnation as hex). */
   readonly filePrefix: string
   /** The manifest of an unfinished install record (R10). Its files are kept, and it is installed first. */

@@ -26,6 +26,7 @@ import { ENGINE_LEVEL } from '../../engine/level.ts'
 import { codedError } from '../../lib/coded-error.ts'
 import { Histogram } from '../../lib/histogram.ts'
 import { SeededRandom } from '../../lib/random.ts'
+import { Scheduler } from '../../lib/scheduler.ts'
 import { type Command, type CommandSpec, decodeCommand } from '../../protocol/commands.ts'
 import { limits } from '../../protocol/limits.ts'
 import type { QueryHost } from '../../query/host.ts'
@@ -54,6 +55,7 @@ export interface FakeExecutorOptions {
 
 export class FakeExecutor implements Executor {
   readonly commands: ReadonlyMap<string, CommandSpec> = commandTable
+  readonly scheduler: Scheduler
   readonly engine: KvEngine
   readonly store = new MapStore()
   readonly effects: EffectsHub
@@ -99,8 +101,9 @@ export class FakeExecutor implements Executor {
       setTimer: () => ({ cancel() {} }),
       defer: setImmediate,
     }
+    this.scheduler = new Scheduler(clock)
     this.watches = new WatchHub({
-      clock,
+      scheduler: this.scheduler,
       history: new WatchHistory(options.watchHistoryBytes ?? limits.watchHistoryBytes),
       engine: this.engine,
     })
@@ -116,6 +119,7 @@ export class FakeExecutor implements Executor {
     this.accounts = new AccountDesk({
       ...reading,
       clock,
+      scheduler: this.scheduler,
       random: new SeededRandom(1),
       work: quickPasswords(clock),
     })
@@ -124,6 +128,7 @@ export class FakeExecutor implements Executor {
       ...reading,
       store: this.store,
       clock,
+      scheduler: this.scheduler,
       accounts: this.accounts,
       status: () => this.status(),
       files: () => null,

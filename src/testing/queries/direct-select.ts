@@ -4,8 +4,8 @@ import { assert } from '../../lib/assert.ts'
 import type { Slice } from '../../lib/slice.ts'
 import type { StatementCall } from '../../query/host.ts'
 import { NodeMemory } from '../../query/reads/query-memory.ts'
+import type { QueryExecution } from '../../query/reads/query-task.ts'
 import { SelectRun } from '../../query/reads/select-run.ts'
-import type { Work } from '../../query/reads/work.ts'
 import { Pipeline } from '../../sql/executor/pipeline.ts'
 import { valuesOf } from '../../sql/expression/hoist.ts'
 import { inputsOf } from '../../sql/expression/inputs.ts'
@@ -20,7 +20,7 @@ import { fixedMoment } from '../sql/expressions.ts'
 export class DirectSelect {
   readonly access: Access
   readonly rows: Value[][] = []
-  readonly #work: Work
+  readonly #work: QueryExecution
 
   /** `ready` is called when it can go on after 'waiting'. */
   constructor(
@@ -47,7 +47,7 @@ export class DirectSelect {
     this.#work = run.overTable(plan.source, tableRows, state, ready)
   }
 
-  step(slice: Slice): ReturnType<Work['step']> {
+  step(slice: Slice): ReturnType<QueryExecution['step']> {
     return this.#work.step(slice)
   }
 }

@@ -4,11 +4,11 @@
  */
 import type { ServerResponse } from 'node:http'
 import type { Clock } from '../../../lib/clock.ts'
+import type { Scheduler } from '../../../lib/scheduler.ts'
 import type { ByteBudget } from '../../gate/byte-budget.ts'
 import type { DoorsConfig } from '../../settings/config.ts'
 import { AnswerShare, type Claim } from './answer-share.ts'
 import { OneAtATime } from './one-at-a-time.ts'
-import { PieceTurns } from './piece-turns.ts'
 
 /** Answers below this size are not counted. */
 const COUNTED_BYTES = 16 * 1024
@@ -28,12 +28,17 @@ export class Answers {
   readonly large: AnswerShare
   readonly small: AnswerShare
   readonly #claims = new WeakMap<ServerResponse, Claim>()
-  readonly turns: PieceTurns
+  readonly scheduler: Scheduler
   readonly manyValues: OneAtATime
 
-  constructor(clock: Clock, { httpReplyBytes, httpSmallReplyBytes }: ShareSizes, budget: ByteBudget) {
-    this.turns = new PieceTurns(clock)
-    this.manyValues = new OneAtATime((run) => this.turns.add(run))
+  constructor(
+    clock: Clock,
+    scheduler: Scheduler,
+    { httpReplyBytes, httpSmallReplyBytes }: ShareSizes,
+    budget: ByteBudget,
+  ) {
+    this.scheduler = scheduler
+    this.manyValues = new OneAtATime((run) => scheduler.enqueue(run))
     this.large = new AnswerShare(clock, budget.open('answers', httpReplyBytes))
     this.small = new AnswerShare(clock, budget.open('small_answers', httpSmallReplyBytes))
   }

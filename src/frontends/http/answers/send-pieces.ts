@@ -18,7 +18,7 @@ export function sendBytes(answers: Answers, reply: FastifyReply, bytes: Buffer):
   return reply.send(streamOf(answers, reply, [], slices(bytes)))
 }
 
-/** Piece by piece, each in its turn: a client that takes all at once does not hold up the others. */
+/** One piece per event-loop iteration, so that a client that reads quickly does not hold up the others. */
 function streamOf(answers: Answers, reply: FastifyReply, made: Buffer[], pieces: Iterator<Buffer>): Readable {
   const give = (): void => {
     if (stream.destroyed) return
@@ -30,7 +30,7 @@ function streamOf(answers: Answers, reply: FastifyReply, made: Buffer[], pieces:
       stream.destroy(error as Error)
     }
   }
-  const stream = new Readable({ highWaterMark: 1, read: () => answers.turns.add(give) })
+  const stream = new Readable({ highWaterMark: 1, read: () => answers.scheduler.enqueue(give) })
   return stream
 }
 

@@ -89,7 +89,7 @@ class WatchStream implements StreamSource {
     if (events.length === 0) return
     this.#stream.write(events.map((event) => this.#message(eventJson(event))).join(''))
     this.#goesOn = true
-    this.#call.door.httpReplies.turns.add(() => {
+    this.#call.door.executor.scheduler.enqueue(() => {
       this.#goesOn = false
       this.pump()
     })

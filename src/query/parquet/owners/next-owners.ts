@@ -14,7 +14,6 @@ import {
   readFolder,
 } from '../../../engine/tables/parquet/owner-records.ts'
 import type { ByteString } from '../../../lib/bytes.ts'
-import type { Clock } from '../../../lib/clock.ts'
 import type { Callback } from '../../../storage/disk.ts'
 import type { PinnedState } from '../../../storage/store/types.ts'
 import { lookUp } from '../changed-rows.ts'
@@ -37,7 +36,6 @@ export interface NextOwners {
 }
 
 export interface OwnerSearch {
-  readonly clock: Clock
   readonly pin: PinnedState
   readonly archive: Archive
   readonly list: OwnerList
@@ -47,7 +45,7 @@ export interface OwnerSearch {
 }
 
 export function findOwners(search: OwnerSearch, done: Callback<NextOwners>): void {
-  const { clock, pin, archive, list, from, most } = search
+  const { pin, archive, list, from, most } = search
   const records = new OwnerRecords(archive.tableId)
   const range = records.range(list)
   const places: ByteString[] = []
@@ -69,7 +67,7 @@ export function findOwners(search: OwnerSearch, done: Callback<NextOwners>): voi
         ...parts.map((part) => records.folder(part)),
         ...parts.map((part) => records.counts(part)),
       ]
-      lookUp(clock, pin, keys, (failure, values) => {
+      lookUp(pin, keys, (failure, values) => {
         const owners = names.map((name, i) => {
           const folder = readFolder(values[i] ?? null)
           return {
@@ -82,5 +80,6 @@ export function findOwners(search: OwnerSearch, done: Callback<NextOwners>): voi
         done(failure, { owners, next })
       })
     },
+    'high',
   )
 }

@@ -4,7 +4,6 @@
  */
 
 import { ALL_LEFT, type FileFacts, type FilesLeft } from '../../../engine/tables/parquet/job-steps.ts'
-import type { Clock } from '../../../lib/clock.ts'
 import { TablePlaces } from '../../../sql/rows/places.ts'
 import type { Callback } from '../../../storage/disk.ts'
 import type { PinnedState } from '../../../storage/store/types.ts'
@@ -50,13 +49,11 @@ export interface OwnerReading {
 }
 
 export class OwnerReader {
-  readonly #clock: Clock
   readonly #limits: FileLimits
   /** Who has new files and is not through with them. */
   #unfinished: { readonly name: string; readonly rewriting: Rewriting } | null = null
 
-  constructor({ clock, fileLimits }: { readonly clock: Clock; readonly fileLimits: FileLimits }) {
-    this.#clock = clock
+  constructor({ fileLimits }: { readonly fileLimits: FileLimits }) {
     this.#limits = fileLimits
   }
 
@@ -80,7 +77,7 @@ export class OwnerReader {
       const { seq: afterSeq, forgottenSeq } = rewriting ?? { seq: owner.folder?.seq ?? 0, forgottenSeq: 0 }
       const places = TablePlaces.of(moment.table, owner.name)
       const { mark, count } = batch
-      const options = { clock: this.#clock, pin, places, batch, afterSeq, forgottenSeq, limits: this.#limits }
+      const options = { pin, places, batch, afterSeq, forgottenSeq, limits: this.#limits }
       readChangedRows(options, (error, { seq, isAll }) => {
         if (error !== null) return done(error, { owners: [], size: 0 })
         found.push({

@@ -89,7 +89,7 @@ export class OwnersFlush {
   }
 
   #next(): void {
-    const { atBoundary, store, tables, clock, fileLimits } = this.#host
+    const { atBoundary, store, tables, fileLimits } = this.#host
     atBoundary((inTime) => {
       // The leader's loop takes the job again.
       if (!inTime) return this.#done()
@@ -107,7 +107,7 @@ export class OwnersFlush {
       const pin = store.pin()
       const [list = 'unwritten'] = this.#lists
       const most = fileLimits.owners
-      findOwners({ clock, pin, archive, list, from: this.#place, most }, (error, found) => {
+      findOwners({ pin, archive, list, from: this.#place, most }, (error, found) => {
         const end = (failure: Error | null, read: OwnersRead): void => {
           pin.release()
           // Writes may have needed the memory that the pin held.

@@ -1,9 +1,9 @@
 /** Queries take turns of the loop with everybody else, and with each other. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { Clock } from '../../lib/clock.ts'
-import type { Slice } from '../../lib/slice.ts'
-import { type Task, Turns } from './turns.ts'
+import type { Clock } from './clock.ts'
+import { Scheduler, type Task } from './scheduler.ts'
+import type { Slice } from './slice.ts'
 
 /** A loop whose time passes only where a test says so. */
 class Loop implements Clock {
@@ -73,9 +73,9 @@ test('Q11: queries take 3 ms of a turn while nobody else has work, and 0.5 ms wh
     [1, 0.5],
   ] as const) {
     const loop = new Loop()
-    const turns = new Turns(loop)
+    const scheduler = new Scheduler(loop)
     const tasks = Array.from({ length: 3 }, () => new Steps(loop, 20_000, 0.001))
-    for (const task of tasks) turns.wake(task)
+    for (const task of tasks) scheduler.wake(task)
     loop.run(otherMs)
     assert(tasks.every(({ left }) => left === 0))
     const longest = Math.max(...loop.turns.slice(1))
@@ -85,10 +85,10 @@ test('Q11: queries take 3 ms of a turn while nobody else has work, and 0.5 ms wh
 
 test('Q11: steps that suddenly take long end the turn nearly as soon as others', () => {
   const loop = new Loop()
-  const turns = new Turns(loop)
+  const scheduler = new Scheduler(loop)
   const [cheap, dear] = [new Steps(loop, 100_000, 0.0001), new Steps(loop, 500, 0.1)]
-  turns.wake(cheap)
-  turns.wake(dear)
+  scheduler.wake(cheap)
+  scheduler.wake(dear)
   loop.run(0.01)
   assert.deepEqual([cheap.left, dear.left], [0, 0])
   assert(Math.max(...loop.turns) < 4.5, `${Math.max(...loop.turns)} ms`)
@@ -96,9 +96,9 @@ test('Q11: steps that suddenly take long end the turn nearly as soon as others',
 
 test('Q11: large rows count as many', () => {
   const loop = new Loop()
-  const turns = new Turns(loop)
+  const scheduler = new Scheduler(loop)
   let left = 3_000
-  turns.wake({
+  scheduler.wake({
     step: (slice) => {
       while (slice.goesOn()) {
         if (left-- === 0) return 'done'
@@ -116,12 +116,12 @@ test('Q11: large rows count as many', () => {
 
 test('Q11: a short query does not wait for the end of a long one', () => {
   const loop = new Loop()
-  const turns = new Turns(loop)
+  const scheduler = new Scheduler(loop)
   const long = new Steps(loop, 1_000_000, 0.001)
-  turns.wake(long)
+  scheduler.wake(long)
   loop.run(0.01, 10)
   const short = new Steps(loop, 100, 0.001)
-  turns.wake(short)
+  scheduler.wake(short)
   loop.run(0.01, 2)
   assert.equal(short.left, 0)
   assert(long.left > 900_000)
@@ -129,9 +129,9 @@ test('Q11: a short query does not wait for the end of a long one', () => {
 
 test('a turn ends even where time stands still', () => {
   const loop = new Loop()
-  const turns = new Turns(loop)
+  const scheduler = new Scheduler(loop)
   const task = new Steps(loop, 1_000_000, 0)
-  turns.wake(task)
+  scheduler.wake(task)
   loop.run(0, 1)
   assert(task.left > 0 && task.left < 1_000_000)
   loop.run(0)
