@@ -1,6 +1,6 @@
 /**
- * Assertions that stay on in production. A failed assertion is a bug in this program: it ends the process
- * (the server installs no handler that would survive it) and is never caught to be retried.
+ * Assertions that stay enabled in production. A failed assertion is a bug: it terminates the process (the server
+ * installs no handler that would survive it) and is never caught and retried.
  */
 
 export class AssertionError extends Error {

@@ -1,4 +1,4 @@
-/** Integers within keys: big-endian, so that bytes order as numbers do. */
+/** Big-endian integer encoding for keys, so that byte order matches numeric order. */
 import type { ByteString } from './bytes.ts'
 
 /** A u32. */

@@ -1,8 +1,8 @@
-/** Reads what ByteWriter wrote; asserts that nothing is missing or left over. */
+/** ByteReader: decodes what ByteWriter encodes, and asserts that no bytes are missing or left over. */
 import { assert } from './assert.ts'
 import { readU32, readU64 } from './bytes.ts'
 
-/** A place in a buffer that moves forward; what it gives out are views. */
+/** A forward-only cursor over a buffer. The buffers that it returns are views. */
 export class ByteReader {
   readonly #bytes: Buffer
   #at = 0
@@ -23,17 +23,17 @@ export class ByteReader {
     return readU64(this.#bytes, this.#take(8))
   }
 
-  /** Behind a u32 length. */
+  /** Reads bytes prefixed with a u32 length. */
   bytes(): Buffer {
     return this.raw(this.u32())
   }
 
-  /** UTF-8 behind a u32 length. */
+  /** Reads UTF-8 text prefixed with a u32 length. */
   text(): string {
     return this.bytes().toString()
   }
 
-  /** Behind a u32 count, each as `read` takes it. */
+  /** Reads a u32 count, then calls `read` for each item. */
   list<T>(read: () => T): T[] {
     const items: T[] = []
     for (let left = this.u32(); left > 0; left--) items.push(read())

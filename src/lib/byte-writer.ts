@@ -1,4 +1,4 @@
-/** Builds little-endian messages of unknown length: fixed-width integers, and bytes behind their u32 length. */
+/** ByteWriter: builds little-endian messages of unknown length from fixed-width integers and length-prefixed bytes. */
 import { writeU32, writeU64 } from './bytes.ts'
 
 const FIRST_SIZE = 256
@@ -23,24 +23,24 @@ export class ByteWriter {
     writeU64(this.#bytes, at, value)
   }
 
-  /** Behind a u32 length. */
+  /** Writes bytes prefixed with a u32 length. */
   bytes(value: Buffer): void {
     this.u32(value.length)
     this.raw(value)
   }
 
-  /** UTF-8 behind a u32 length. */
+  /** Writes UTF-8 text prefixed with a u32 length. */
   text(value: string): void {
     this.bytes(Buffer.from(value))
   }
 
-  /** As many as `items` are behind their u32 count, as `write` puts each. */
+  /** Writes a u32 count, then calls `write` for each item. */
   list<T>(items: readonly T[], write: (item: T) => void): void {
     this.u32(items.length)
     for (const item of items) write(item)
   }
 
-  /** Without a length. */
+  /** Writes bytes without a length prefix. */
   raw(value: Buffer): void {
     const at = this.#grow(value.length)
     value.copy(this.#bytes, at)

@@ -1,4 +1,4 @@
-/** Copies for somebody who may keep them long. */
+/** Tests of copyToKeep(), which makes long-lived copies. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { copyToKeep } from './bytes.ts'

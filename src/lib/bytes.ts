@@ -58,7 +58,7 @@ export function fromByteString(text: ByteString): Buffer {
   return Buffer.from(text, 'latin1')
 }
 
-/** From this length on a native copy beats a loop. */
+/** Above this length, a native copy is faster than a loop. */
 const LONG_BYTES = 64
 
 /** Copies all of `from` to `at`; Buffer.copy() does the same and costs more. */
@@ -67,9 +67,9 @@ export function copyInto(to: Buffer, at: number, from: Buffer): void {
   else for (let i = 0; i < from.length; i++) to[at + i] = from[i] as number
 }
 
-/** Small copies share pieces of this size; a piece lives as long as any part of it is referenced. */
+/** Small copies share slabs of this size. A slab stays alive while any part of it is referenced. */
 const PIECE_BYTES = 8 * 1024
-/** Longer ones have a buffer of their own: they would leave much of a piece unused. */
+/** Longer copies get their own buffer, because they would waste much of a slab. */
 const SHARED_BYTES = 2 * 1024
 /** Up to this size a loop is quicker than Buffer.copy(). */
 const LOOP_BYTES = 32
@@ -77,8 +77,8 @@ let piece: Buffer = Buffer.alloc(0)
 let pieceAt = 0
 
 /**
- * Bytes [start, end) of `source` for somebody who may keep them long: less than 8 KiB more stay in memory with them.
- * Node's own pool would keep as much as its version likes.
+ * Copies bytes [start, end) of `source` for long-term use. The copy retains less than 8 KiB of other memory, whereas
+ * the size of Node's own buffer pool depends on its version.
  */
 export function copyToKeep(source: Buffer, start: number, end: number): Buffer {
   const length = end - start

@@ -1,9 +1,9 @@
-/** The Gregorian calendar, also before its time, as numbers of days since 1970. */
+/** Conversion between dates of the proleptic Gregorian calendar and days since 1970. */
 
 export interface CalendarDate {
   /** 0 is 1 BC. */
   readonly year: number
-  /** From 1. */
+  /** 1-based. */
   readonly month: number
   readonly day: number
 }

@@ -1,6 +1,6 @@
 /**
- * The Clock seam: time and deferral. Real in server/, simulated in testing/. Nothing else in the program reads
- * a clock or sets a timer.
+ * The Clock seam: time, timers and deferred calls. The real clock is in server/ and the simulated one in testing/. No
+ * other code reads a clock or sets a timer.
  */
 
 export interface Timer {
@@ -14,17 +14,17 @@ export interface Clock {
   /** Milliseconds since the Unix epoch; may jump either way. */
   wallMs(): number
   /**
-   * Milliseconds since the machine started, the time that it slept included, in which monotonicMs() may stand still.
-   * Coarse, and dear to read; NaN while the system does not tell.
+   * Milliseconds since boot, including time spent suspended, during which monotonicMs() may not advance. It is coarse
+   * and expensive to read, and NaN while the system does not report it.
    */
   uptimeMs(): number
-  /** Runs `fn` once, `delayMs` (>= 0) from now. What is due after a standstill comes in any order. */
+  /** Runs `fn` once, `delayMs` (>= 0) from now. Timers that become due during a process pause fire in any order. */
   setTimer(delayMs: number, fn: () => void): Timer
-  /** Runs `fn` once after the I/O callbacks of this turn (setImmediate). */
+  /** Runs `fn` once after the I/O callbacks of this event-loop iteration (setImmediate). */
   defer(fn: () => void): void
 }
 
-/** The clock with another wall time, which goes on from `wallMs`. */
+/** Wraps a clock so that its wall time starts at `wallMs` and advances from there. */
 export function withWallTime(clock: Clock, wallMs: number): Clock {
   const sinceMs = clock.monotonicMs()
   return {

@@ -1,6 +1,6 @@
 /**
- * Errors that cross a seam carry the `code` of the operating system (ENOENT, EIO, ENOSPC, ECONNRESET…) or one
- * of our own (CANCELLED): callers decide by code, never by text.
+ * Error codes. Errors that cross a seam carry the `code` of the operating system (ENOENT, EIO, ENOSPC, ECONNRESET…) or
+ * one of our own (CANCELLED). Callers decide by the code, never by the message.
  */
 import { AssertionError } from './assert.ts'
 
@@ -18,7 +18,7 @@ export function errorCode(error: unknown): string {
   return typeof error.code === 'string' ? error.code : ''
 }
 
-/** True for what only a fault of this program throws: it must end the process, and never be retried. */
+/** True for errors that only a bug can cause. They must terminate the process and never be retried. */
 export function isBug(error: unknown): boolean {
   if (error instanceof AssertionError) return true
   return (error instanceof TypeError || error instanceof ReferenceError) && errorCode(error) === ''

@@ -1,6 +1,6 @@
 /**
- * CRC-32 (IEEE 802.3) by the runtime's native code. The one place where a pure layer may reach a node: module:
- * it is a pure function there.
+ * CRC-32 (IEEE 802.3), using the runtime's native code. This is the only node: import allowed in a pure layer, because
+ * the function itself is pure.
  */
 import { crc32 as nativeCrc32 } from 'node:zlib'
 

@@ -1,4 +1,4 @@
-/** The checksum of Redis' dumps. */
+/** Tests of CRC-64, the checksum of Redis' dumps. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { crc64 } from './crc64.ts'

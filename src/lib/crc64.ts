@@ -1,6 +1,6 @@
 /**
- * CRC-64 as Redis signs its dumps (Jones' polynomial, reflected, start and end 0). As two 32-bit halves:
- * BigInt costs several times more.
+ * CRC-64 as used in Redis' dumps (Jones polynomial, reflected, initial value and final XOR 0). It is computed in two
+ * 32-bit halves, because BigInt is several times slower.
  */
 const POLYNOMIAL_HIGH = 0x95ac9329
 const POLYNOMIAL_LOW = 0xac4bc9b5
@@ -9,7 +9,7 @@ const HIGH = new Int32Array(256)
 const LOW = new Int32Array(256)
 for (let byte = 0; byte < 256; byte++) fillRow(byte)
 
-/** The checksum of `bytes` as 8 bytes, little-endian. `before`: that of what stands in front of them. */
+/** The checksum of `bytes` as 8 little-endian bytes. `before` is the checksum of any preceding data. */
 export function crc64(bytes: Buffer, before?: Buffer): Buffer {
   let high = before?.readInt32LE(4) ?? 0
   let low = before?.readInt32LE(0) ?? 0

@@ -1,11 +1,11 @@
 /**
- * Numbers of about 32 digits, each the sum of two doubles, made of IEEE operations alone: what is computed with them
- * and then rounded is right to the last digit, or next to it, on every version of the runtime.
+ * Double-double arithmetic: numbers with about 32 significant digits, each the sum of two doubles. Only basic IEEE
+ * operations are used, so a rounded result is correct to within one last digit on every version of the runtime.
  */
 
 export interface Precise {
   readonly high: number
-  /** At most half of the last digit of `high`. */
+  /** At most half a unit in the last place of `high`. */
   readonly low: number
 }
 

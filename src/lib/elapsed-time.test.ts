@@ -1,4 +1,4 @@
-/** Elapsed time over a machine's sleep and over steps of its wall clock. */
+/** Tests of ElapsedTime across system suspends and wall clock steps. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { ElapsedTime } from './elapsed-time.ts'

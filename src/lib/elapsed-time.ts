@@ -1,14 +1,14 @@
 /**
- * Time that passes, on a machine that may sleep: the monotonic clock, which stands still meanwhile, plus what the
- * uptime grew beyond it. Sleeps of less than SLEPT_MS are not told from the coarseness of the uptime.
+ * ElapsedTime: a clock that includes system suspends. The monotonic clock stops during a suspend, so this adds the
+ * amount by which the uptime has outrun it. The uptime is coarse, so suspends shorter than SLEPT_MS go undetected.
  */
 import type { Clock } from './clock.ts'
 
 const SLEPT_MS = 1_000
-/** The uptime is looked at this often, and whenever the wall clock hints at a sleep. */
+/** The uptime is sampled this often, and whenever the wall clock suggests a suspend. */
 const LOOK_MS = 1_000
 const HINT_MS = 500
-/** A look that took longer compares moments too far apart. */
+/** A sample that takes longer is discarded, because its two readings are too far apart. */
 const HELD_UP_MS = 100
 
 export class ElapsedTime {
@@ -16,9 +16,7 @@ export class ElapsedTime {
   #sleptMs = 0
   #lookedMs: number
   #uptimeMs: number
-  /**
-   * Wall clock minus monotonic clock, as of the last look: a sleep changes it, and so does a step of the wall clock.
-   */
+  /** Wall clock minus monotonic clock at the last sample. Both a suspend and a wall clock step change it. */
   #wallAheadMs: number
 
   constructor(clock: Clock) {
@@ -39,7 +37,7 @@ export class ElapsedTime {
 
   #look(nowMs: number, wallAheadMs: number): void {
     const uptimeMs = this.#clock.uptimeMs()
-    // Held up between the two clocks, a process would count that time twice: the next call looks again.
+    // A pause between the two readings would be counted twice, so leave the sample to the next call.
     if (this.#clock.monotonicMs() - nowMs > HELD_UP_MS) return
     const sleptMs = uptimeMs - this.#uptimeMs - (nowMs - this.#lookedMs)
     if (sleptMs >= SLEPT_MS) this.#sleptMs += sleptMs

@@ -1,11 +1,11 @@
-/** JSON that keeps the digits of its numbers: the same as JSON.parse() otherwise, for any text. */
+/** Property tests of exact JSON: it preserves the digits of numbers and otherwise behaves like JSON.parse(). */
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import fc from 'fast-check'
 import { exactNumber, type Json, JsonNumber, readJson, writeJson } from './exact-json.ts'
 
 const SEED = 20_261_223
-/** Numbers as people and programs write them, most of which a double would write in another way. */
+/** Realistic number literals, most of which a double would print differently. */
 const digits = fc.oneof(
   fc.bigInt().map(String),
   fc.double({ noNaN: true, noDefaultInfinity: true }).map((value) => JSON.stringify(value)),
@@ -33,7 +33,7 @@ const documentText = fc.letrec((tie) => ({
   ),
 })).value as fc.Arbitrary<string>
 
-/** What a program sees that knows doubles only. */
+/** The value as seen by an application that only has doubles. */
 function asDoubles(value: Json): unknown {
   if (value instanceof JsonNumber) return Number(value.text)
   if (Array.isArray(value)) return value.map(asDoubles)

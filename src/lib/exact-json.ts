@@ -1,9 +1,9 @@
 /**
- * JSON whose numbers keep their digits. A double cannot say every number, and never how one was written: what it would
- * say otherwise (6000000000002181000001, 1.10, 1e400) is read as a JsonNumber, and written as it came.
+ * Lossless JSON. A double cannot represent every number, nor how it was written. A literal that a double would change
+ * (6000000000002181000001, 1.10, 1e400) is parsed as a JsonNumber and written back verbatim.
  */
 
-/** A number as it stood in the text. */
+/** A number literal, exactly as it appeared in the text. */
 export class JsonNumber {
   readonly text: string
 
@@ -11,7 +11,7 @@ export class JsonNumber {
     this.text = text
   }
 
-  /** For messages: JSON.stringify() has no way to write such a number. */
+  /** For messages only: JSON.stringify() cannot emit such a literal, so it becomes a string. */
   toJSON(): string {
     return this.text
   }
@@ -26,7 +26,7 @@ export type Json =
   | readonly Json[]
   | { readonly [name: string]: Json }
 
-/** What a double may not say as it is written; also found within strings, where it costs a closer look. */
+/** Matches literals that a double may change. A match inside a string only costs the slower parse. */
 const UNUSUAL = /(?:^|[[,:\s])(-?\d+[.eE][\d.eE+-]*|-?\d{16,}|-0)/g
 const NUMBER = /[-+.\deE]+/y
 const LITERALS: ReadonlyMap<string, boolean | null> = new Map([
@@ -34,7 +34,7 @@ const LITERALS: ReadonlyMap<string, boolean | null> = new Map([
   ['f', false],
   ['n', null],
 ])
-/** Deeper text is refused when it has such numbers; JSON.parse() has no bound of its own. */
+/** The nesting limit for text with such literals. JSON.parse() has no limit of its own. */
 const MAX_DEPTH = 1_000
 /** No double needs more characters. */
 const DOUBLE_CHARACTERS = 400
@@ -42,7 +42,7 @@ const DECIMAL = /^(-?)(\d+)(?:\.(\d+))?(?:[eE]([+-]?\d+))?$/
 
 /** Throws a SyntaxError as JSON.parse() does. */
 export function readJson(text: string): Json {
-  // Also proves that the text is JSON: the reader below need not look for faults.
+  // This also validates the text, so the Reader below needs no error checks.
   const value = JSON.parse(text) as Json
   return isPlain(text) ? value : new Reader(text).value()
 }
@@ -66,7 +66,7 @@ export function isJsonObject(value: unknown): value is { readonly [name: string]
   )
 }
 
-/** Does JSON.parse() lose nothing of it? */
+/** Whether JSON.parse() preserves every number in the text. */
 function isPlain(text: string): boolean {
   UNUSUAL.lastIndex = 0
   for (let found = UNUSUAL.exec(text); found !== null; found = UNUSUAL.exec(text)) {
@@ -76,7 +76,7 @@ function isPlain(text: string): boolean {
   return true
 }
 
-/** Digits without zeros at either end, and the power of ten behind them. */
+/** A canonical form: the digits without leading or trailing zeros, followed by the exponent. */
 function decimalOf(text: string): string {
   const match = DECIMAL.exec(text)
   if (match === null) return text
@@ -100,7 +100,7 @@ function written(value: Json): string {
   return `{${members.join(',')}}`
 }
 
-/** Of text that is JSON. */
+/** A parser for text that is known to be valid JSON. */
 class Reader {
   readonly #text: string
   #at = 0
@@ -121,7 +121,7 @@ class Reader {
     return literal
   }
 
-  /** The next character that is no white space. */
+  /** Skips whitespace and returns the next character. */
   #next(): string {
     while (this.#text.charCodeAt(this.#at) <= 0x20) this.#at++
     return this.#text[this.#at] as string
@@ -141,11 +141,11 @@ class Reader {
       this.#at++
       members.push([name, this.value(depth + 1)])
     }
-    // Defines members, of two with one name the last: one named __proto__ is a member.
+    // This defines own properties, so __proto__ is an ordinary member. The last duplicate wins.
     return Object.fromEntries(members)
   }
 
-  /** Goes behind the bracket or comma that stands here, to the next element or behind the end. */
+  /** Skips the opening bracket or comma at the cursor. If the closing bracket follows, consumes it and returns true. */
   #ends(bracket: string): boolean {
     if (this.#next() !== bracket) this.#at++
     if (this.#next() !== bracket) return false

@@ -1,4 +1,4 @@
-/** Grisu2: digits that Redis shows, and that always give the number back. */
+/** Tests of Grisu2: the digits match those of Redis and always round-trip. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { grisuDigits } from './grisu.ts'

@@ -1,7 +1,7 @@
 /**
- * Decimal digits of a double as Grisu2 finds them (Loitsch, Printing Floating-Point Numbers Quickly and Accurately with
- * Integers, 2010): they always give the double back, and nearly always they are the fewest that do. Redis prints scores
- * so, and where digits differ from those of JavaScript, clients see it.
+ * Grisu2 double-to-decimal conversion (Loitsch, Printing Floating-Point Numbers Quickly and Accurately with Integers,
+ * 2010). The digits always round-trip and are nearly always the shortest that do. Redis prints scores this way, and
+ * clients would notice where JavaScript's digits differ.
  */
 import { assert } from './assert.ts'
 
@@ -11,16 +11,16 @@ export interface Decimal {
   readonly point: number
 }
 
-/** In the upper half of a fraction, which is an integer of 53 bits. */
+/** The implicit leading bit, within the upper word of the 53-bit significand. */
 const HIDDEN_BIT = 2 ** 20
 const EXPONENT_BIAS = 1075
 const WORD_BITS = 64
 const HALF = 1n << 63n
-/** Powers of ten that are kept: each eighth from this one on. */
+/** The cached powers of ten are every eighth one, starting with this. */
 const FIRST_POWER = -348
 const POWER_STEP = 8
 const POWER_COUNT = 87
-/** Where the binary point of a product lies, counted from its end. */
+/** The allowed range for the number of fraction bits in a product. */
 const POINT_MIN = 32
 const POINT_MAX = 60
 const LOG10_OF_2 = 0.30102999566398114
@@ -34,7 +34,7 @@ interface Power {
 const view = new DataView(new ArrayBuffer(8))
 const powers: (Power | undefined)[] = new Array(POWER_COUNT)
 
-/** Of a finite number above 0. */
+/** `value` must be finite and positive. */
 export function grisuDigits(value: number): Decimal {
   assert(value > 0 && Number.isFinite(value), () => `${value} has no digits`)
   view.setFloat64(0, value)
@@ -48,9 +48,9 @@ export function grisuDigits(value: number): Decimal {
   const power = powerAt(index)
   const middle = ((BigInt(top) << 32n) + BigInt(low)) << BigInt(shift)
   const half = 1n << BigInt(shift - 1)
-  // Below a power of two doubles lie twice as close.
+  // Just below a power of two, doubles are spaced half as far apart.
   const below = top === HIDDEN_BIT && low === 0 ? half >> 1n : half
-  // One off at each end: products are rounded.
+  // Narrow the interval by one at each end, because the products are rounded.
   const upper = scaled(middle + half, power) - 1n
   const width = upper - scaled(middle - below, power) - 1n
   const distance = upper - scaled(middle, power)
@@ -62,25 +62,25 @@ export function grisuDigits(value: number): Decimal {
   }
 }
 
-/** The place of the last digit that is needed at least, 0 = that of ones. */
+/** The decimal position of the last digit of the shortest representation; 0 = the units digit. */
 function lastPlace(value: number): number {
   const text = value.toExponential()
   const end = text.indexOf('e')
   return Number(text.slice(end + 1)) - Math.max(0, end - 2)
 }
 
-/** Numbers with `point` bits behind the binary point. */
+/** Fixed-point numbers with `point` fraction bits. */
 interface Interval {
   readonly upper: bigint
   readonly width: bigint
-  /** Of the number itself from `upper`. */
+  /** The distance from the value to `upper`. */
   readonly distance: bigint
   readonly point: bigint
 }
 
 /**
- * The digits of `upper` up to 10 ** `place`, the last one lowered as long as that leads nearer to the number; null when
- * they leave the interval.
+ * The digits of `upper` down to 10 ** `place`, with the last one decremented while that moves closer to the value.
+ * Returns null if they fall outside the interval.
  */
 function digitsUpTo(place: number, { upper, width, distance, point }: Interval): string | null {
   const factor = 10n ** BigInt(Math.max(0, -place))
@@ -102,7 +102,7 @@ function scaled(bits: bigint, power: Power): bigint {
   return (bits * power.bits + HALF) >> 64n
 }
 
-/** Of the power of ten that brings the binary point to where digits can be taken. */
+/** The index of the power of ten that moves the binary point into the range for digit generation. */
 function powerIndex(binary: number): number {
   const about = Math.trunc(-(binary + POWER_COUNT) * LOG10_OF_2)
   let index = Math.trunc((about - FIRST_POWER) / POWER_STEP)
@@ -122,11 +122,11 @@ function powerAt(index: number): Power {
   return power
 }
 
-/** To the nearest. */
+/** Rounded to the nearest 64-bit significand. */
 function powerOfTen(exponent: number): Power {
   const ten = 10n ** BigInt(Math.abs(exponent))
   const size = ten.toString(2).length
-  // One bit more than is wanted, for rounding; of a fraction one more, as it may come out one shorter.
+  // Keep one extra bit for rounding, and another for a quotient, which may come out one bit shorter.
   const shift = exponent < 0 ? size + WORD_BITS + 1 : WORD_BITS + 1 - size
   const long =
     exponent < 0 ? (1n << BigInt(shift)) / ten : shift >= 0 ? ten << BigInt(shift) : ten >> BigInt(-shift)

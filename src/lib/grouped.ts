@@ -1,6 +1,6 @@
-/** Numbers as documents write them: 4 000 000. */
+/** Formats numbers with grouped digits, as the manual writes them: 4 000 000. */
 
-/** `count` is a whole number that is not negative. */
+/** `count` must be a non-negative integer. */
 export function grouped(count: number): string {
   return String(count).replace(/\B(?=(\d{3})+$)/g, ' ')
 }

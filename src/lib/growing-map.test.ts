@@ -1,4 +1,4 @@
-/** A map in many parts, beside the language's own. */
+/** Tests of GrowingMap against the built-in Map. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { GrowingMap } from './growing-map.ts'

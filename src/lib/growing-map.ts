@@ -1,19 +1,19 @@
 /**
- * A map that may grow to millions of entries within slices of work: one large Map holds the loop for tens of
- * milliseconds whenever it makes room, so from some size on its entries are spread over many.
+ * GrowingMap: a map that can grow to millions of entries within time slices. Rehashing one large Map blocks the event
+ * loop for tens of milliseconds, so above a certain size the entries are sharded over many Maps.
  */
 
 type Key = null | boolean | number | bigint | string
 
-/** Entries of one Map: making room for them takes a fraction of a millisecond. */
+/** The size up to which a single Map is used. Rehashing it takes a fraction of a millisecond. */
 const SMALL = 4_096
 const SHARDS = 256
-/** Of a text so many characters decide where it goes. */
+/** The number of characters sampled from a string to choose its shard. */
 const SAMPLES = 8
 
 export class GrowingMap<K extends Key, V> {
   #all = new Map<K, V>()
-  /** Once there are many. */
+  /** Null until the map outgrows a single Map. */
   #shards: Map<K, V>[] | null = null
   size = 0
 
@@ -21,7 +21,7 @@ export class GrowingMap<K extends Key, V> {
     return this.#shards === null ? this.#all.get(key) : this.#shardOf(this.#shards, key).get(key)
   }
 
-  /** `key` is not in yet. */
+  /** `key` must not be in the map yet. */
   add(key: K, value: V): void {
     if (++this.size > SMALL && this.#shards === null) this.#spread()
     const map = this.#shards === null ? this.#all : this.#shardOf(this.#shards, key)
@@ -40,7 +40,7 @@ export class GrowingMap<K extends Key, V> {
   }
 }
 
-/** Equal for keys that a Map takes for equal: 0 and -0 are. */
+/** Keys that a Map considers equal, such as 0 and -0, hash equally. */
 function hashOf(key: Key): number {
   if (typeof key === 'string') return hashText(key)
   if (typeof key === 'bigint') return Number(BigInt.asUintN(32, key)) | 0
@@ -48,7 +48,7 @@ function hashOf(key: Key): number {
 }
 
 function mix(key: number): number {
-  // Fractions and large numbers differ in digits that whole 32 bits do not have.
+  // Fractions and large numbers differ in bits that truncation to 32 bits would lose.
   const whole = Number.isInteger(key) ? key : Math.floor(key * 1_000_003)
   return Math.imul((whole % 2 ** 32) ^ (whole / 2 ** 32), 0x9e37_79b1) >>> 16
 }
@@ -57,7 +57,7 @@ function hashText(text: string): number {
   const { length } = text
   const step = Math.max(1, Math.floor(length / SAMPLES))
   let hash = length
-  // From the end, where texts in a row differ.
+  // Sample from the end, where sequential strings differ.
   for (let at = length - 1, left = SAMPLES; at >= 0 && left > 0; at -= step, left--) {
     hash = Math.imul(hash, 31) + text.charCodeAt(at)
   }

@@ -1,4 +1,4 @@
-/** The published vectors of HalfSipHash-2-4, and that every byte and every length counts. */
+/** Tests of HalfSipHash: the published 2-4 vectors, and sensitivity to every byte and to the length. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { HalfSipHash } from './half-sip-hash.ts'

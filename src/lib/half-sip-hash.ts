@@ -1,6 +1,6 @@
 /**
- * HalfSipHash with 32 bits of output: a hash that nobody can aim at without the key. `rounds` for each word and at the
- * end are those of its name: 1 and 3 here, 2 and 4 in the published vectors.
+ * HalfSipHash with 32-bit output: a keyed hash for which collisions cannot be crafted without the key. The default
+ * variant is 1-3 (one round per word, three to finalize); the published test vectors use 2-4.
  */
 import { readU32 } from './bytes.ts'
 
@@ -22,7 +22,7 @@ export class HalfSipHash {
     this.#endRounds = endRounds
   }
 
-  /** Of bytes [start, end). */
+  /** Hashes bytes [start, end). */
   hash(bytes: Buffer, start = 0, end = bytes.length): number {
     this.#v0 = this.#k0
     this.#v1 = this.#k1

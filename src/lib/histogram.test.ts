@@ -1,4 +1,4 @@
-/** Buckets of the histogram at and around their bounds. */
+/** Tests of histogram buckets at and around their bounds. */
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import fc from 'fast-check'

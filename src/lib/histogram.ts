@@ -1,6 +1,6 @@
 /**
- * Counts of values by size, for metrics: fixed bounds, one array increment per value, no allocation. Rendered only when
- * somebody asks.
+ * A histogram for metrics, with fixed bounds. Recording a value increments one array element and allocates nothing. It
+ * is rendered only on request.
  */
 
 /** Upper bounds for durations in seconds, from 50 us to 10 s. */
@@ -10,7 +10,7 @@ export const DURATION_BOUNDS: readonly number[] = [
 
 export class Histogram {
   readonly bounds: readonly number[]
-  /** Values by bucket, not cumulative; the last one holds what is above every bound. */
+  /** The count of each bucket, not cumulative. The last bucket holds the values above every bound. */
   readonly counts: Float64Array
   sum = 0
 

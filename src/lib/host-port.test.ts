@@ -1,4 +1,4 @@
-/** The one form of addresses: what is taken, what is refused. */
+/** Tests of 'host:port' parsing: valid and invalid addresses. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { bracketed, parseHostPort } from './host-port.ts'

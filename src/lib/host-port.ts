@@ -1,6 +1,6 @@
 /**
- * Where something listens, as text: 'host:port', with brackets around an IPv6 host. Whoever writes a host and a port
- * beside each other does it with formatHostPort().
+ * Parsing and formatting of 'host:port' addresses, with brackets around an IPv6 host. Always use formatHostPort() to
+ * join a host and a port.
  */
 
 export interface HostPort {
@@ -10,7 +10,7 @@ export interface HostPort {
 }
 
 const FORM = /^(?:\[([0-9A-Fa-f:.]+)\]|([A-Za-z0-9._-]+)):(\d{1,5})$/
-/** What stands for all addresses of a machine: one can listen there, and nobody can connect there from elsewhere. */
+/** Wildcard addresses: a server can listen on them, but remote clients cannot connect to them. */
 const WILDCARDS: ReadonlySet<string> = new Set([
   '',
   '0.0.0.0',
@@ -22,7 +22,7 @@ const WILDCARDS: ReadonlySet<string> = new Set([
 ])
 const MAPPED = /^::ffff:(?=\d+\.\d+\.\d+\.\d+$)/i
 
-/** Null when `text` is no host with a port of 1 to 65535. */
+/** Returns null unless `text` is a host with a port from 1 to 65535. */
 export function parseHostPort(text: string): HostPort | null {
   const match = FORM.exec(text)
   if (match === null) return null
@@ -35,12 +35,12 @@ export function formatHostPort(host: string, port: number | string): string {
   return `${bracketed(bare(host))}:${port}`
 }
 
-/** The host as it stands before ':port' and in URLs. */
+/** The host as it is written before ':port' and in URLs. */
 export function bracketed(host: string): string {
   return host.includes(':') ? `[${host}]` : host
 }
 
-/** The two parts of whatever stands around the last colon, the host without brackets; nothing is judged. */
+/** Splits at the last colon and removes the brackets from the host, without any validation. */
 export function splitHostPort(text: string): { readonly host: string; readonly port: string } {
   const colon = text.lastIndexOf(':')
   return colon < 0
@@ -48,20 +48,20 @@ export function splitHostPort(text: string): { readonly host: string; readonly p
     : { host: bare(text.slice(0, colon)), port: text.slice(colon + 1) }
 }
 
-/** Whether a node that listens at `host` can be told to nobody by that name. */
+/** Whether `host` is a wildcard address, which cannot be advertised to others. */
 export function isWildcardHost(host: string): boolean {
   return WILDCARDS.has(bare(host))
 }
 
-/** Where a program on the same machine reaches what listens at `host`. */
+/** The host at which a local client reaches a server that listens on `host`. */
 export function hostFromHere(host: string): string {
   if (!isWildcardHost(host)) return bare(host)
   return host.includes(':') ? '::1' : '127.0.0.1'
 }
 
 /**
- * `address` as a client can use it: where its host stands for all addresses of a machine, the first of `hosts` that
- * does not takes its place. '' stays ''.
+ * Makes `address` usable by a client: a wildcard host is replaced with the first of `hosts` that is not one. An empty
+ * address stays empty.
  */
 export function connectableAddress(address: string, ...hosts: readonly string[]): string {
   if (address === '') return ''
@@ -69,7 +69,7 @@ export function connectableAddress(address: string, ...hosts: readonly string[])
   return formatHostPort([host, ...hosts].find((one) => !isWildcardHost(one)) ?? host, port)
 }
 
-/** The address that a socket tells of one of its ends, as people write it: IPv4 in IPv6 is IPv4. */
+/** Normalizes a socket's address: an IPv4-mapped IPv6 address becomes plain IPv4. */
 export function plainHost(address: string): string {
   return address.replace(MAPPED, '')
 }

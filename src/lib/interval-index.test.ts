@@ -1,4 +1,4 @@
-/** The interval index against a list that is searched one by one. */
+/** Property test of the interval index against a linear search. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'

@@ -1,10 +1,11 @@
 /**
- * Which of many ranges hold a point: a segment tree over the bounds of all ranges, so that a point asks a few nodes
- * instead of every range. Ranges that are new wait in a short list until there are enough of them to build anew.
+ * IntervalIndex: finds the ranges that contain a point. It is a segment tree over the bounds of all ranges, so a query
+ * visits a few nodes instead of every range. New ranges wait in a short list until there are enough to justify a
+ * rebuild.
  */
 import type { ByteString } from './bytes.ts'
 
-/** Added ranges that are searched one by one; a share of the others on top. */
+/** New ranges are searched linearly until they exceed this number plus a fraction of the total. */
 const FRESH_MAX = 32
 
 interface Interval<T> {

@@ -1,4 +1,4 @@
-/** JSON that came from outside: an object, or null when the text is none. The caller checks the fields it uses. */
+/** Parses untrusted JSON. Returns null unless the text is an object. The caller validates the fields that it uses. */
 export function parseJsonObject<T extends object>(text: string): Partial<T> | null {
   try {
     const value: unknown = JSON.parse(text)

@@ -1,6 +1,8 @@
-/** What the layers need of a log: structured lines by level. The server provides one on pino; tests a silent one. */
+/**
+ * The Logger interface: structured log lines with levels. The server implements it with pino; tests use a silent one.
+ */
 
-/** Named values beside the message, never under the names that every line has already. */
+/** Structured fields of a log line. They may not use the names that every line already has. */
 export type LogFields = Readonly<Record<string, unknown>> & {
   readonly [name in 'level' | 'time' | 'node' | 'message']?: never
 }

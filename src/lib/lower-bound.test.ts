@@ -1,4 +1,4 @@
-/** Binary search in keys. */
+/** Tests of binary search over sorted keys. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { lowerBound } from './lower-bound.ts'

@@ -1,4 +1,4 @@
-/** Binary search in keys that are in order. */
+/** Binary search over sorted keys. */
 import type { ByteString } from './bytes.ts'
 
 /** Index of the first key >= `key`. */

@@ -1,19 +1,19 @@
 /**
- * Functions of real numbers, made of IEEE operations alone: what the runtime offers may differ in the last bit from one
- * version to the next, and replicas must agree. Results are within some units of the 15th digit.
+ * Deterministic math functions, built only from basic IEEE operations. The runtime's own functions may differ in the
+ * last bit between versions, and replicas must agree. Results are accurate to a few units of the 15th digit.
  */
 
 const LN2_HIGH = 0.6931471803691238
 const LN2_LOW = 1.9082149292705877e-10
 const HALF_PI = Math.PI / 2
-/** What Math.PI lacks to π. */
+/** π minus Math.PI. */
 const PI_REST = 1.2246467991473532e-16
-/** Beyond it angles are not reduced to anything meaningful. */
+/** Argument reduction is meaningless for larger angles. */
 const ANGLE_MAX = 2 ** 40
 const MIN_EXPONENT = -1_100
 const MAX_EXPONENT = 1_100
 
-/** value = mantissa * 2^exponent with 0.5 <= |mantissa| < 1; 0 for what has none. */
+/** Like frexp(): value = mantissa * 2^exponent with 0.5 <= |mantissa| < 1. The exponent of 0, NaN and ±∞ is 0. */
 export function splitExponent(value: number): [mantissa: number, exponent: number] {
   if (value === 0 || !Number.isFinite(value)) return [value, 0]
   let mantissa = value
@@ -31,7 +31,7 @@ export function splitExponent(value: number): [mantissa: number, exponent: numbe
   return [mantissa, exponent]
 }
 
-/** value * 2^exponent, in steps that neither overflow nor vanish before the end. */
+/** Like ldexp(): value * 2^exponent, in steps that avoid premature overflow and underflow. */
 export function scaleExponent(value: number, exponent: number): number {
   let left = Math.max(-2_200, Math.min(2_200, Math.trunc(exponent)))
   let scaled = value
@@ -84,7 +84,7 @@ export function logarithm10(x: number): number {
   return Math.abs(whole) < 300 && power(10, whole) === x ? whole : found
 }
 
-/** x^y as pow() has it; exact where y is a small integer and the result fits. */
+/** x^y with the special cases of C's pow(). It is exact if y is a small integer and the result fits. */
 export function power(x: number, y: number): number {
   if (y === 0 || x === 1) return 1
   if (Number.isNaN(x) || Number.isNaN(y)) return Number.NaN
@@ -116,7 +116,7 @@ function integerPower(x: number, y: number): number {
     base *= base
   }
   if (y > 0) return result
-  // 1/∞ would lose what a smaller result still is.
+  // If the power overflowed, 1/∞ would give 0 for a result that may still be representable.
   return Number.isFinite(result) ? 1 / result : integerPower(1 / x, -y)
 }
 
@@ -128,7 +128,7 @@ export function cosine(x: number): number {
   return wave(x, 1)
 }
 
-/** The sine of x plus so many quarter turns. */
+/** The sine of x + quarters * π/2. */
 function wave(x: number, quarters: number): number {
   if (!(Math.abs(x) < ANGLE_MAX)) return Number.NaN
   const k = Math.round(x / HALF_PI)

@@ -1,4 +1,4 @@
-/** MD5 as node:crypto has it. */
+/** Tests of MD5 against node:crypto. */
 
 import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'

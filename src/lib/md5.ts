@@ -1,11 +1,9 @@
-/**
- * MD5 (RFC 1321), for texts that others have hashed so: for layers that may not import node:crypto, not for secrets.
- */
+/** MD5 (RFC 1321), for layers that may not import node:crypto. It exists for compatibility and is not for secrets. */
 
 const BLOCK = 64
 const INITIAL = [0x67452301, 0xefcdab89, 0x98badcfe, 0x10325476]
 const SHIFTS = [7, 12, 17, 22, 5, 9, 14, 20, 4, 11, 16, 23, 6, 10, 15, 21]
-/** The sines of 1 to 64, as whole numbers of 32 bits. */
+/** The round constants: the sines of 1 to 64, scaled to 32-bit integers. */
 const SINES =
   'd76aa478e8c7b756242070dbc1bdceeef57c0faf4787c62aa8304613fd469501' +
   '698098d88b44f7afffff5bb1895cd7be6b901122fd987193a679438e49b40821' +
@@ -19,7 +17,7 @@ const constants = Int32Array.from({ length: 64 }, (_, i) =>
   Number.parseInt(SINES.slice(8 * i, 8 * i + 8), 16),
 )
 
-/** Those of the block that is mixed in. */
+/** The words of the current block. */
 const words = new Int32Array(16)
 
 /** The digest in lower-case hexadecimal. */
@@ -34,7 +32,7 @@ export function md5Hex(bytes: Buffer): string {
   return digest.toString('hex')
 }
 
-/** The rest, a one bit, zeros, and the length in bits. */
+/** The final blocks: the remaining bytes, a one bit, zeros, and the length in bits. */
 function padding(rest: Buffer, length: number): Buffer {
   const size = rest.length + 9 > BLOCK ? 2 * BLOCK : BLOCK
   const tail = Buffer.alloc(size)

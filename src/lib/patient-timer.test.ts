@@ -1,4 +1,4 @@
-/** Deadlines that a standstill does not use up, by a clock in the test's hand. */
+/** Tests of pause-tolerant timers, using a manual clock. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { HandClock } from '../testing/frontends/hand-clock.ts'
@@ -13,7 +13,7 @@ function begun(): { clock: HandClock; fired: () => number; cancel: () => void } 
   return { clock, fired: () => fired, cancel: () => timer.cancel() }
 }
 
-/** Lets time pass in steps in which the loop turns. */
+/** Advances the clock in small steps, as a running event loop would see it. */
 function run(clock: HandClock, ms: number): void {
   for (let passed = 0; passed < ms; passed += 100) clock.pass(100)
 }

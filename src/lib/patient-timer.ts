@@ -1,17 +1,19 @@
 /**
- * Deadlines for what another side must do in time: its first bytes, a handshake, the taking of last answers. In a turn
- * of the loop timers come before bytes that have arrived, so behind a standstill of this process (SIGSTOP, a paused
- * virtual machine) an ordinary timer would cut off those who have long done their part.
+ * Pause-tolerant timeouts for what a peer must do in time: send its first bytes, complete a handshake, or read its last
+ * replies. In an event-loop iteration, timers run before pending input is read. After a pause of this process (SIGSTOP,
+ * a paused virtual machine), an ordinary timer would therefore disconnect peers that responded long ago.
  */
 import type { Clock, Timer } from './clock.ts'
 import { STANDSTILL_MS } from './running-time.ts'
 
-/** The delay is waited for in so many parts; so many of them are forgiven for being far too long. */
+/**
+ * The delay is split into this many parts. A part that ends far too late is repeated, at most this many times in all.
+ */
 export const PARTS = 4
 
 /**
- * Runs `fn` once, when `delayMs` have passed in which this process ran. A part of them in which it stood still is
- * waited for once more; a process that stands still again and again comes to the end all the same.
+ * Runs `fn` once, after this process has run for `delayMs`. A part of the delay during which the process was paused is
+ * repeated. Repeats are limited, so the timer fires even in a process that is paused again and again.
  */
 export function setPatientTimer(
   clock: Pick<Clock, 'monotonicMs' | 'setTimer'>,

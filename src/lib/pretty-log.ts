@@ -6,7 +6,7 @@
 const COLOURS: Readonly<Record<string, number>> = { debug: 90, info: 32, warn: 33, error: 31 }
 const SHOWN_FIRST = new Set(['time', 'level', 'node', 'message'])
 
-/** One JSON log line, with or without its line end, in the readable form; text that is no JSON object as it is. */
+/** Formats one JSON log line, with or without its newline. Text that is not a JSON object is left as it is. */
 export function prettyLine(line: string, colour: boolean): string {
   const record = parseRecord(line)
   if (record === null) return line.endsWith('\n') ? line : `${line}\n`

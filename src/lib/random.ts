@@ -1,6 +1,6 @@
 /**
- * The Random seam and its deterministic generator. Every component gets a fork of its own, so that one more draw
- * in one place does not shift the draws of another.
+ * The Random seam and its deterministic generator. Every component gets its own fork, so that an extra draw in one
+ * component does not shift the draws of another.
  */
 
 export interface Random {

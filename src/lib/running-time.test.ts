@@ -1,4 +1,4 @@
-/** Running time by a clock in the test's hand. */
+/** Tests of RunningTime, using a manual clock. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { RunningTime, STANDSTILL_MS } from './running-time.ts'

@@ -1,28 +1,28 @@
 /**
- * Time in which this process ran: the monotonic clock without what passed while the process stood still (SIGSTOP, a
- * paused virtual machine, a host that hangs). Patience that is counted in it is not used up by a time in which nothing
- * could be done: what arrived meanwhile is looked at first. It never goes back, and never ahead of the clock.
+ * RunningTime: the monotonic clock minus the time for which this process was paused (SIGSTOP, a paused virtual machine,
+ * a hung host). A pause does not use up a timeout that is measured with it, so input that arrived meanwhile is handled
+ * first. It never goes back and never runs ahead of the clock.
  */
 
-/** What ticks far more often than this, or is due, and comes so much later: the process stood still. */
+/** If a frequent tick or a timer is this late, the process was paused. */
 export const STANDSTILL_MS = 200
 
 export class RunningTime {
   #ranMs = 0
   #tickedMs: number
 
-  /** `nowMs`, here and below: the monotonic clock. */
+  /** Here and below, `nowMs` is the monotonic clock. */
   constructor(nowMs: number) {
     this.#tickedMs = nowMs
   }
 
-  /** Without a tick it goes on by STANDSTILL_MS at most. */
+  /** Between two ticks, running time advances by at most PAUSE_THRESHOLD_MS. */
   tick(nowMs: number): void {
     this.#ranMs = this.at(nowMs)
     this.#tickedMs = nowMs
   }
 
-  /** Milliseconds in which the process ran, from the making of this object to `nowMs`, the last tick or later. */
+  /** The running time in ms from construction until `nowMs`, which must not be before the last tick. */
   at(nowMs: number): number {
     return this.#ranMs + Math.min(nowMs - this.#tickedMs, STANDSTILL_MS)
   }

@@ -1,4 +1,4 @@
-/** SHA-1 against the implementation of Node, at every length around a block. */
+/** Tests of SHA-1 against node:crypto, at every length around the block size. */
 import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
 import { test } from 'node:test'

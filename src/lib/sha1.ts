@@ -1,4 +1,4 @@
-/** SHA-1 (FIPS 180-4), as names of scripts need it: for layers that may not import node:crypto, not for secrets. */
+/** SHA-1 (FIPS 180-4), for layers that may not import node:crypto. It names Lua scripts and is not for secrets. */
 
 const BLOCK = 64
 const INITIAL = [0x67452301, 0xefcdab89, 0x98badcfe, 0x10325476, 0xc3d2e1f0]
@@ -16,7 +16,7 @@ export function sha1Hex(bytes: Buffer): string {
   return text
 }
 
-/** The rest, a one bit, zeros, and the length in bits. */
+/** The final blocks: the remaining bytes, a one bit, zeros, and the length in bits. */
 function padding(rest: Buffer, length: number): Buffer {
   const size = rest.length + 9 > BLOCK ? 2 * BLOCK : BLOCK
   const tail = Buffer.alloc(size)

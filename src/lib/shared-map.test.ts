@@ -1,4 +1,4 @@
-/** Copies of a SharedMap are what a Map copied at that moment would be. */
+/** Tests of SharedMap: each copy behaves like an independent copy of a Map. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { SeededRandom } from './random.ts'

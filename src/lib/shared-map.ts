@@ -1,13 +1,13 @@
 /**
- * A map whose copies share all that is the same in them, for state that is replaced and never changed: a change of one
- * entry of ten thousand copies a few.
+ * SharedMap: a copy-on-write map for state that is replaced rather than mutated. Copies share unchanged buckets, so
+ * changing one entry of ten thousand copies only its bucket.
  */
 
 const BUCKETS = 64
 
 export class SharedMap<Key extends string | number, Value> {
   readonly #buckets: Map<Key, Value>[]
-  /** By bucket: it belongs to this map alone. */
+  /** For each bucket, whether this map owns it exclusively. */
   readonly #isOwn: boolean[]
   #size: number
 
@@ -36,7 +36,7 @@ export class SharedMap<Key extends string | number, Value> {
     if (this.get(key) !== undefined && this.#ownBucket(key).delete(key)) this.#size--
   }
 
-  /** In an order that says nothing. */
+  /** In no particular order. */
   *values(): Generator<Value> {
     for (const bucket of this.#buckets) yield* bucket.values()
   }

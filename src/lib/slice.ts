@@ -1,14 +1,14 @@
-/** Long work is cut into slices, so that others have their turn between them. */
+/** Slice: a budget for one portion of long-running work, so that other work can run between portions. */
 
-/** How much may be done now. */
+/** The budget for the work that may be done now. */
 export interface Slice {
-  /** Asked before each step; once false, it stays so. */
+  /** Called before each step. Once it returns false, it always does. */
   goesOn(): boolean
-  /** The step that is under way has so much before it: who watches the time looks at it sooner. */
+  /** Reports how many bytes the current step is about to process, so that a timed slice checks the clock sooner. */
   weigh?(bytes: number): void
 }
 
-/** So many steps, whatever they take. */
+/** Allows a fixed number of steps, regardless of their cost. */
 export class CountedSlice implements Slice {
   #left: number
 
@@ -21,7 +21,7 @@ export class CountedSlice implements Slice {
   }
 }
 
-/** Any number of steps, until they have weighed so many bytes. */
+/** Allows steps until they have reported this many bytes. */
 export class WeighedSlice implements Slice {
   #left: number
 

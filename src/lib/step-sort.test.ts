@@ -1,4 +1,4 @@
-/** Sorting in steps, beside the language's own sort. */
+/** Tests of StepSort against the built-in sort. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { SeededRandom } from './random.ts'

@@ -1,6 +1,6 @@
 /**
- * Sorts any number of items in steps, so that it can be left at any moment: short runs as the items come, then merges.
- * Items that compare equal keep the order in which they came.
+ * StepSort: an incremental, stable merge sort that can be suspended after any step. It sorts short runs as items
+ * arrive, then merges them.
  */
 import type { Slice } from './slice.ts'
 
@@ -12,9 +12,9 @@ const RUN = 512
 export class StepSort<Item> {
   readonly #compare: Compare<Item>
   #run: Item[] = []
-  /** Sorted, in the order in which their items came. */
+  /** The sorted runs, in order of arrival. */
   #runs: Item[][] = []
-  /** What became of the runs before those in #runs in this round of merges. */
+  /** The output of the current merge pass. These runs precede those in #runs. */
   #merged: Item[][] = []
   #merge: Merge<Item> | null = null
 
@@ -27,7 +27,7 @@ export class StepSort<Item> {
     if (this.#run.length === RUN) this.#endRun()
   }
 
-  /** All items in order, or null when the slice is over; nothing is added any more. */
+  /** Returns all items in order, or null if the slice ran out. No items may be added after the first call. */
   finish(slice: Slice): readonly Item[] | null {
     if (this.#run.length > 0) this.#endRun()
     for (;;) {
@@ -54,7 +54,7 @@ export class StepSort<Item> {
   }
 }
 
-/** Two sorted runs into one; of equal items those of the first come first. */
+/** A stable merge of two sorted runs. */
 class Merge<Item> {
   readonly items: Item[] = []
   readonly #first: readonly Item[]
@@ -69,7 +69,7 @@ class Merge<Item> {
     this.#compare = compare
   }
 
-  /** True at the end. */
+  /** Returns true when the merge is complete. */
   step(slice: Slice): boolean {
     const first = this.#first
     const second = this.#second

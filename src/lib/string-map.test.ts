@@ -1,4 +1,4 @@
-/** A map of long strings keeps its keys apart at the borders of their pieces. */
+/** Tests of StringMap with keys around the chunk boundaries. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { StringMap } from './string-map.ts'

@@ -1,12 +1,12 @@
 /**
- * A map whose keys may be long strings. V8 hashes a string of more than 16 383 characters by its length alone, so a
- * plain Map of such keys takes quadratic time. Here a long key is looked up in pieces.
+ * StringMap: a map whose keys may be long strings. V8 hashes a string of more than 16 383 characters by its length
+ * alone, so a plain Map of such keys takes quadratic time. This map looks up a long key in chunks.
  */
 const PIECE = 16_383
 
 export class StringMap<V> {
   readonly #short = new Map<string, V>()
-  /** By the first piece of a key: a map of the rest. */
+  /** Maps the first chunk of a long key to a map of the remainders. */
   #long: Map<string, StringMap<V>> | null = null
 
   get isEmpty(): boolean {

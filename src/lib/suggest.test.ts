@@ -1,4 +1,4 @@
-/** Did-you-mean. */
+/** Tests of "did you mean" suggestions. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { editDistance, nearestWord, suggestion } from './suggest.ts'

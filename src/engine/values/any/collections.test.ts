@@ -1,4 +1,4 @@
-/** Collections as keys: what moves their rows, copies them or removes them, and what none of it costs. */
+/** Tests of generic key commands on collections: which of them move, copy or delete rows, and at what cost. */
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -18,7 +18,7 @@ function withHash(): EngineClient {
   return client
 }
 
-/** Rows that `run` writes. */
+/** Counts the rows that `run` writes. */
 function putsOf({ store }: EngineClient, run: () => void): number {
   const before = store.puts
   run()

@@ -1,4 +1,4 @@
-/** Commands on keys of any type, and on whole databases. */
+/** The generic commands: those that work on keys of any type or on whole databases. */
 import type { CommandRow } from '../../commands/command.ts'
 import { dbsize, flushall, flushdb, swapdb } from './database.ts'
 import { dumpCommands } from './dump.ts'

@@ -1,4 +1,4 @@
-/** DBSIZE, FLUSHDB, FLUSHALL and SWAPDB: whole databases. Each changes state in O(1), with one revision (R11). */
+/** Database commands: DBSIZE, FLUSHDB, FLUSHALL and SWAPDB. Each changes state in O(1), with one revision (R11). */
 import { errorReply, integerReply, OK_REPLY } from '../../../protocol/reply.ts'
 import { databaseOf, optionWord, SYNTAX_ERROR } from '../../commands/arguments.ts'
 import { command } from '../../commands/command.ts'
@@ -7,7 +7,7 @@ import { DATABASE_COUNT } from '../../keyspace/databases.ts'
 const INVALID_FIRST = errorReply('ERR invalid first DB index')
 const INVALID_SECOND = errorReply('ERR invalid second DB index')
 
-/** Records of the current database (R11: due ones too, until their expire command applies). */
+/** Counts the records of the current database, including expired ones until their removal is applied (R11). */
 export const dbsize = command(950, 'dbsize', {
   syntax: '',
   group: 'server',
@@ -70,7 +70,7 @@ export const swapdb = command(953, 'swapdb', {
   },
 })
 
-/** The modes are the same here: the flush itself costs nothing, compaction does the work. */
+/** ASYNC and SYNC behave the same: the flush itself is free, and compaction reclaims the space. */
 function isFlushMode(args: readonly Buffer[]): boolean {
   if (args.length === 0) return true
   const word = optionWord(args[0] as Buffer)

@@ -1,4 +1,4 @@
-/** DUMP and RESTORE: a key's value as bytes that this and Redis understand. */
+/** DUMP and RESTORE: serialization of a key's value in a format that is compatible with Redis. */
 import { grouped } from '../../../lib/grouped.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { bulkReply, errorCodeReply, errorReply, NULL_REPLY, OK_REPLY } from '../../../protocol/reply.ts'
@@ -18,23 +18,23 @@ import { putCollection, readWhole, type Whole } from './whole.ts'
 
 const FIRST_OPTION = 3
 const FREQ_MAX = 255
-/** The checksum takes longer than looking at the bytes. */
+/** Checksumming a byte costs more than scanning it. */
 const CHECKSUM_WEIGHT = 8
 const BUSY = errorReply('BUSYKEY Target key name already exists.')
 const INVALID_TTL = errorReply('ERR Invalid TTL value, must be >= 0')
 const INVALID_IDLETIME = errorReply('ERR Invalid IDLETIME value, must be >= 0')
 const INVALID_FREQ = errorReply('ERR Invalid FREQ value, must be >= 0 and <= 255')
 const WRONG_PAYLOAD = errorReply('ERR DUMP payload version or checksum are wrong')
-/** What an entry takes besides its bytes while the dump is made. */
+/** Memory overhead of one entry while the dump is built. */
 const ENTRY_BYTES = 256
-/** Fields keep their times in 48 bits. */
+/** Field expiry times are stored in 48 bits. */
 const FIELD_TIME_MAX = 2 ** 48 - 1
 
 interface RestoreOptions {
   replace: boolean
-  /** The time is one since 1970. */
+  /** The TTL argument is an absolute Unix time. */
   absolute: boolean
-  /** IDLETIME or FREQ was given: checked, and of no effect, because nothing here is evicted. */
+  /** Which of IDLETIME and FREQ was given. It is validated but has no effect, because keys are never evicted. */
   hint: 'IDLETIME' | 'FREQ' | null
 }
 
@@ -46,7 +46,7 @@ function tooLarge({ type }: KeyRecord): Buffer {
   )
 }
 
-/** DUMP key: null when there is none. */
+/** DUMP key: replies null if the key does not exist. */
 export function dump(context: CommandContext, args: readonly Buffer[]): Buffer {
   const key = args[0] as Buffer
   const record = context.read(key)
@@ -99,7 +99,9 @@ export function restore(context: CommandContext, args: readonly Buffer[]): Buffe
   return OK_REPLY
 }
 
-/** From times of clocks to those of the log; null when every field is due. */
+/**
+ * Converts field expiry times from wall-clock time to log time and drops expired fields. Returns null if none remain.
+ */
 function withoutDue({ wallTime, nowMs }: CommandContext, whole: Whole): Whole | null {
   if (whole.type !== 'hash') return whole
   const toLog = (ms: number): number => Math.min(wallTime.toLog(ms), FIELD_TIME_MAX)

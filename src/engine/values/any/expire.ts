@@ -1,4 +1,4 @@
-/** EXPIRE, PEXPIRE, EXPIREAT and PEXPIREAT with their conditions: when a key goes. */
+/** EXPIRE, PEXPIRE, EXPIREAT and PEXPIREAT: set a key's TTL, optionally under a condition. */
 import { errorReply, integerReply } from '../../../protocol/reply.ts'
 import { invalidExpireTime, NOT_AN_INTEGER, optionWord } from '../../commands/arguments.ts'
 import { command } from '../../commands/command.ts'
@@ -52,7 +52,7 @@ export const pexpireat = command(112, 'pexpireat', {
   execute: (context, args) => setExpiry(context, args, MILLISECOND_MS, context.wallTime.offsetMs),
 })
 
-/** A time that is not in the future deletes the key, and counts as set. */
+/** An expiry time that is not in the future deletes the key, and the reply is still 1. */
 function setExpiry(context: CommandContext, args: readonly Buffer[], unitMs: number, fromMs: number): Buffer {
   const conditions = parseConditions(args)
   if (Buffer.isBuffer(conditions)) return conditions
@@ -93,7 +93,7 @@ function parseConditions(args: readonly Buffer[]): Conditions | Buffer {
   return found.gt && found.lt ? GT_WITH_LT : found
 }
 
-/** Redis shows the option up to its first zero byte. */
+/** Redis truncates the option at its first zero byte in the error message. */
 function unsupported(option: Buffer): Buffer {
   const end = option.indexOf(0)
   return errorReply(`ERR Unsupported option ${option.toString('utf8', 0, end < 0 ? option.length : end)}`)

@@ -42,7 +42,7 @@ export const delCommands: readonly CommandRow[] = [
   }),
 ]
 
-/** A key named twice counts twice. Nothing ages by not being read, so TOUCH is the same. */
+/** A key named twice counts twice. Access times are not tracked, so TOUCH is the same as EXISTS. */
 function exists(context: CommandContext, args: readonly Buffer[]): Buffer {
   let count = 0
   for (const key of args) if (context.header(key) !== null) count++

@@ -1,4 +1,4 @@
-/** MEMORY USAGE: the bytes that a key takes in the store, not those of a process. */
+/** MEMORY USAGE: reports the size of a key in the store, rather than in process memory. */
 import { integerReply, NULL_REPLY } from '../../../protocol/reply.ts'
 import { NOT_AN_INTEGER, optionWord, SYNTAX_ERROR } from '../../commands/arguments.ts'
 import { type CommandRow, command } from '../../commands/command.ts'
@@ -9,13 +9,13 @@ import { expiryRowKey } from '../../keyspace/expiry-index.ts'
 import { RECORD_PREFIX_SIZE } from '../../keyspace/keys.ts'
 import { type KeyRecord, RecordType } from '../../keyspace/records.ts'
 
-/** Of a row's key, and what its entries take besides names and values. */
+/** Overhead of one row: its storage key, and the framing of its entries. */
 const ROW_BYTES = 96
 const EXPIRY_ROW_BYTES = expiryRowKey(1, 1, '').length + 8
 
 /**
- * MEMORY USAGE key [SAMPLES count]: the row of the key, its row in the expiry index, and the rows of a collection;
- * samples change nothing.
+ * MEMORY USAGE key [SAMPLES count]: counts the key's record, its row in the expiry index, and the rows of a collection.
+ * SAMPLES is ignored.
  */
 export function memoryUsage(context: CommandContext, args: readonly Buffer[]): Buffer {
   const key = args[0] as Buffer
@@ -32,12 +32,12 @@ export function memoryUsage(context: CommandContext, args: readonly Buffer[]): B
   return integerReply(RECORD_PREFIX_SIZE + key.length + record.size + expiryBytes + rowBytes(record))
 }
 
-/** About what lies in rows of its own; no row is looked at. */
+/** Estimates the bytes stored outside the record, without reading any row. */
 function rowBytes({ type, value }: KeyRecord): number {
   if (type === RecordType.string) return 0
   const { bytes, entries, front, back, rows } = decodeHead(type, value)
   const inRecord = entries?.length ?? front.length + back.length
-  // The members of a large one stand in buckets, too.
+  // A large sorted set stores each member a second time, in its hash buckets.
   const copies = type === RecordType.sortedSet && entries === null ? 2 : 1
   return Math.max(0, copies * bytes - inRecord) + ROW_BYTES * rows
 }

@@ -1,6 +1,6 @@
 /**
- * OBJECT: what is known of a key's representation. Answers say what Redis would hold for the same value, as
- * far as that follows from the value; nothing here is shared, and reads leave no trace.
+ * The OBJECT subcommands. They report the representation that Redis would use for the same value, as far as the value
+ * determines it. Values are never shared, and reads are not tracked.
  */
 import {
   arrayReply,
@@ -16,7 +16,7 @@ import type { CommandContext } from '../../context.ts'
 import { encodingName } from '../../keyspace/collections/head.ts'
 import { RecordType } from '../../keyspace/records.ts'
 
-/** Redis keeps longer strings apart from their key's object. */
+/** The longest string that Redis embeds in its object header. */
 const EMBEDDED_BYTES_MAX = 44
 const INTEGER = bulkReply(Buffer.from('int'))
 const EMBEDDED = bulkReply(Buffer.from('embstr'))
@@ -38,7 +38,7 @@ const HELP = [
   '    Print this help.',
 ]
 
-/** OBJECT ENCODING key: int, embstr or raw; of collections what Redis' rules have made of them. */
+/** OBJECT ENCODING key: int, embstr or raw for a string; for a collection, the encoding under Redis' rules. */
 export function objectEncoding(context: CommandContext, args: readonly Buffer[]): Buffer {
   const record = context.read(args[0] as Buffer)
   if (record === null) return NULL_REPLY

@@ -1,4 +1,4 @@
-/** RENAME, RENAMENX, COPY and MOVE: a key's value and expiry in another place. */
+/** RENAME, RENAMENX, COPY and MOVE: give a key's value and TTL to another key or database. */
 import { errorCodeReply, errorReply, integerReply, OK_REPLY } from '../../../protocol/reply.ts'
 import { databaseOf, optionWord, SYNTAX_ERROR } from '../../commands/arguments.ts'
 import { type CommandRow, command } from '../../commands/command.ts'
@@ -27,7 +27,7 @@ export function rename(context: CommandContext, args: readonly Buffer[]): Buffer
   return OK_REPLY
 }
 
-/** RENAMENX key newkey: 0 when `newkey` is there. */
+/** RENAMENX key newkey: replies 0 if `newkey` exists. */
 export function renamenx(context: CommandContext, args: readonly Buffer[]): Buffer {
   const [key, target] = args as [Buffer, Buffer]
   const record = context.read(key)
@@ -62,7 +62,7 @@ export function copy(context: CommandContext, args: readonly Buffer[]): Buffer {
   return integerReply(1)
 }
 
-/** MOVE key database: 1 when it was there and is not in the other database. */
+/** MOVE key database: replies 1 if the key exists here and not in the target database. */
 export function move(context: CommandContext, args: readonly Buffer[]): Buffer {
   const [key, index] = args as [Buffer, Buffer]
   const database = databaseOf(index)
@@ -78,7 +78,7 @@ export function move(context: CommandContext, args: readonly Buffer[]): Buffer {
 }
 
 function moveTo(context: CommandContext, key: Buffer, record: KeyRecord, target: Buffer): void {
-  // As Redis: what is replaced goes first, so the target is new.
+  // Redis deletes the old target first, so the target counts as a new key.
   if (context.header(target) !== null) context.notify('n', 'new', target)
   context.put(target, record.type, record.value, record.expiresAt, record.contentType)
   giveRowsTo(context, record, target)
@@ -93,7 +93,7 @@ interface Target {
   readonly replace: boolean
 }
 
-/** Copies the value of `source`; false when the target is there and must not be replaced. */
+/** Copies the value of `source`. Returns false if the target exists and must not be replaced. */
 function putInto(
   context: CommandContext,
   source: Buffer,
@@ -103,7 +103,7 @@ function putInto(
   const isTaken = context.within(database, () => context.header(key) !== null)
   if (isTaken && !replace) return false
   if (record.type !== RecordType.string) context.work.legacy?.expectChanges(membersOf(record.value))
-  // Rows say nothing of long elements, which every node would hold in its memory at once.
+  // A limit on rows does not bound long elements, which every node would hold in memory all at once.
   if (hasOrder(record.type) && decodeHead(record.type, record.value).bytes > LEGACY_ENTRY_BYTES) {
     throw new CommandAborted(TOO_LARGE)
   }

@@ -1,4 +1,4 @@
-/** SCAN's pages over a store, and what is refused. */
+/** Tests of SCAN: paging over a store, and invalid arguments. */
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { SeededRandom } from '../../../lib/random.ts'
@@ -9,7 +9,7 @@ import { LEASES_LEVEL } from '../../level.ts'
 import { LEGACY_LIMITS } from '../../state/legacy-limits.ts'
 import { CURSOR_END, encodePlace } from './scan.ts'
 
-/** Runs SCAN to its end; the pages' keys. */
+/** Runs SCAN to completion and returns the keys of each page. */
 function scan(client: EngineClient, ...options: Word[]): string[][] {
   const pages: string[][] = []
   for (let cursor = CURSOR_END; ; ) {

@@ -1,7 +1,8 @@
 /**
- * SCAN, KEYS and RANDOMKEY: ranges of the keys of one database, in their order, at one moment. A cursor of SCAN is 0,
- * or a letter and the lowest key of the next page, so that the engine keeps none; doors give their clients numbers for
- * them. What is there from the first page to the last is given exactly once.
+ * SCAN, KEYS and RANDOMKEY: ordered range reads over the keys of one database, each at a single point in time. A SCAN
+ * cursor is 0, or a letter followed by the lowest key of the next page, so the engine keeps no cursor state. Frontends
+ * map these cursors to numbers for their clients. A key that exists from the first page to the last is returned exactly
+ * once.
  */
 import { type ByteString, fromByteString, readU32, toByteString, writeU32 } from '../../../lib/bytes.ts'
 import { limits } from '../../../protocol/limits.ts'
@@ -15,21 +16,21 @@ import { KeyRecord, RECORD_HEADER_SIZE } from '../../keyspace/records.ts'
 import { FIRST_LEVEL, RANGES_LEVEL } from '../../level.ts'
 import { PRICE } from '../../state/work.ts'
 
-/** The first page, and the cursor that says that there is none behind. */
+/** The cursor of the first page. It is also returned after the last page. */
 export const CURSOR_END = '0'
 const CURSOR_KEY = 'k'
-/** Rows that KEYS reads together, and that RANDOMKEY looks at from its place on, at least. */
+/** The page size of KEYS, and the minimum number of rows that RANDOMKEY reads from its start key. */
 const KEYS_PAGE = 1_000
 const RANDOM_ROWS = 64
-/** A place: what draws, how many rows are one choice, then the key from which on they lie. */
+/** Layout of RANDOMKEY's argument: u32 random number, u32 number of candidate rows, then the start key. */
 const PLACE_KEY_AT = 8
 
 type Wanted = Pick<Paging, 'count' | 'pattern' | 'type'>
 
 interface Page {
-  /** Living keys that match. */
+  /** The unexpired keys that match. */
   readonly keys: readonly Buffer[]
-  /** The last row, when there may be more behind it. */
+  /** The key of the last row read, if more rows may follow. */
   readonly last: Buffer | null
 }
 
@@ -60,8 +61,8 @@ function keys(context: CommandContext, [pattern]: readonly Buffer[]): Buffer {
 }
 
 /**
- * RANDOMKEY, with a place that the door has drawn (encodePlace): one of the living keys there, or the next one behind,
- * round the end once.
+ * RANDOMKEY, with a random start chosen by the frontend (encodeRandomStart). Returns one of the live keys there, or
+ * else a later one, wrapping around the end once.
  */
 function randomKey(context: CommandContext, [place]: readonly Buffer[]): Buffer {
   if (place === undefined || place.length < PLACE_KEY_AT) return NULL_REPLY
@@ -79,7 +80,8 @@ function randomKey(context: CommandContext, [place]: readonly Buffer[]): Buffer 
 }
 
 /**
- * The argument of RANDOMKEY: from `key` on, about `rows` rows are one choice, and `draw` (a u32) chooses among them.
+ * Encodes the argument of RANDOMKEY. The candidates are about `rows` rows from `key` on, and `draw` (a u32) selects one
+ * of them.
  */
 export function encodePlace(key: Buffer, rows: number, draw: number): Buffer {
   const out = Buffer.allocUnsafe(PLACE_KEY_AT + key.length)
@@ -104,14 +106,14 @@ function readPage(context: CommandContext, from: ByteString, { count, pattern, t
   return { keys: found, last: last === undefined ? null : userKeyOf(last.key) }
 }
 
-/** Null = a syntax error, or a cursor that this engine did not make. */
+/** Returns null for a malformed cursor or one that this engine did not produce. */
 function keyOfCursor(cursor: Buffer): ByteString | null {
   const text = toByteString(cursor)
   if (text === CURSOR_END) return ''
   return text.startsWith(CURSOR_KEY) ? text.slice(1) : null
 }
 
-/** The smallest key above `last` is itself with a zero byte. */
+/** The smallest key above `last` is `last` followed by a zero byte. */
 function cursorBehind(last: Buffer): Buffer {
   return fromByteString(`${CURSOR_KEY}${toByteString(last)}\0`)
 }

@@ -1,4 +1,4 @@
-/** TTL, PTTL, EXPIRETIME, PEXPIRETIME and PERSIST: the time a key has left, or goes at. */
+/** TTL, PTTL, EXPIRETIME, PEXPIRETIME and PERSIST: read or remove a key's TTL. */
 import { integerReply } from '../../../protocol/reply.ts'
 import { command } from '../../commands/command.ts'
 import type { CommandContext } from '../../context.ts'
@@ -8,7 +8,7 @@ const row = { syntax: 'key:key', group: 'generic', does: 'read', isFast: true } 
 const ABSENT = integerReply(-2)
 const NO_EXPIRY = integerReply(-1)
 
-/** Rounded to the nearest. */
+/** Rounds to the nearest second. */
 export const ttl = command(105, 'ttl', {
   ...row,
   since: '1.0.0',
@@ -23,7 +23,7 @@ export const pttl = command(106, 'pttl', {
   execute: (context, args) => timeLeft(context, args[0] as Buffer, Math.floor),
 })
 
-/** Rounded to the nearest. */
+/** Rounds to the nearest second. */
 export const expiretime = command(113, 'expiretime', {
   ...row,
   since: '7.0.0',
@@ -38,7 +38,7 @@ export const pexpiretime = command(114, 'pexpiretime', {
   execute: (context, args) => expiryTime(context, args[0] as Buffer, Math.floor),
 })
 
-/** 1 when the key had an expiry and lost it. */
+/** Replies 1 if a TTL was removed. */
 export const persist = command(107, 'persist', {
   ...row,
   does: 'write',

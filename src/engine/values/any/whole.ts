@@ -1,4 +1,4 @@
-/** A key's value as a whole, whatever its type: what DUMP, RESTORE, COPY and MOVE read and make. */
+/** FullValue: a key's entire value in memory, of any type. DUMP, RESTORE, COPY and MOVE work with it. */
 import type { CommandContext } from '../../context.ts'
 import { Collection } from '../../keyspace/collections/collection.ts'
 import type { Encoding } from '../../keyspace/collections/head.ts'
@@ -10,7 +10,7 @@ import { makeSet, membersOf } from '../set/members.ts'
 import { makeStream, type WholeStream, wholeStream } from '../stream/whole-stream.ts'
 import { inOrder, makeSortedSet, membersOf as membersWithScores, type Scored } from '../zset/members.ts'
 
-/** Times of fields are the log's; 0 = never. */
+/** Field expiry times are in log time; 0 = no TTL. */
 export type Whole =
   | { readonly type: 'string'; readonly value: Buffer }
   | { readonly type: 'hash'; readonly fields: readonly Field[] }
@@ -19,7 +19,7 @@ export type Whole =
   | { readonly type: 'sortedSet'; readonly members: readonly Scored[] }
   | WholeStream
 
-/** What the record of `key` in the current database holds. */
+/** Loads the entire value of `key` in the current database. */
 export function readWhole(context: CommandContext, key: Buffer, record: KeyRecord): Whole {
   switch (record.type) {
     case RecordType.string:
@@ -39,7 +39,7 @@ export function readWhole(context: CommandContext, key: Buffer, record: KeyRecor
   }
 }
 
-/** Replaces what `key` holds by a collection under an id of its own; null = the encoding by Redis' rules. */
+/** Replaces the value of `key` with a collection under a new id. A null `encoding` applies Redis' rules. */
 export function putCollection(
   context: CommandContext,
   key: Buffer,

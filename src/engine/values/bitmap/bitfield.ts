@@ -22,7 +22,7 @@ const ONLY_GET = errorReply('ERR BITFIELD_RO only supports the GET subcommand')
 /** Fields are read and written bit by bit, as BigInts. */
 const OPERATION_PRICE = 6_000
 const HASH = 0x23
-/** Words of each operation, its name included. */
+/** The number of arguments of each operation, including its name. */
 const WORDS: Readonly<Record<string, number>> = { GET: 3, SET: 4, INCRBY: 4, OVERFLOW: 2 }
 
 interface Operation {
@@ -33,7 +33,7 @@ interface Operation {
   readonly overflow: Overflow
 }
 
-/** One reply each but for OVERFLOW. One that writes makes room first, even when all fail then. */
+/** Each operation except OVERFLOW has one reply. Writes grow the string first, even if they all then fail. */
 export const bitfield = command(305, 'bitfield', {
   syntax:
     'key:key [( GET encoding:string offset:integer | [OVERFLOW ( WRAP | SAT | FAIL )] ( SET encoding:string offset:integer value:integer | INCRBY encoding:string offset:integer increment:integer ) )]...',
@@ -85,7 +85,7 @@ function readAll(bytes: Buffer, operations: readonly Operation[]): Buffer {
   return arrayReply(operations.map(({ field }) => integerReply(readField(bytes, field))))
 }
 
-/** GET and SET give the value before, INCRBY the one after; null when it may not overflow and would. */
+/** GET and SET return the old value, INCRBY the new one. An overflow under FAIL returns null. */
 function run(bytes: Buffer, { name, field, amount, overflow }: Operation): Buffer {
   const before = readField(bytes, field)
   if (name === 'GET') return integerReply(before)
@@ -95,7 +95,7 @@ function run(bytes: Buffer, { name, field, amount, overflow }: Operation): Buffe
   return integerReply(name === 'SET' ? before : after)
 }
 
-/** As Redis, an unsigned field takes a negative number for the largest of 64 bits, not for too small a one. */
+/** As in Redis, a negative number for an unsigned field wraps to 64 bits, so it overflows rather than underflows. */
 function amountFor({ signed }: Field, amount: bigint): bigint {
   return signed ? amount : BigInt.asUintN(64, amount)
 }
@@ -130,7 +130,7 @@ function parseOperations(args: readonly Buffer[]): Operation[] | Buffer {
   return operations
 }
 
-/** `words` are the type, the offset and, but for GET, the amount. */
+/** `words` are the type, the offset and, except for GET, the amount. */
 function parseOperation(
   name: Operation['name'],
   words: readonly Buffer[],

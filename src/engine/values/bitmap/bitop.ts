@@ -1,4 +1,4 @@
-/** BITOP: AND, OR, XOR and NOT of whole strings, as if all were as long as the longest, filled with zeros. */
+/** BITOP: AND, OR, XOR and NOT of whole strings. Shorter strings are padded with zeros to the longest. */
 import { errorReply, integerReply } from '../../../protocol/reply.ts'
 import { optionWord, SYNTAX_ERROR } from '../../commands/arguments.ts'
 import { command } from '../../commands/command.ts'
@@ -10,7 +10,7 @@ const FIRST_SOURCE = 2
 const BYTE_PRICE = 2.5
 const ONE_SOURCE = errorReply('ERR BITOP NOT must be called with a single source key.')
 
-/** Changes `into` by the bytes of a further source. */
+/** Combines another source into `into`, in place. */
 type Combine = (into: Buffer, source: Buffer) => void
 
 const OPERATIONS: Readonly<Record<string, Combine>> = {
@@ -26,7 +26,7 @@ const OPERATIONS: Readonly<Record<string, Combine>> = {
   },
 }
 
-/** The length of the result; an empty one deletes `destkey`. */
+/** Replies with the length of the result. An empty result deletes `destkey`. */
 export const bitop = command(304, 'bitop', {
   syntax: '( AND | OR | XOR | NOT ) destkey:key key:key...',
   group: 'bitmap',

@@ -1,24 +1,24 @@
 /**
- * A string as a row of bits: bit 0 is the highest bit of the first byte. Offsets are safe for 32-bit
- * arithmetic, because strings end at 16 MiB (R20).
+ * Bit operations on strings. Bit 0 is the highest bit of the first byte. Offsets are safe for 32-bit arithmetic,
+ * because strings are limited to 16 MiB (R20).
  */
 import { errorReply } from '../../../protocol/reply.ts'
 import { parseInteger } from '../../commands/integers.ts'
 import { STRING_BYTES_MAX } from '../string/strings.ts'
 
-/** An offset that is no integer, negative, or behind the longest string. */
+/** The error for an offset that is not an integer, is negative, or exceeds the maximum string length. */
 export const BIT_OFFSET_OUT_OF_RANGE = errorReply('ERR bit offset is not an integer or out of range')
 
 const BITS_MAX = STRING_BYTES_MAX * 8
 const ONES = Uint8Array.from({ length: 256 }, (_, byte) => countOnes(byte))
 
-/** A bit's offset as clients give it, or null when it is none. */
+/** Parses a bit offset argument. Returns null if it is invalid. */
 export function parseBitOffset(text: Buffer): number | null {
   const offset = parseInteger(text)
   return offset === null || offset < 0 || offset >= BITS_MAX ? null : Number(offset)
 }
 
-/** The bit at `offset`; 0 behind the end. */
+/** The bit at `offset`, or 0 past the end. */
 export function bitAt(bytes: Buffer, offset: number): 0 | 1 {
   return (((bytes[offset >>> 3] ?? 0) >>> (7 - (offset & 7))) & 1) as 0 | 1
 }

@@ -1,4 +1,4 @@
-/** Commands on the bits of strings. */
+/** The bitmap commands. */
 import type { CommandRow } from '../../commands/command.ts'
 import { bitfield, bitfieldRo } from './bitfield.ts'
 import { bitop } from './bitop.ts'

@@ -1,17 +1,17 @@
 /**
- * Integers of any width inside a string of bits: read, written, and kept within their width by the rule that
- * the client chose. Values are BigInt, because widths go up to 64 bits.
+ * Bit fields: integers of any width inside a string, with reads, writes and overflow handling. Values are BigInts,
+ * because widths go up to 64 bits.
  */
 import { parseInteger } from '../../commands/integers.ts'
 
-/** An integer's place: `bits` wide (1-64, unsigned up to 63), highest bit first, at bit `offset`. */
+/** An integer that is `bits` wide (1-64, unsigned up to 63) and starts at bit `offset`, highest bit first. */
 export interface Field {
   readonly signed: boolean
   readonly bits: number
   readonly offset: number
 }
 
-/** What happens to a value that does not fit: lower bits only, the nearest that fits, or nothing at all. */
+/** How to handle a value that does not fit: keep the low bits, saturate, or skip the write. */
 export type Overflow = 'WRAP' | 'SAT' | 'FAIL'
 
 const SIGNED_BITS_MAX = 64
@@ -20,7 +20,7 @@ const LOWER_I = 0x69
 const LOWER_U = 0x75
 const BYTE = 0xffn
 
-/** 'i8' or 'u63' and their like; null when it is none. As Redis, it ends at its first zero byte. */
+/** Parses a type such as 'i8' or 'u63'; null if invalid. As in Redis, the text ends at its first zero byte. */
 export function parseFieldType(text: Buffer): Omit<Field, 'offset'> | null {
   const signed = text[0] === LOWER_I
   if (!signed && text[0] !== LOWER_U) return null
@@ -30,7 +30,7 @@ export function parseFieldType(text: Buffer): Omit<Field, 'offset'> | null {
   return bits === null || bits < 1 || bits > most ? null : { signed, bits: Number(bits) }
 }
 
-/** The integer at `field`; bits behind the end are 0. */
+/** Reads the integer at `field`. Bits past the end are 0. */
 export function readField(bytes: Buffer, field: Field): bigint {
   const { from, to, shift } = bytesUnder(field)
   const value = readSpan(bytes, from, to) >> shift
@@ -48,7 +48,7 @@ export function writeField(bytes: Buffer, field: Field, value: bigint): void {
   }
 }
 
-/** `value` as the field can hold it; null when it does not fit and must not be changed. */
+/** Fits `value` into the field according to `overflow`. Returns null if it overflows under FAIL. */
 export function fit({ signed, bits }: Field, value: bigint, overflow: Overflow): bigint | null {
   const width = BigInt(bits)
   const max = signed ? (1n << (width - 1n)) - 1n : (1n << width) - 1n

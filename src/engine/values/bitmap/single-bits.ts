@@ -1,4 +1,4 @@
-/** SETBIT, GETBIT, BITCOUNT and BITPOS: single bits of a string, and how they lie. */
+/** SETBIT, GETBIT, BITCOUNT and BITPOS: set, read, count and find individual bits of a string. */
 import { errorReply, integerReply } from '../../../protocol/reply.ts'
 import { NOT_AN_INTEGER, optionWord, SYNTAX_ERROR } from '../../commands/arguments.ts'
 import { command } from '../../commands/command.ts'
@@ -19,14 +19,14 @@ const NO_SEARCHED_BIT = errorReply('ERR The bit argument must be 1 or 0.')
 
 const SEARCHED_BITS = 8 * 1024
 
-/** A range of bytes or bits as clients give it; without an end it goes to the end of the string. */
+/** A byte or bit range argument. Without an end, it extends to the end of the string. */
 interface BitRange {
   readonly start: Integer
   readonly end: Integer | null
   readonly inBits: boolean
 }
 
-/** The bit before. What changes nothing has no effect (R11). */
+/** Replies with the previous bit. A call that changes nothing has no effects (R11). */
 export const setbit = command(300, 'setbit', {
   syntax: 'key:key offset:integer value:integer',
   group: 'bitmap',
@@ -54,7 +54,7 @@ export const setbit = command(300, 'setbit', {
   },
 })
 
-/** 0 behind the end. */
+/** Bits past the end are 0. */
 export const getbit = command(301, 'getbit', {
   syntax: 'key:key offset:integer',
   group: 'bitmap',
@@ -92,7 +92,7 @@ export const bitcount = command(302, 'bitcount', {
   },
 })
 
-/** A search for 0 without an end finds the one behind the string, as if zeros followed it. -1 = there is none. */
+/** Replies -1 if not found. A search for 0 without an end treats the string as padded with zeros. */
 export const bitpos = command(303, 'bitpos', {
   syntax: 'key:key bit:integer [start:integer [end:integer [( BYTE | BIT )]]]',
   group: 'bitmap',
@@ -112,7 +112,7 @@ export const bitpos = command(303, 'bitpos', {
     const bytes = record.value
     const { from, to } = bitSpan(range, bytes.length)
     let found = -1
-    // In parts, so that an early match is not charged for the rest.
+    // Search in chunks, so that an early match is not charged for the rest.
     for (let at = from; found < 0 && at < to; at += SEARCHED_BITS) {
       const end = Math.min(at + SEARCHED_BITS, to)
       context.work.scan((end - at) / 8)
@@ -124,7 +124,7 @@ export const bitpos = command(303, 'bitpos', {
   },
 })
 
-/** The range that stands at `at`; the whole string without one. BITPOS looks at the unit before the end. */
+/** Parses the range at `at`, which defaults to the whole string. BITPOS validates the unit before the end. */
 function parseRange(args: readonly Buffer[], at: number, unitFirst: boolean): BitRange | Buffer {
   const [from, to, unit] = args.slice(at)
   if (args.length > at + 3) return SYNTAX_ERROR
@@ -138,7 +138,7 @@ function parseRange(args: readonly Buffer[], at: number, unitFirst: boolean): Bi
   return isUnit ? { start, end, inBits: word === 'BIT' } : SYNTAX_ERROR
 }
 
-/** The range in bits, of a string of `size` bytes. */
+/** Converts the range to bit offsets within a string of `size` bytes. */
 function bitSpan({ start, end, inBits }: BitRange, size: number): Span {
   if (inBits) return spanOf(start, end ?? -1, size * 8)
   const { from, to } = spanOf(start, end ?? -1, size)

@@ -1,17 +1,17 @@
 /**
- * The world in cells, as Redis cuts it: 2 ** step columns and rows of equal degrees. The bits of both numbers by turns
- * are the score of a place, so what lies in one cell has neighbouring scores.
+ * Geohash encoding, as in Redis. The world is a grid of 2 ** step columns and rows of equal size in degrees. A point's
+ * score interleaves the bits of its column and row, so the points in one cell have a contiguous range of scores.
  */
 
 export const LONGITUDE_MAX = 180
 export const LATITUDE_MAX = 85.05112878
-/** Of the standard, which GEOHASH tells. */
+/** The latitude limit of the geohash standard, which GEOHASH replies use. */
 const STANDARD_LATITUDE_MAX = 90
-/** Of scores, which have 52 bits. */
+/** The precision of scores, which have 52 bits. */
 export const STEP_MAX = 26
 const ALPHABET = '0123456789bcdefghjkmnpqrstuvwxyz'
 const LETTER_BITS = 5
-/** The last one says nothing: there are no bits left. */
+/** The significant characters of a geohash. The final, 11th one is always '0', because no bits are left. */
 const LETTERS = 10
 
 export interface Place {
@@ -25,7 +25,7 @@ export interface Cell {
   readonly step: number
 }
 
-/** Between these degrees. */
+/** A bounding box in degrees. */
 export interface Area {
   readonly west: number
   readonly east: number
@@ -48,13 +48,13 @@ export function areaOf({ column, row, step }: Cell): Area {
   }
 }
 
-/** The one that lies so many columns east and rows north, around the world. */
+/** The cell `east` columns and `north` rows away, wrapping around the world. */
 export function neighbourOf({ column, row, step }: Cell, east: number, north: number): Cell {
   const moved = (number: number, by: number) => (by === 0 ? number : (number + by + 2 ** step) % 2 ** step)
   return { column: moved(column, east), row: moved(row, north), step }
 }
 
-/** Scores of what lies in a cell: from `min` to below `max`. */
+/** The score range of a cell, including `min` and excluding `max`. */
 export function scoresOf(cell: Cell): { readonly min: number; readonly max: number } {
   const size = 4 ** (STEP_MAX - cell.step)
   const bits = bitsOf(cell)
@@ -65,7 +65,7 @@ export function scoreOfPlace(place: Place): number {
   return bitsOf(cellOf(place, STEP_MAX))
 }
 
-/** The middle of its cell. */
+/** Decodes a score to the centre of its cell. */
 export function placeOfScore(score: number): Place {
   const bits = score >= 0 && score < 2 ** 64 ? Math.trunc(score) : 0
   const [high, low] = [Math.floor(bits / 2 ** 32), bits % 2 ** 32]
@@ -78,7 +78,7 @@ export function placeOfScore(score: number): Place {
   }
 }
 
-/** As other programs write it. */
+/** The standard geohash string of a point. */
 export function geohashOf(place: Place): string {
   let rest = BigInt(bitsOf(cellOf(place, STEP_MAX, STANDARD_LATITUDE_MAX))) >> 2n
   let text = '0'
@@ -98,7 +98,7 @@ function bitsOf({ column, row }: Cell): number {
   return high * 2 ** 32 + (spread(row & 0xffff) + 2 * spread(column & 0xffff))
 }
 
-/** 16 bits at the even places of 32. */
+/** Spreads 16 bits over the even positions of 32. */
 function spread(bits: number): number {
   let x = bits
   x = (x | (x << 8)) & 0x00ff00ff
@@ -107,7 +107,7 @@ function spread(bits: number): number {
   return (x | (x << 1)) & 0x55555555
 }
 
-/** The bits at the even places. */
+/** Extracts the bits at the even positions. */
 function gathered(bits: number): number {
   let x = bits & 0x55555555
   x = (x | (x >>> 1)) & 0x33333333

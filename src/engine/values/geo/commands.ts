@@ -1,4 +1,4 @@
-/** Every command on places. */
+/** The geospatial commands. */
 import type { CommandRow } from '../../commands/command.ts'
 import { placeCommands } from './places.ts'
 import { searchCommands } from './search.ts'

@@ -1,4 +1,6 @@
-/** Places by command: the examples of Redis' documentation, and what a comparison with it leaves out. */
+/**
+ * Tests of the geospatial commands: the examples in Redis' documentation, and cases that the differential tests miss.
+ */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { limits } from '../../../protocol/limits.ts'

@@ -1,4 +1,4 @@
-/** GEOADD, GEOPOS, GEODIST and GEOHASH: members of a sorted set whose scores are places. */
+/** GEOADD, GEOPOS, GEODIST and GEOHASH: commands on a sorted set whose scores encode geographic points. */
 import { arrayReply, NULL_ARRAY_REPLY, NULL_REPLY, textReply } from '../../../protocol/reply.ts'
 import { optionWord, SYNTAX_ERROR } from '../../commands/arguments.ts'
 import { command } from '../../commands/command.ts'
@@ -15,7 +15,7 @@ import { distanceReply, parsePlace, parseUnit, placeReply } from './units.ts'
 const OPTIONS: readonly string[] = ['NX', 'XX', 'CH']
 const METRE = Buffer.from('m')
 
-/** GEOADD key [NX | XX] [CH] longitude latitude member...: a ZADD with other scores. */
+/** GEOADD key [NX | XX] [CH] longitude latitude member...: a ZADD with the points encoded as scores. */
 function geoadd(context: CommandContext, [key, ...words]: readonly Buffer[]): Buffer {
   const found = words.findIndex((word) => !OPTIONS.includes(optionWord(word)))
   const first = found < 0 ? words.length : found
@@ -57,7 +57,7 @@ function geohash(context: CommandContext, args: readonly Buffer[]): Buffer {
   return arrayReply(places.map((place) => (place === null ? NULL_REPLY : textReply(geohashOf(place)))))
 }
 
-/** Null for each member that is not there. */
+/** Returns null for each missing member. */
 function placesOf(context: CommandContext, [key, ...members]: readonly Buffer[]): (Place | null)[] | Buffer {
   const set = openSortedSet(context, key as Buffer)
   if (Buffer.isBuffer(set)) return set

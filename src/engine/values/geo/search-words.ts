@@ -1,4 +1,4 @@
-/** The words of GEOSEARCH and its like, with the errors of Redis in their order. */
+/** Argument parser for GEOSEARCH and related commands. It reports the same errors as Redis, in the same order. */
 import { errorReply } from '../../../protocol/reply.ts'
 import { NOT_AN_INTEGER, optionWord, SYNTAX_ERROR } from '../../commands/arguments.ts'
 import { parseDouble } from '../../commands/doubles.ts'
@@ -16,7 +16,7 @@ const NEGATIVE_RADIUS = errorReply('ERR radius cannot be negative')
 const NO_WIDTH = errorReply('ERR need numeric width')
 const NO_HEIGHT = errorReply('ERR need numeric height')
 const NEGATIVE_BOX = errorReply('ERR height or width cannot be negative')
-/** Of a member, while there is no key: it is not looked for, but the other words are read. */
+/** A placeholder for a member's position when the key does not exist, so that parsing can continue. */
 const NOWHERE: Place = { longitude: 0, latitude: 0 }
 
 export interface Search {
@@ -24,23 +24,23 @@ export interface Search {
   readonly order: 'near' | 'far' | 'any'
   /** Infinity = all. */
   readonly count: number
-  /** The first that are found, not the nearest. */
+  /** ANY: return the first matches found rather than the nearest. */
   readonly takesAny: boolean
   readonly withDistance: boolean
   readonly withHash: boolean
   readonly withPlace: boolean
-  /** Where the members go, in the place of a reply; null = nowhere. */
+  /** The key in which the result is stored; null = reply with the result. */
   readonly target: Buffer | null
-  /** As their scores. */
+  /** Whether the distances become the scores of the stored members. */
   readonly storesDistance: boolean
 }
 
-/** Which words a command takes, and what stands in front of them. */
+/** The options that a command accepts, and its positional arguments. */
 export interface SearchForm {
-  /** In errors. */
+  /** The command name for error messages. */
   readonly name: string
   readonly target?: Buffer
-  /** Where, if no word says it: then none may. */
+  /** The search area, if positional arguments give it. The FROM and BY options are then not allowed. */
   readonly shape?: Shape
   /** Whether STORE and STOREDIST may name a key. */
   readonly takesTarget?: boolean
@@ -50,7 +50,7 @@ type Size =
   | { readonly unit: number; readonly radius: number }
   | { readonly unit: number; readonly width: number; readonly height: number }
 
-/** `set`: where members are looked for, null = there is none. */
+/** `set` is used to look up FROMMEMBER; it is null if the key does not exist. */
 export function parseSearch(
   set: SortedSet | null,
   words: readonly Buffer[],
@@ -60,14 +60,14 @@ export function parseSearch(
   return reader.read() ?? reader.search()
 }
 
-/** The middle of a shape; or the error reply. While there is no set it is anywhere. */
+/** Returns a member's position as the centre of a search, or an error reply. Without a set it returns a placeholder. */
 export function placeOfMember(set: SortedSet | null, member: Buffer): Place | Buffer {
   if (set === null) return NOWHERE
   const score = set.scoreOf(member)
   return score === null ? NO_MEMBER : placeOfScore(score)
 }
 
-/** Of a radius and its unit. */
+/** Parses a radius and its unit. */
 export function parseRadius(text: Buffer, word: Buffer): Size | Buffer {
   const radius = parseDouble(text)
   if (radius === null) return NO_RADIUS
@@ -76,7 +76,7 @@ export function parseRadius(text: Buffer, word: Buffer): Size | Buffer {
   return Buffer.isBuffer(unit) ? unit : { unit, radius }
 }
 
-/** Of a width, a height and their unit. */
+/** Parses a width, a height and their unit. */
 function parseBox(across: Buffer, up: Buffer, word: Buffer): Size | Buffer {
   const [width, height] = [parseDouble(across), parseDouble(up)]
   if (width === null) return NO_WIDTH
@@ -106,7 +106,7 @@ class SearchWords {
     this.#target = form.target ?? null
   }
 
-  /** An error reply, or null. */
+  /** Parses all options. Returns an error reply, or null on success. */
   read(): Buffer | null {
     while (this.#at < this.#words.length) {
       const word = optionWord(this.#words[this.#at++] as Buffer)
@@ -211,7 +211,7 @@ class SearchWords {
     return null
   }
 
-  /** GEOSEARCHSTORE has its key already, and only says what becomes a score. */
+  /** GEOSEARCHSTORE already has its destination, so there STOREDIST only selects what is stored as the score. */
   #readTarget(word: string): Buffer | null {
     if (this.#form.takesTarget === true && this.#has(1)) this.#target = this.#next()
     else if (word === 'STORE' || this.#form.target === undefined) return SYNTAX_ERROR

@@ -1,4 +1,4 @@
-/** GEOSEARCH and GEOSEARCHSTORE: members within a circle or a box; and GEORADIUS, which came before them. */
+/** GEOSEARCH, GEOSEARCHSTORE and the older GEORADIUS commands: find the members within a circle or a box. */
 import { limits } from '../../../protocol/limits.ts'
 import { arrayReply, bulkReply, EMPTY_ARRAY_REPLY, integerReply } from '../../../protocol/reply.ts'
 import { REPLY_TOO_LARGE, refuseLongNames } from '../../commands/arguments.ts'
@@ -27,7 +27,7 @@ function geosearch(context: CommandContext, [key, ...words]: readonly Buffer[]):
   return Buffer.isBuffer(search) ? search : answer(context, set, search)
 }
 
-/** GEOSEARCHSTORE destination source from by [options]: how many there are now. */
+/** GEOSEARCHSTORE destination source from by [options]: replies with the number of members stored. */
 function geosearchstore(context: CommandContext, [target, key, ...words]: readonly Buffer[]): Buffer {
   const set = openSortedSet(context, key as Buffer)
   if (Buffer.isBuffer(set)) return set
@@ -64,7 +64,7 @@ function aroundMember(takesTarget: boolean): (context: CommandContext, args: rea
     if (Buffer.isBuffer(set)) return set
     const centre = placeOfMember(set, member)
     if (Buffer.isBuffer(centre)) return centre
-    // As in Redis, which does not look at the radius where there is nothing.
+    // As in Redis, the radius is not validated if the key does not exist.
     const size = set === null ? { unit: 1, radius: 0 } : parseRadius(radius, unit)
     if (Buffer.isBuffer(size)) return size
     const search = parseSearch(set, words, { name: '', shape: { centre, ...size }, takesTarget })
@@ -72,7 +72,7 @@ function aroundMember(takesTarget: boolean): (context: CommandContext, args: rea
   }
 }
 
-/** What was found, or how many are stored now. */
+/** Replies with the matches, or stores them and replies with their count. */
 function answer(context: CommandContext, set: SortedSet | null, search: Search): Buffer {
   const { target, storesDistance, shape } = search
   const found = set === null ? [] : searchIn(set, search)
@@ -84,7 +84,7 @@ function answer(context: CommandContext, set: SortedSet | null, search: Search):
     )
     return found.length === 0 ? EMPTY_ARRAY_REPLY : arrayReply(found.map((one) => foundReply(one, search)))
   }
-  // Doors bound only keys that have a fixed place.
+  // Frontends check the length only of keys at fixed argument positions.
   const refused = refuseLongNames([target])
   if (refused !== null) return refused
   const members = found.map(({ member, score, distance }) => {

@@ -1,18 +1,18 @@
 /**
- * Circles and boxes on the earth: what lies in one, and in which cells that can be. The arithmetic is Redis', step by
- * step, with functions that give the same on every node.
+ * Geometry of circles and boxes on the Earth: containment tests and covering cells. The arithmetic follows Redis step
+ * by step, using math functions that give the same results on every node.
  */
 import { arcSine, cosine, sine } from '../../../lib/mathematics.ts'
 import { areaOf, type Cell, cellOf, neighbourOf, type Place, STEP_MAX } from './cells.ts'
 
 const RADIANS = Math.PI / 180
 const EARTH_RADIUS = 6372797.560856
-/** Half the way around the earth, of a map that is cut into cells. */
+/** Half the Earth's circumference in the projection that is divided into cells. */
 const MAP_MAX = 20037726.37
 /** Beyond these latitudes cells are narrow. */
 const NORTH = 66
 const FAR_NORTH = 80
-/** Cells around a cell, as [columns east, rows north], in the order in which they are searched. */
+/** A cell's neighbours as [columns east, rows north], in search order. */
 const AROUND = [
   [0, 1],
   [0, -1],
@@ -40,7 +40,7 @@ export function distanceOf(a: Place, b: Place): number {
   return 2 * EARTH_RADIUS * arcSine(Math.min(1, Math.sqrt(square)))
 }
 
-/** Of the place from the centre in metres, null when it lies outside. */
+/** The point's distance from the centre in metres, or null if it lies outside the shape. */
 export function distanceWithin(shape: Shape, place: Place): number | null {
   const { centre, unit } = shape
   if ('radius' in shape) {
@@ -52,7 +52,7 @@ export function distanceWithin(shape: Shape, place: Place): number | null {
   return distanceOf(place, beside) > (shape.width * unit) / 2 ? null : distanceOf(centre, place)
 }
 
-/** The cells that hold all of the shape, in the order of Redis. */
+/** The cells that cover the shape, in Redis' order. */
 export function cellsOf(shape: Shape): Cell[] {
   const bounds = boundsOf(shape)
   const step = stepOf(shape)
@@ -69,7 +69,7 @@ export function cellsOf(shape: Shape): Cell[] {
       (east > 0 && area.east > bounds.east)
     if (centre.step >= 2 && isUseless) continue
     const cell = neighbourOf(centre, east, north)
-    // Around the whole world neighbours are the same.
+    // With very large cells, neighbours wrap around the world and coincide.
     if (last !== null && last.column === cell.column && last.row === cell.row) continue
     found.push(cell)
     last = cell
@@ -106,7 +106,7 @@ function stepOf(shape: Shape): number {
   return Math.max(1, Math.min(step, STEP_MAX))
 }
 
-/** Whether the cell and those around it leave out a part. */
+/** Whether the cell and its neighbours fail to cover the bounds. */
 function isTooNarrow(cell: Cell, bounds: Bounds): boolean {
   return (
     areaOf(neighbourOf(cell, 0, 1)).north < bounds.north ||

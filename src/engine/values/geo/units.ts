@@ -1,4 +1,4 @@
-/** Words and numbers of commands on places: units, pairs of degrees, and how distances and degrees are shown. */
+/** Parsing and formatting for the geospatial commands: units, coordinates and distances. */
 import { splitExponent } from '../../../lib/mathematics.ts'
 import { arrayReply, errorReply, textReply } from '../../../protocol/reply.ts'
 import { optionWord } from '../../commands/arguments.ts'
@@ -15,7 +15,7 @@ const UNITS: ReadonlyMap<string, number> = new Map([
   ['FT', 0.3048],
   ['MI', 1609.34],
 ])
-/** Distances have four digits behind the point. */
+/** Distances have four decimal places. */
 const DISTANCE_PARTS = 10_000
 const FRACTION_BITS = 53
 
@@ -40,7 +40,7 @@ export function placeReply({ longitude, latitude }: Place): Buffer {
   return arrayReply([degreesReply(longitude), degreesReply(latitude)])
 }
 
-/** All digits, up to the 17th behind the point. */
+/** Prints the value with up to 17 decimal places. */
 function degreesReply(degrees: number): Buffer {
   const [fraction, exponent] = splitExponent(degrees)
   const mantissa = BigInt(fraction * 2 ** FRACTION_BITS)

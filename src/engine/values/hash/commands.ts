@@ -1,4 +1,4 @@
-/** Every command on hashes. */
+/** The hash commands. */
 import type { CommandRow } from '../../commands/command.ts'
 import { expireCommands } from './expire.ts'
 import { incrementCommands } from './increment.ts'

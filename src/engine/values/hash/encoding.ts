@@ -1,8 +1,11 @@
-/** The encoding of a hash as Redis tells it: moved by Redis' rules, never back to a smaller one (C5). */
+/**
+ * The encoding that OBJECT ENCODING reports for a hash. It follows Redis' rules and never reverts to a smaller one
+ * (C5).
+ */
 import type { CommandContext } from '../../context.ts'
 import { Encoding, type Head } from '../../keyspace/collections/head.ts'
 
-/** Fields of a listpack, and bytes of its longest name or value. */
+/** The listpack limits: the number of fields, and the length of any name or value. */
 export function listpackLimits({ settings }: CommandContext): {
   readonly entries: number
   readonly value: number
@@ -13,7 +16,7 @@ export function listpackLimits({ settings }: CommandContext): {
   }
 }
 
-/** Before a command sets fields: `words` are their names and values, in turn. */
+/** Updates the encoding before a command sets fields. `words` alternates names and values. */
 export function fitWords(context: CommandContext, head: Head, words: readonly Buffer[]): void {
   if (head.encoding === Encoding.hashtable) return
   const { entries, value } = listpackLimits(context)
@@ -22,7 +25,7 @@ export function fitWords(context: CommandContext, head: Head, words: readonly Bu
   }
 }
 
-/** Behind it. */
+/** Updates the encoding after the fields are set. */
 export function fitMembers(context: CommandContext, head: Head): void {
   if (head.members > listpackLimits(context).entries) head.encoding = Encoding.hashtable
 }

@@ -1,4 +1,4 @@
-/** Removes fields that are due, as the leader proposes them (C9). */
+/** Hash field TTL expiry: the internal command that the leader proposes to remove expired fields (C9). */
 import { toByteString } from '../../../lib/bytes.ts'
 import { integerReply } from '../../../protocol/reply.ts'
 import { internalCommand } from '../../commands/command.ts'
@@ -11,18 +11,18 @@ import { openHash, removeField } from './fields.ts'
 
 interface DueHash {
   readonly database: number
-  /** Null: the fields are of a hash that is gone. */
+  /** Null if the hash no longer exists. */
   readonly hash: Collection | null
   readonly fields: readonly DueField[]
 }
 
 /**
- * A field goes only if it has the very time of its row, and that is past by the stamp; a row that stands for no field
- * goes alone. How many fields went.
+ * A field is removed only if its expiry time equals that of its index row and has passed in log time. An index row
+ * without a matching field is simply deleted. Replies with the number of fields removed.
  */
 function removeDue(context: CommandContext, args: readonly Buffer[]): Buffer {
   const hashes = findHashes(context, decodeDueFields(args))
-  // Several steps with a miss for each, not a miss for each hash.
+  // Batch the reads, so that each step causes one miss rather than one per hash.
   context.rows.needEach(hashes, ({ hash, fields }) => {
     hash?.names.need(fields.map(({ name }) => name))
     for (const { name } of fields) hash?.names.has(name)

@@ -1,4 +1,4 @@
-/** HEXPIRE, HPEXPIRE, HEXPIREAT, HPEXPIREAT and HPERSIST: when fields go. */
+/** HEXPIRE, HPEXPIRE, HEXPIREAT, HPEXPIREAT and HPERSIST: set or remove the TTLs of hash fields. */
 import { errorReply } from '../../../protocol/reply.ts'
 import { invalidExpireTime, NOT_AN_INTEGER, optionWord } from '../../commands/arguments.ts'
 import { command } from '../../commands/command.ts'
@@ -12,14 +12,14 @@ import { FIELDS, parseFields, tellEach } from './named-fields.ts'
 
 const NO_COUNT = errorReply('ERR Parameter `numFields` should be greater than 0')
 const NEGATIVE_TIME = errorReply('ERR invalid expire time, must be >= 0')
-/** The last time that Redis takes for a field, in ms since 1970. */
+/** The latest expiry time that Redis accepts for a field, in Unix milliseconds. */
 const TIME_MAX_MS = 2 ** 46 - 1
 const NOT_MET = 0
 const SET = 1
 const DELETED = 2
 const NEVER_EXPIRES = -1
 
-/** Whether a field may get the time `after`; `before` is the one it has, 0 = none. */
+/** Whether a field's expiry time may change from `before` (0 = none) to `after`. */
 const conditions: Readonly<Record<string, (before: number, after: number) => boolean>> = {
   NX: (before) => before === 0,
   XX: (before) => before !== 0,
@@ -78,7 +78,7 @@ function setTimes(context: CommandContext, args: readonly Buffer[], unitMs: numb
   return reply
 }
 
-/** The log time that `word` names, or an error reply. */
+/** Converts the time argument to log time, or returns an error reply. */
 function parseTime(context: CommandContext, word: Buffer, unitMs: number, fromMs: number): number | Buffer {
   const amount = parseInteger(word)
   if (amount === null) return NOT_AN_INTEGER
@@ -87,7 +87,7 @@ function parseTime(context: CommandContext, word: Buffer, unitMs: number, fromMs
   return expiresAt - context.wallTime.offsetMs > TIME_MAX_MS ? invalidExpireTime(context.spec) : expiresAt
 }
 
-/** HPERSIST key FIELDS numfields field...: 1 for each that had a time and lost it. */
+/** HPERSIST key FIELDS numfields field...: replies 1 for each field whose TTL was removed. */
 function hpersist(context: CommandContext, [key, ...words]: readonly Buffer[]): Buffer {
   const hash = openHash(context, key as Buffer)
   if (Buffer.isBuffer(hash)) return hash

@@ -1,9 +1,9 @@
 /**
- * Fields of a hash with their values and times: every change of one goes through here, so that long values, the expiry
- * index and the counts stay in step with the entries (C9).
+ * Hash field storage. Every change to a field goes through this module, which keeps out-of-line values, the expiry
+ * index and the counts consistent with the entries (C9).
  *
- * A field that expires has its time in its entry and a row in the index; while a hash has such fields, a row of its own
- * names its key. Times are the log's; 0 = never.
+ * A field with a TTL has its expiry time in its entry and a row in the expiry index. While a hash has such fields, a
+ * separate row stores its key. Expiry times are in log time; 0 = no TTL.
  */
 import { must } from '../../../lib/assert.ts'
 import { toByteString } from '../../../lib/bytes.ts'
@@ -28,7 +28,7 @@ export interface Field {
   readonly expiresAt: number
 }
 
-/** Longer values are rows of their own. */
+/** Longer values are stored out of line, in their own rows. */
 const INLINE_BYTES = 256
 const NOTHING = Buffer.alloc(0)
 
@@ -37,12 +37,12 @@ export function openHash(context: CommandContext, key: Buffer): Collection | nul
   return openCollection(context, key, RecordType.hash)
 }
 
-/** The same for a command that makes one where none is. */
+/** Like openHash(), but creates the hash if it does not exist. */
 export function openOrNewHash(context: CommandContext, key: Buffer): Collection | Buffer {
   return openHash(context, key) ?? new Collection(context, key, RecordType.hash, null)
 }
 
-/** What belongs to a field, or null when there is none, or it is due. */
+/** Returns a field's value and expiry time, or null if it is missing or expired. */
 export function findField(context: CommandContext, hash: Collection, name: Buffer): FieldRest | null {
   const rest = hash.names.get(name)
   if (rest === null) return null
@@ -50,12 +50,12 @@ export function findField(context: CommandContext, hash: Collection, name: Buffe
   return context.hides(field.expiresAt) ? null : field
 }
 
-/** The bytes of a value, wherever they are. */
+/** The bytes of a value, whether inline or out of line. */
 export function bytesOfValue(hash: Collection, { bytes, row }: Text): Buffer {
   return bytes ?? must(hash.rows.get(RowKind.value, row), 'long value')
 }
 
-/** Every field in the order of its hash, those that are due included. */
+/** All fields in the order of the hash, including expired ones. */
 export function fieldsOf(hash: Collection): Field[] {
   hash.work.objects(3 * hash.head.members)
   const found: (FieldRest & { name: Buffer })[] = []
@@ -77,8 +77,8 @@ export function fieldsOf(hash: Collection): Field[] {
 }
 
 /**
- * A new hash of these fields, in their order, that is not saved yet; of two with one name the later one counts. Null =
- * the encoding that Redis gives to a hash that it loads.
+ * Builds an unsaved hash from these fields, in order. If a name repeats, the last one wins. A null `encoding` selects
+ * the one that Redis gives a hash on loading it.
  */
 export function makeHash(
   context: CommandContext,
@@ -99,8 +99,8 @@ export function makeHash(
 }
 
 /**
- * Adds the field or replaces its value; one that got another time stands where Redis puts it. True when clients saw
- * none of that name.
+ * Adds the field or replaces its value. If its expiry time changes, it moves to where Redis would put it. Returns true
+ * if the field is new to clients, that is, it was missing or expired.
  */
 export function setField(
   context: CommandContext,
@@ -121,7 +121,7 @@ export function setField(
   return context.hides(from)
 }
 
-/** Gives a field that is there another time, or the same again. */
+/** Sets the expiry time of an existing field. The time may be unchanged. */
 export function setFieldTime(
   context: CommandContext,
   hash: Collection,
@@ -135,7 +135,7 @@ export function setFieldTime(
   place(hash, name, rest, expiresAt)
 }
 
-/** Removes a field that is there, due or not. */
+/** Removes an existing field, whether expired or not. */
 export function removeField(context: CommandContext, hash: Collection, name: Buffer): void {
   const { expiresAt, value } = readFieldRest(must(hash.names.delete(name), 'field'))
   if (value.bytes === null) hash.rows.put(RowKind.value, value.row, null, true)
@@ -143,7 +143,7 @@ export function removeField(context: CommandContext, hash: Collection, name: Buf
   moveExpiry(context, hash, name, expiresAt, 0)
 }
 
-/** Changes all that belongs to a field but its entry; what the entry shall hold behind the name. */
+/** Updates everything about a field except its entry. Returns the bytes that follow the name in the new entry. */
 function changeRest(
   context: CommandContext,
   hash: Collection,
@@ -159,7 +159,7 @@ function changeRest(
   return encodeFieldRest(expiresAt, keepValue(hash, row, value))
 }
 
-/** `row` is that of the value before, 0 = it had none; a changed one keeps its number. */
+/** `row` holds the previous value (0 = none). A replaced out-of-line value keeps its row number. */
 function keepValue({ rows }: Collection, row: number, value: Buffer): Text {
   const { length } = value
   if (length <= INLINE_BYTES) {
@@ -171,7 +171,7 @@ function keepValue({ rows }: Collection, row: number, value: Buffer): Text {
   return { length, bytes: null, row }
 }
 
-/** As Redis orders small hashes with times: those that expire first come first, those that never do last. */
+/** Redis sorts small hashes with TTLs by expiry time, with the fields that never expire last. */
 function place(hash: Collection, name: Buffer, rest: Buffer, expiresAt: number): void {
   if (hash.head.encoding !== Encoding.listpackex) return
   hash.names.place(name, rest, (entries, _nameAt, at) => {
@@ -180,7 +180,7 @@ function place(hash: Collection, name: Buffer, rest: Buffer, expiresAt: number):
   })
 }
 
-/** Keeps the index, the count of fields that expire and the row with the hash's key in step with one entry. */
+/** Updates the expiry index, the count of expiring fields and the row with the hash's key for one entry. */
 function moveExpiry(
   context: CommandContext,
   { head, key, rows }: Collection,

@@ -1,6 +1,7 @@
 /**
- * Hashes beside plain maps: random commands over a store that misses, with a shape so small that everything splits and
- * joins, while fields expire and are removed. After each step the rows are what the entries say (C8 to C11).
+ * Property test of hashes against plain maps. Random commands run over a store that misses, with size limits so small
+ * that buckets split and merge constantly, while fields expire and are removed. After each step the rows must match the
+ * entries (C8 to C11).
  */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -30,7 +31,7 @@ interface Field {
 class Fixture {
   readonly random: SeededRandom
   readonly client: EngineClient
-  /** Numbers of buckets that were seen. */
+  /** The bucket counts seen so far. */
   readonly shapes = new Set<number>()
   readonly hashes = new Map<string, Map<string, Field>>(KEYS.map((key) => [key, new Map()]))
 
@@ -57,7 +58,7 @@ class Fixture {
     return field !== undefined && (field.expiresAt === 0 || field.expiresAt > this.client.nowMs)
   }
 
-  /** One command and what a map makes of it. */
+  /** Runs one command and compares the result with the map. */
   step(isGrowing: boolean): void {
     const key = this.pick(KEYS)
     const plain = must(this.hashes.get(key), 'hash')
@@ -115,7 +116,7 @@ class Fixture {
     assert.equal(this.client.store.size, rows, 'rows that no hash names')
   }
 
-  /** How many rows the hash has; its record, entries and index agree with the map. */
+  /** Checks the record, entries and index against the map. Returns the number of rows of the hash. */
   checkRows(key: string, plain: ReadonlyMap<string, Field>): number {
     const stored = (row: string) => this.client.store.range(row, `${row}\0`, 1)[0]?.value ?? null
     const bytes = stored(recordPrefix(1) + key)

@@ -1,4 +1,4 @@
-/** Commands on hashes by example; engine/differential.hashes.process.test.ts compares all of them with redis-server. */
+/** Examples of the hash commands. engine/differential.hashes.process.test.ts compares them all with redis-server. */
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { limits } from '../../../protocol/limits.ts'

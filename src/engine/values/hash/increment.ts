@@ -1,4 +1,4 @@
-/** HINCRBY and HINCRBYFLOAT: fields as numbers; the time at which one expires stays. */
+/** HINCRBY and HINCRBYFLOAT: arithmetic on hash fields. The field keeps its TTL. */
 import { bulkReply, errorReply, integerReply } from '../../../protocol/reply.ts'
 import { NOT_AN_INTEGER, OVERFLOW, refuseLongNames } from '../../commands/arguments.ts'
 import { command } from '../../commands/command.ts'
@@ -14,7 +14,7 @@ const VALUE_NOT_AN_INTEGER = errorReply('ERR hash value is not an integer')
 const VALUE_NOT_A_FLOAT = errorReply('ERR hash value is not a float')
 const INFINITE_INCREMENT = errorReply('ERR value is NaN or Infinity')
 
-/** HINCRBY key field increment: the number afterwards. */
+/** HINCRBY key field increment: replies with the new value. */
 function hincrby(context: CommandContext, args: readonly Buffer[]): Buffer {
   const amount = parseInteger(args[2] as Buffer)
   if (amount === null) return NOT_AN_INTEGER
@@ -27,7 +27,7 @@ function hincrby(context: CommandContext, args: readonly Buffer[]): Buffer {
   return integerReply(sum)
 }
 
-/** HINCRBYFLOAT key field increment: the number afterwards, as it is stored. */
+/** HINCRBYFLOAT key field increment: replies with the new value as stored. */
 function hincrbyfloat(context: CommandContext, args: readonly Buffer[]): Buffer {
   const amount = parseOperand(context, args[2] as Buffer)
   if (amount === null) return NOT_A_FLOAT
@@ -43,7 +43,7 @@ function hincrbyfloat(context: CommandContext, args: readonly Buffer[]): Buffer 
   return bulkReply(Buffer.from(sum, 'latin1'))
 }
 
-/** Stores what `next` makes of the field's value (null = there is none), or gives its error reply. */
+/** Passes the field's value (null if missing) to `next`, and stores the result or returns its error reply. */
 function change<T extends number | bigint | string>(
   context: CommandContext,
   [key, name]: readonly Buffer[],

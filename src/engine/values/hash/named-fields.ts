@@ -1,4 +1,4 @@
-/** `FIELDS numfields field...`, how the commands on times name fields; they answer one number for each. */
+/** The `FIELDS numfields field...` argument of the field TTL commands, which reply with one integer per field. */
 import { arrayReply, errorReply, integerReply } from '../../../protocol/reply.ts'
 import { optionWord } from '../../commands/arguments.ts'
 import { parseInteger } from '../../commands/integers.ts'
@@ -6,13 +6,13 @@ import { parseInteger } from '../../commands/integers.ts'
 const NO_FIELDS = errorReply('ERR Mandatory argument FIELDS is missing or not at the right position')
 const NOT_POSITIVE = errorReply('ERR Number of fields must be a positive integer')
 const WRONG_COUNT = errorReply('ERR The `numfields` parameter must match the number of arguments')
-/** What they answer for a field that is not there. */
+/** The result for a missing field. */
 const ABSENT = -2
 
-/** In the syntax of these commands. */
+/** The argument as it appears in the commands' syntax. */
 export const FIELDS = 'FIELDS ( numfields:integer field:string... )'
 
-/** The fields that `words` name, or an error reply: `notPositive` for a count that is none. */
+/** Returns the field names or an error reply. `notPositive` is the error for an invalid count. */
 export function parseFields(words: readonly Buffer[], notPositive = NOT_POSITIVE): Buffer[] | Buffer {
   const [word, count, ...fields] = words as [Buffer, Buffer, ...Buffer[]]
   if (optionWord(word) !== 'FIELDS') return NO_FIELDS
@@ -21,7 +21,7 @@ export function parseFields(words: readonly Buffer[], notPositive = NOT_POSITIVE
   return number === fields.length ? fields : WRONG_COUNT
 }
 
-/** `tell` gives the number of a field, null = it is not there. */
+/** `resultOf` returns the integer for a field, or null if the field is missing. */
 export function tellEach(names: readonly Buffer[], tell: (name: Buffer) => number | null): Buffer {
   return arrayReply(names.map((name) => integerReply(tell(name) ?? ABSENT)))
 }

@@ -1,4 +1,4 @@
-/** HRANDFIELD: fields by chance, the same on every node. Those that are due are never drawn. */
+/** HRANDFIELD: picks random fields, identically on every node. Expired fields are never picked. */
 import { limits } from '../../../protocol/limits.ts'
 import { EMPTY_ARRAY_REPLY, errorReply, NULL_REPLY } from '../../../protocol/reply.ts'
 import { FRAME_BYTES } from '../../../protocol/reply-writer.ts'
@@ -14,7 +14,7 @@ import { isShown, type Shown, writeFields } from './shown.ts'
 
 const OUT_OF_RANGE = errorReply('ERR value is out of range')
 
-/** HRANDFIELD key [count [WITHVALUES]]: a count below 0 may give one field several times. */
+/** HRANDFIELD key [count [WITHVALUES]]: a negative count allows repeats. */
 function hrandfield(context: CommandContext, [key, word, ...options]: readonly Buffer[]): Buffer {
   const count = word === undefined ? null : parseCount(word, options)
   if (Buffer.isBuffer(count)) return count

@@ -19,7 +19,7 @@ function hget(context: CommandContext, [key, name]: readonly Buffer[]): Buffer {
   return hash === null || field === null ? NULL_REPLY : bulkReply(bytesOfValue(hash, field.value))
 }
 
-/** HMGET key field...: null for each that is not there. */
+/** HMGET key field...: replies null for each missing field. */
 function hmget(context: CommandContext, [key, ...names]: readonly Buffer[]): Buffer {
   const hash = openHash(context, key as Buffer)
   if (Buffer.isBuffer(hash)) return hash
@@ -51,12 +51,12 @@ function hexists(context: CommandContext, args: readonly Buffer[]): Buffer {
   return aboutField(context, args, () => 1)
 }
 
-/** HSTRLEN key field: 0 when it is not there. */
+/** HSTRLEN key field: replies 0 for a missing field. */
 function hstrlen(context: CommandContext, args: readonly Buffer[]): Buffer {
   return aboutField(context, args, ({ value }) => value.length)
 }
 
-/** HLEN key: fields that are due are counted until they are removed. */
+/** HLEN key: expired fields count until they are removed. */
 function hlen(context: CommandContext, [key]: readonly Buffer[]): Buffer {
   const hash = openHash(context, key as Buffer)
   return Buffer.isBuffer(hash) ? hash : integerReply(hash === null ? 0 : hash.head.members)

@@ -1,4 +1,4 @@
-/** Fields in replies: names, values or both, of entries that a command found. */
+/** Reply encoding for hash fields: the names, the values or both of the entries that a command found. */
 import { must } from '../../../lib/assert.ts'
 import type { ReplyWriter } from '../../../protocol/reply-writer.ts'
 import type { CommandContext } from '../../context.ts'
@@ -14,12 +14,12 @@ import { RowKind } from '../../keyspace/collections/row-keys.ts'
 
 export type Shown = 'names' | 'values' | 'both'
 
-/** Whether the field is there for clients: not due. */
+/** Whether clients can see the field, that is, it has not expired. */
 export function isShown(context: CommandContext, { entries, nameEnd }: EntryPlace): boolean {
   return !context.hides(expiryOf(entries, nameEnd))
 }
 
-/** Writes the fields one behind the other. */
+/** Appends the fields to the reply in order. */
 export function writeFields(
   reply: ReplyWriter,
   hash: Collection,
@@ -37,9 +37,9 @@ export function writeFields(
   }
 }
 
-/** Those that are rows of their own, in order. */
+/** Reads the out-of-line values, in order. */
 function longValues(hash: Collection, fields: readonly EntryPlace[]): (Buffer | null)[] {
-  // Without long values there never was such a row.
+  // This hash has never had an out-of-line value.
   if (hash.head.nextRow === 1) return []
   const numbers = fields.map(({ entries, nameEnd }) => rowOfText(entries, valueAt(entries, nameEnd)))
   return hash.rows.getAll(

@@ -1,4 +1,4 @@
-/** HTTL, HPTTL, HEXPIRETIME and HPEXPIRETIME: the time that fields have left, or go at; -1 = for ever. */
+/** HTTL, HPTTL, HEXPIRETIME and HPEXPIRETIME: report the TTLs or expiry times of hash fields; -1 = no TTL. */
 import { command } from '../../commands/command.ts'
 import type { CommandContext } from '../../context.ts'
 import { COLLECTIONS_LEVEL } from '../../level.ts'

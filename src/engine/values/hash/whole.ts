@@ -1,4 +1,4 @@
-/** HGETALL, HKEYS, HVALS and HSCAN: all fields of a hash, together or in pages. */
+/** HGETALL, HKEYS, HVALS and HSCAN: read all fields of a hash, at once or in pages. */
 import { limits } from '../../../protocol/limits.ts'
 import { EMPTY_ARRAY_REPLY, mapReply } from '../../../protocol/reply.ts'
 import { FRAME_BYTES } from '../../../protocol/reply-writer.ts'

@@ -1,4 +1,4 @@
-/** HSET, HMSET, HSETNX and HDEL; and how every command stores values of fields. */
+/** HSET, HMSET, HSETNX and HDEL, and the helper with which other commands store field values. */
 import { integerReply, OK_REPLY } from '../../../protocol/reply.ts'
 import { refuseLongNames, wrongArity } from '../../commands/arguments.ts'
 import { command } from '../../commands/command.ts'
@@ -9,8 +9,8 @@ import { fitMembers, fitWords } from './encoding.ts'
 import { findField, makeHash, openHash, openOrNewHash, removeField, setField } from './fields.ts'
 
 /**
- * Sets fields to values, which `words` names in turn, and saves the hash; how many of them are new. They never expire
- * unless `expiresAt` is given.
+ * Sets the fields in `words`, which alternates names and values, and saves the hash. Returns the number of new fields.
+ * The fields have no TTL unless `expiresAt` is given.
  */
 export function storeFields(
   context: CommandContext,
@@ -28,19 +28,19 @@ export function storeFields(
   return added
 }
 
-/** HSET key field value [field value ...]: how many are new. */
+/** HSET key field value [field value ...]: replies with the number of new fields. */
 function hset(context: CommandContext, args: readonly Buffer[]): Buffer {
   const added = setAll(context, args)
   return typeof added === 'number' ? integerReply(added) : added
 }
 
-/** HMSET: the same, with another answer. */
+/** HMSET: like HSET, but replies OK. */
 function hmset(context: CommandContext, args: readonly Buffer[]): Buffer {
   const added = setAll(context, args)
   return typeof added === 'number' ? OK_REPLY : added
 }
 
-/** HSETNX key field value: 0 when the field is there. */
+/** HSETNX key field value: replies 0 if the field exists. */
 function hsetnx(context: CommandContext, [key, ...words]: readonly Buffer[]): Buffer {
   const [name] = words as [Buffer]
   const refused = refuseLongNames([name])
@@ -53,7 +53,7 @@ function hsetnx(context: CommandContext, [key, ...words]: readonly Buffer[]): Bu
   return integerReply(1)
 }
 
-/** HDEL key field...: how many were there. */
+/** HDEL key field...: replies with the number of fields removed. */
 function hdel(context: CommandContext, [key, ...names]: readonly Buffer[]): Buffer {
   const hash = openHash(context, key as Buffer)
   if (Buffer.isBuffer(hash)) return hash
@@ -83,7 +83,7 @@ function setAll(context: CommandContext, args: readonly Buffer[]): number | Buff
   return added
 }
 
-/** The same as storeFields() of a new hash, whose fields are written together. */
+/** Equivalent to storeFields() on a new hash, but writes all fields in one batch. */
 function storeNew(
   context: CommandContext,
   key: Buffer,

@@ -1,6 +1,6 @@
 /**
- * BLPOP, BRPOP, BLMOVE, BRPOPLPUSH and BLMPOP. Here they take what there is or answer null, at once, as they do in
- * MULTI and scripts; for clients their node waits (C14).
+ * BLPOP, BRPOP, BLMOVE, BRPOPLPUSH and BLMPOP. The engine never blocks: it pops an element or replies null at once, as
+ * in MULTI and scripts. The client's node does the waiting (C14).
  */
 import { arrayReply, bulkReply, NULL_ARRAY_REPLY, NULL_REPLY } from '../../../protocol/reply.ts'
 import type { TakenFrom, Wish, WishOf } from '../../blocking/wish.ts'

@@ -1,4 +1,4 @@
-/** Every command on lists. */
+/** The list commands. */
 import type { CommandRow } from '../../commands/command.ts'
 import { blockingCommands } from './blocking.ts'
 import { moveCommands } from './move.ts'

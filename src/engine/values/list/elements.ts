@@ -1,4 +1,4 @@
-/** Elements of lists: how they are found, read, looked for, added, taken away, and made a new list together. */
+/** List element operations: opening a list, reading, searching, pushing and bulk loading. */
 import { readVarint } from '../../../lib/varint.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { errorCodeReply } from '../../../protocol/reply.ts'
@@ -12,17 +12,18 @@ import { CommandAborted } from '../../state/abort.ts'
 import { PRICE } from '../../state/work.ts'
 import { encodingOfNew, growEncoding } from './encoding.ts'
 
-/** Of a list: its head is on the left. */
+/** The ends of a list. The head is on the left. */
 export const ENDS = ['LEFT', 'RIGHT'] as const
 export type End = (typeof ENDS)[number]
 
 /**
- * Elements that are looked at together while one is looked for: so many, or a quarter of those that were passed. Parts
- * grow, so that what is not in memory is missed a few times only; slowly, for what lies behind a match counts (C13).
+ * A search examines elements in batches of this size, or a quarter of those already passed if that is more. Batches
+ * grow so that an uncached list causes few misses. They grow slowly because elements read after a match are charged too
+ * (C13).
  */
 const FIRST_PART = 128
 const PASSED_PER_PART = 4
-/** Of long elements that are compared together. */
+/** The bytes of long elements that are compared in one batch. */
 const BYTES_TOGETHER = 4 * 1024 * 1024
 /** Every row that a command has read stays in memory until it ends. */
 const TOO_MUCH_ALIKE = errorCodeReply(
@@ -39,7 +40,7 @@ export function newList(context: CommandContext, key: Buffer): Collection {
   return new Collection(context, key, RecordType.list, null)
 }
 
-/** `count` elements from `rank` on, or backwards from it; null: they are more than one reply may tell. */
+/** Reads `count` elements from `rank`, forwards or backwards. Returns null if they exceed the reply size limit. */
 export function readElements(
   { order, rows, work }: Collection,
   rank: number,
@@ -59,7 +60,7 @@ export function readElements(
   return bytes > limits.multipleReplyBytes ? null : textsOf(rows, entries, 0)
 }
 
-/** However many these are. */
+/** Reads all elements, without a size limit. */
 export function allElements({ order, rows, work }: Collection): Buffer[] {
   work.objects(order.length)
   const entries: Buffer[] = []
@@ -70,8 +71,8 @@ export function allElements({ order, rows, work }: Collection): Buffer[] {
 }
 
 /**
- * The ranks of the elements that equal `element`, in the order of the walk: forwards from the first of all, or
- * backwards from the last. At most `most` elements are looked at; false = enough.
+ * Visits the ranks of the elements that equal `element`, forwards from the head or backwards from the tail. At most
+ * `most` elements are examined. `visit` returns false to stop.
  */
 export function eachEqual(
   context: CommandContext,
@@ -113,13 +114,13 @@ export function eachEqual(
   tell()
 }
 
-/** An element that is equal, or may be, when it is a row of that number. */
+/** An inline element that matches (row 0), or an out-of-line element of the right length in that row. */
 interface Alike {
   readonly rank: number
   readonly row: number
 }
 
-/** Reads the rows of long ones together. */
+/** Keeps the candidates that match, reading the out-of-line ones in one batch. */
 function equalAmong({ rows }: Collection, element: Buffer, alike: readonly Alike[]): readonly Alike[] {
   const long = alike.filter(({ row }) => row !== 0)
   if (long.length === 0) return alike
@@ -131,7 +132,7 @@ function equalAmong({ rows }: Collection, element: Buffer, alike: readonly Alike
   return alike.filter(({ row }) => row === 0 || values[next++]?.equals(element) === true)
 }
 
-/** Puts them there one by one: of several that come to the left, the last one is the first in the list then. */
+/** Pushes the elements one by one, so the last one pushed on the left becomes the head. */
 export function pushElements(
   context: CommandContext,
   list: Collection,
@@ -146,7 +147,7 @@ export function pushElements(
   else order.insert(order.length, entries)
 }
 
-/** A new list of all these that is not saved yet; null: the encoding that Redis gives it, as after RESTORE. */
+/** Builds an unsaved list. A null `encoding` selects the one that Redis would use after RESTORE. */
 export function makeList(
   context: CommandContext,
   key: Buffer,

@@ -1,4 +1,4 @@
-/** The encoding of a list as Redis tells it: moved by Redis' rules (C5), which count bytes as its listpacks do. */
+/** The encoding that OBJECT ENCODING reports for a list. It follows Redis' rules, which count listpack bytes (C5). */
 import type { CommandContext } from '../../context.ts'
 import { Encoding, type Head } from '../../keyspace/collections/head.ts'
 import { PACKED_FRAME_SIZE, packedSizeOf } from '../../keyspace/collections/packed-size.ts'
@@ -6,12 +6,12 @@ import { PACKED_FRAME_SIZE, packedSizeOf } from '../../keyspace/collections/pack
 const KiB = 1024
 /** What -1 to -5 stand for in `list-max-listpack-size`. */
 const SIZES = [4 * KiB, 8 * KiB, 16 * KiB, 32 * KiB, 64 * KiB] as const
-/** Where the setting bounds elements, they have this many bytes at most. */
+/** The byte limit that still applies when the setting limits the number of elements. */
 const SAFE_SIZE = 8 * KiB
-/** As Redis: what one more element may take besides its own bytes. */
+/** Redis' estimate of the overhead of one more element. */
 const ELEMENT_FRAME_SIZE = 8
 
-/** Of one listpack. */
+/** The limits of one listpack. */
 interface Limit {
   readonly bytes: number
   readonly elements: number
@@ -27,7 +27,7 @@ function exceeds(limit: Limit, bytes: number, elements: number): boolean {
   return bytes > limit.bytes || elements > limit.elements
 }
 
-/** Before `elements` come to the list. */
+/** Updates the encoding before `elements` are added. */
 export function growEncoding(context: CommandContext, head: Head, elements: readonly Buffer[]): void {
   if (head.encoding === Encoding.quicklist) return
   let bytes = PACKED_FRAME_SIZE + head.bytes
@@ -35,7 +35,7 @@ export function growEncoding(context: CommandContext, head: Head, elements: read
   if (exceeds(limitOf(context), bytes, head.members + elements.length)) head.encoding = Encoding.quicklist
 }
 
-/** After some went: it goes back once less than half of the limit is left, as in Redis, lest it change all the time. */
+/** Updates the encoding after a removal. As in Redis, it reverts only below half the limit, to avoid flapping. */
 export function shrinkEncoding(context: CommandContext, head: Head): void {
   if (head.encoding !== Encoding.quicklist) return
   const { bytes, elements } = limitOf(context)
@@ -46,7 +46,7 @@ export function shrinkEncoding(context: CommandContext, head: Head): void {
   if (!exceeds(half, PACKED_FRAME_SIZE + head.bytes, head.members)) head.encoding = Encoding.listpack
 }
 
-/** Of a list that is made of all these at once: one listpack, if they fit when they come one by one. */
+/** The encoding of a bulk-loaded list: a listpack if the elements would fit in one when pushed one by one. */
 export function encodingOfNew(context: CommandContext, elements: readonly Buffer[]): Encoding {
   const limit = limitOf(context)
   let bytes = PACKED_FRAME_SIZE

@@ -1,4 +1,4 @@
-/** Lists by command, where a comparison with redis-server does not reach: encodings, notices, limits. */
+/** Tests of list behaviour that the differential tests miss: encodings, keyspace notifications and limits. */
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { must } from '../../../lib/assert.ts'
@@ -26,7 +26,7 @@ function words(from: number, count: number): string[] {
 describe('C5: the encoding that is told', () => {
   test('is a quicklist from 8 KiB on, counted as Redis counts, and a listpack again below half of that', () => {
     const client = new EngineClient()
-    // Each takes 102 bytes, and the whole 7; what comes is counted by its own 100.
+    // Each element takes 102 bytes and the listpack 7 more. A new element counts only its own length.
     client.run('RPUSH', 'a', ...Array.from({ length: 80 }, () => 'x'.repeat(99)))
     assert.equal(encodingOf(client, 'a'), 'listpack')
     client.run('RPUSH', 'a', 'x'.repeat(26))
@@ -177,7 +177,7 @@ test('C10: a list that is cut on both sides leaves no row behind, however long i
 })
 
 test('C13: what is found early is found, however long the list is behind it', () => {
-  // Four of them fill a leaf; and each is a row of its own.
+  // At the first size, four elements fill a leaf. At the second, each is stored out of line.
   for (const [size, length] of [
     [96, 70_000],
     [200, 25_000],

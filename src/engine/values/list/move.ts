@@ -1,4 +1,4 @@
-/** LMOVE and RPOPLPUSH: an element goes from one list to another, or to the other end of the same one. */
+/** LMOVE and RPOPLPUSH: move an element to another list, or to an end of the same list. */
 import { must } from '../../../lib/assert.ts'
 import { bulkReply, NULL_REPLY } from '../../../protocol/reply.ts'
 import { SYNTAX_ERROR } from '../../commands/arguments.ts'

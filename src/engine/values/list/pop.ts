@@ -1,4 +1,4 @@
-/** LPOP, RPOP and LMPOP: elements that leave a list at one of its ends. */
+/** LPOP, RPOP and LMPOP: remove elements from one end of a list. */
 import {
   arrayReply,
   bulkReply,
@@ -20,7 +20,7 @@ import { removeRange } from './remove.ts'
 
 const NOT_POSITIVE = errorReply('ERR value is out of range, must be positive')
 
-/** LPOP or RPOP key [count]: with a count an array, whatever it is. */
+/** LPOP or RPOP key [count]: with a count, the reply is always an array. */
 function pop(end: End) {
   return (context: CommandContext, args: readonly Buffer[]): Buffer => {
     const [key, word] = args as [Buffer, Buffer?]
@@ -37,7 +37,7 @@ function pop(end: End) {
   }
 }
 
-/** LMPOP numkeys key... LEFT|RIGHT [COUNT count]: of the first list that there is. */
+/** LMPOP numkeys key... LEFT|RIGHT [COUNT count]: pops from the first list that exists. */
 function lmpop(context: CommandContext, args: readonly Buffer[]): Buffer {
   const wanted = parseMultiplePop(args, ENDS)
   return Buffer.isBuffer(wanted) ? wanted : (popFirst(context, wanted) ?? NULL_ARRAY_REPLY)
@@ -58,8 +58,8 @@ export function popFirst(context: CommandContext, { keys, end, count }: Multiple
 }
 
 /**
- * Takes up to `count` elements from an end, the outermost first, and saves the list. Null: they are more than one reply
- * may tell, and nothing has changed.
+ * Pops up to `count` elements, outermost first, and saves the list. Returns null, and changes nothing, if they exceed
+ * the reply size limit.
  */
 export function popElements(
   context: CommandContext,

@@ -5,7 +5,7 @@ import type { CommandContext } from '../../context.ts'
 import { ORDERS_LEVEL } from '../../level.ts'
 import { type End, newList, openList, pushElements } from './elements.ts'
 
-/** How many the list has then; `isNew`: where there is none, one is made. */
+/** The command replies with the new length. `mayCreate` allows it to create a missing list. */
 function push(end: End, isNew: boolean) {
   return (context: CommandContext, [key, ...elements]: readonly Buffer[]): Buffer => {
     const found = openList(context, key as Buffer)

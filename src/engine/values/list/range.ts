@@ -1,4 +1,4 @@
-/** Ranges of a list as LRANGE and LTRIM name them: the first and the last index, from 0, or from -1 at the end. */
+/** Index ranges of LRANGE and LTRIM. Both ends are inclusive, and negative indexes count from the tail. */
 import { parseInteger } from '../../commands/integers.ts'
 
 /** The part of a list that a range covers. */
@@ -7,7 +7,7 @@ export interface Part {
   readonly count: number
 }
 
-/** Gives the part of a list of a certain length; null: one of the two is no integer. */
+/** Returns a function that resolves the range for a given list length, or null if an index is not an integer. */
 export function rangeOf(start: Buffer, stop: Buffer): ((length: number) => Part) | null {
   const first = parseInteger(start)
   const last = parseInteger(stop)

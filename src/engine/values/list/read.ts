@@ -1,4 +1,4 @@
-/** LLEN, LRANGE, LINDEX and LPOS: what a list holds, and where. */
+/** LLEN, LRANGE, LINDEX and LPOS: the read commands on lists. */
 import {
   arrayReply,
   bulkReply,
@@ -66,21 +66,21 @@ function lindex(context: CommandContext, [key, word]: readonly Buffer[]): Buffer
   return rank === null ? NULL_REPLY : bulkReply(textOf(list.rows, list.order.entryAt(rank), 0))
 }
 
-/** The rank that an index means, which counts from -1 at the end; null when there is none. */
+/** Converts an index, where -1 is the tail, to a rank. Returns null if it is out of range. */
 export function rankOf({ order }: Collection, index: number | bigint): number | null {
   const rank = index < 0 ? order.length + Number(index) : Number(index)
   return rank >= 0 && rank < order.length ? rank : null
 }
 
 interface Search {
-  /** From which match on; below 0 from the end of the list. */
+  /** The first match to return. A negative rank searches from the tail. */
   readonly rank: number
-  /** Null: one, which is told alone. */
+  /** Null = return a single position rather than an array. */
   readonly count: number | null
   readonly most: number
 }
 
-/** LPOS key element [RANK rank] [COUNT num-matches] [MAXLEN len]: where the element is. */
+/** LPOS key element [RANK rank] [COUNT num-matches] [MAXLEN len]: finds the positions of an element. */
 function lpos(context: CommandContext, [key, element, ...options]: readonly Buffer[]): Buffer {
   const search = parseSearch(options)
   if (Buffer.isBuffer(search)) return search

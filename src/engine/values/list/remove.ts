@@ -1,4 +1,4 @@
-/** LREM and LTRIM; and how every command takes elements away. */
+/** LREM and LTRIM, and the helper with which other commands remove elements. */
 import { integerReply, OK_REPLY } from '../../../protocol/reply.ts'
 import { NOT_AN_INTEGER } from '../../commands/arguments.ts'
 import { command } from '../../commands/command.ts'
@@ -11,10 +11,10 @@ import { eachEqual, openList } from './elements.ts'
 import { shrinkEncoding } from './encoding.ts'
 import { rangeOf } from './range.ts'
 
-/** From so many on, all elements go with their key: what is left of it is removed later. */
+/** Emptying a list of at least this length deletes the key and leaves its rows to collection GC. */
 const MANY = 64
 
-/** LREM key count element: the first ones that equal it, the last ones for a count below 0, or all for 0. */
+/** LREM key count element: removes the first matches, the last ones if `count` is negative, or all if it is 0. */
 function lrem(context: CommandContext, args: readonly Buffer[]): Buffer {
   const [key, word, element] = args as [Buffer, Buffer, Buffer]
   const count = parseInteger(word)
@@ -28,7 +28,7 @@ function lrem(context: CommandContext, args: readonly Buffer[]): Buffer {
   return integerReply(ranks.length)
 }
 
-/** Ascending. */
+/** The ranks to remove, in ascending order. */
 function ranksOf(context: CommandContext, list: Collection, element: Buffer, count: Integer): number[] {
   const ranks: number[] = []
   const isBackwards = count < 0
@@ -45,7 +45,7 @@ function removeEach(context: CommandContext, list: Collection, ranks: readonly n
   list.saveFewer('lrem')
 }
 
-/** LTRIM key start stop: nothing stays but these. */
+/** LTRIM key start stop: keeps only this range. */
 function ltrim(context: CommandContext, [key, start, stop]: readonly Buffer[]): Buffer {
   const range = rangeOf(start as Buffer, stop as Buffer)
   if (range === null) return NOT_AN_INTEGER
@@ -65,7 +65,7 @@ function keepRange(context: CommandContext, list: Collection, rank: number, coun
   list.saveFewer('ltrim')
 }
 
-/** Takes `count` elements away from `rank` on and saves the list, which is no key without any; `event` tells of it. */
+/** Removes `count` elements from `rank` on, saves the list or deletes it if empty, and notifies `event`. */
 export function removeRange(
   context: CommandContext,
   list: Collection,

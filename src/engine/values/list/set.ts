@@ -1,4 +1,4 @@
-/** LSET and LINSERT: one element in the place of another, or beside it. */
+/** LSET and LINSERT: replace an element, or insert one next to a pivot. */
 import { errorReply, integerReply, OK_REPLY } from '../../../protocol/reply.ts'
 import { NOT_AN_INTEGER, optionWord, SYNTAX_ERROR } from '../../commands/arguments.ts'
 import { command } from '../../commands/command.ts'
@@ -31,7 +31,7 @@ function lset(context: CommandContext, args: readonly Buffer[]): Buffer {
   return OK_REPLY
 }
 
-/** LINSERT key BEFORE|AFTER pivot element: how many there are then, -1 without the pivot, 0 without the list. */
+/** LINSERT key BEFORE|AFTER pivot element: replies with the new length, -1 without the pivot, 0 without the list. */
 function linsert(context: CommandContext, args: readonly Buffer[]): Buffer {
   const [key, word, pivot, element] = args as [Buffer, Buffer, Buffer, Buffer]
   const side = optionWord(word)

@@ -9,7 +9,7 @@ import { COLLECTIONS_LEVEL } from '../../level.ts'
 import { encodingFor, firstEncoding } from './encoding.ts'
 import { addMember, openSet, removeMember } from './members.ts'
 
-/** SADD key member...: how many are new. */
+/** SADD key member...: replies with the number of new members. */
 function sadd(context: CommandContext, [key, ...members]: readonly Buffer[]): Buffer {
   const refused = refuseLongNames(members)
   if (refused !== null) return refused
@@ -18,7 +18,7 @@ function sadd(context: CommandContext, [key, ...members]: readonly Buffer[]): Bu
   return integerReply(addAll(context, key as Buffer, found, members))
 }
 
-/** SREM key member...: how many were there. */
+/** SREM key member...: replies with the number of members removed. */
 function srem(context: CommandContext, [key, ...members]: readonly Buffer[]): Buffer {
   const set = openSet(context, key as Buffer)
   if (Buffer.isBuffer(set)) return set
@@ -45,7 +45,7 @@ function smove(context: CommandContext, args: readonly Buffer[]): Buffer {
   return integerReply(1)
 }
 
-/** `found`: the set at `key`, or null. The number of new ones; without any nothing changes. */
+/** `found` is the set at `key`, or null. Returns the number of new members; if it is 0, nothing changes. */
 function addAll(
   context: CommandContext,
   key: Buffer,

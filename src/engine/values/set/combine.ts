@@ -1,4 +1,4 @@
-/** SINTER, SINTERCARD, SUNION, SDIFF, and the forms that store what they find. */
+/** Set algebra: SINTER, SINTERCARD, SUNION, SDIFF and their STORE variants. */
 
 import { limits } from '../../../protocol/limits.ts'
 import { errorReply, integerReply, setReply } from '../../../protocol/reply.ts'
@@ -19,7 +19,7 @@ const NO_KEYS = errorReply('ERR numkeys should be greater than 0')
 const TOO_FEW_KEYS = errorReply("ERR Number of keys can't be greater than number of args")
 const NEGATIVE_LIMIT = errorReply("ERR LIMIT can't be negative")
 
-/** The sets of the keys, null where there is none; a key that is named twice gives the same one. */
+/** The set of each key, or null if it is missing. A repeated key yields the same object. */
 type Sets = readonly (Collection | null)[]
 
 /** SINTER key...: in the order of the smallest set. */
@@ -73,7 +73,7 @@ function sunionstore(context: CommandContext, [key, ...keys]: readonly Buffer[])
   return found === null ? REPLY_TOO_LARGE : store(context, key as Buffer, found, 'sunionstore')
 }
 
-/** SDIFF key...: what the first set has and no other. */
+/** SDIFF key...: the members of the first set that are in no other. */
 function sdiff(context: CommandContext, keys: readonly Buffer[]): Buffer {
   const sets = openSets(context, keys)
   return Buffer.isBuffer(sets) ? sets : membersReply(context.work, '~', difference(context, sets).members)
@@ -100,7 +100,7 @@ function openSets(context: CommandContext, keys: readonly Buffer[]): Sets | Buff
   return sets
 }
 
-/** Each once, the smallest first; none when one is missing. */
+/** The distinct sets, smallest first. The result is empty if any set is missing. */
 function bySize(sets: Sets): Collection[] {
   const different = [...new Set(sets)].filter((set) => set !== null)
   if (sets.includes(null)) return []
@@ -115,7 +115,7 @@ function inAll(sets: readonly Collection[], members: Buffer[]): Buffer[] {
   }, members)
 }
 
-/** Goes on in larger and larger pages until there are `limit`. */
+/** Counts the intersection in pages of doubling size, stopping at `limit`. */
 function countInAll(smallest: Collection, others: readonly Collection[], limit: number): number {
   let found = 0
   let cursor = 0
@@ -131,7 +131,7 @@ function countInAll(smallest: Collection, others: readonly Collection[], limit: 
   }
 }
 
-/** Null when it is more than a reply may tell. */
+/** Returns null if the union exceeds the reply size limit. */
 function union(context: CommandContext, sets: Sets): GatheredSet | null {
   const found = new GatheredSet(context)
   for (const set of new Set(sets)) {
@@ -148,7 +148,7 @@ function difference(context: CommandContext, [first, ...others]: Sets): Gathered
   const sets = others.filter((set) => set !== null)
   const size = first.head.members
   const sizes = sets.reduce((sum, { head }) => sum + head.members, size)
-  // Redis takes either way by this rule, and the encoding of what is stored follows from it.
+  // Redis chooses between two algorithms by this rule, and the choice determines the stored encoding.
   if (Math.floor((size * (sets.length + 1)) / 2) <= sizes) {
     for (const member of inNone(new Set(sets), membersOf(first))) found.add(member)
     return found
@@ -168,7 +168,7 @@ function inNone(sets: Iterable<Collection>, members: Buffer[]): Buffer[] {
   return found
 }
 
-/** Puts what was found in the place of whatever is at `key`; how many these are. */
+/** Replaces the value of `key` with the result, and replies with its size. */
 function store(context: CommandContext, key: Buffer, found: GatheredSet, event: string): Buffer {
   if (found.size > 0) {
     makeSet(context, key, found.members, found.encoding).save()
@@ -179,7 +179,7 @@ function store(context: CommandContext, key: Buffer, found: GatheredSet, event: 
   return integerReply(found.size)
 }
 
-/** [LIMIT limit], the last one of several. */
+/** Parses [LIMIT limit]. If it is repeated, the last one wins. */
 function parseLimit(words: readonly Buffer[]): number | Buffer {
   let limit = Number.POSITIVE_INFINITY
   for (let i = 0; i < words.length; i += 2) {

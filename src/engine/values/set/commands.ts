@@ -1,4 +1,4 @@
-/** Every command on sets. */
+/** The set commands. */
 import type { CommandRow } from '../../commands/command.ts'
 import { changeCommands } from './change.ts'
 import { combineCommands } from './combine.ts'

@@ -1,9 +1,11 @@
-/** The encoding of a set as Redis tells it: moved by Redis' rules, never back to a smaller one (C5). */
+/**
+ * The encoding that OBJECT ENCODING reports for a set. It follows Redis' rules and never reverts to a smaller one (C5).
+ */
 import { parseInteger } from '../../commands/integers.ts'
 import type { CommandContext } from '../../context.ts'
 import { Encoding } from '../../keyspace/collections/head.ts'
 
-/** Redis keeps no more integers together, whatever the setting says. */
+/** Redis caps the size of an intset at this, regardless of the setting. */
 const INTSET_MAX = 2 ** 30
 /** Bytes of the longest integer. */
 const INTEGER_BYTES_MAX = 20
@@ -13,19 +15,19 @@ export function isInteger(member: Buffer): boolean {
   return parseInteger(member) !== null
 }
 
-/** Integers that an intset may hold. */
+/** The maximum number of integers in an intset. */
 export function intsetMax({ settings }: CommandContext): number {
   return Math.min(settings.limit('set-max-intset-entries'), INTSET_MAX)
 }
 
-/** Of a new set whose first member is `first`, when a command brings `count`. */
+/** The encoding of a new set to which a command adds `count` members, starting with `first`. */
 export function firstEncoding(context: CommandContext, first: Buffer, count: number): Encoding {
   const { settings } = context
   if (isInteger(first) && count <= settings.limit('set-max-intset-entries')) return Encoding.intset
   return count <= settings.limit('set-max-listpack-entries') ? Encoding.listpack : Encoding.hashtable
 }
 
-/** Before a command brings `count` members to a set of that encoding. */
+/** The encoding of an existing set before a command adds `count` members. */
 export function encodingFor({ settings }: CommandContext, encoding: Encoding, count: number): Encoding {
   const isAbove =
     (encoding === Encoding.listpack && count > settings.limit('set-max-listpack-entries')) ||
@@ -33,7 +35,7 @@ export function encodingFor({ settings }: CommandContext, encoding: Encoding, co
   return isAbove ? Encoding.hashtable : encoding
 }
 
-/** Once `member` came into a set that has `count` now; `longest` tells the bytes of the longest one. */
+/** The encoding after adding `member` made the size `count`. `longest` returns the longest member's length. */
 export function encodingWith(
   context: CommandContext,
   encoding: Encoding,
@@ -53,7 +55,7 @@ export function encodingWith(
   return fits ? Encoding.listpack : Encoding.hashtable
 }
 
-/** Below 0 when the integer in bytes [start, end) of `text` is the smaller one; both as Redis writes them. */
+/** Compares the integer in bytes [start, end) of `text` with `other`. Both must be in canonical decimal form. */
 export function compareIntegers(text: Buffer, start: number, end: number, other: Buffer): number {
   const isNegative = text[start] === MINUS
   if (isNegative !== (other[0] === MINUS)) return isNegative ? -1 : 1
@@ -64,7 +66,7 @@ export function compareIntegers(text: Buffer, start: number, end: number, other:
   return isNegative ? -order : order
 }
 
-/** In their place, ascending. */
+/** Sorts in place, in ascending order. */
 export function sortIntegers(members: Buffer[]): Buffer[] {
   return members.sort((a, b) => compareIntegers(a, 0, a.length, b))
 }

@@ -1,6 +1,6 @@
 /**
- * A set that is no key, or not yet: what SUNION and its like find, one member after the other. Order and encoding are
- * those that Redis comes to when it does the same.
+ * SetBuilder: an in-memory set that collects the result of SUNION and similar commands one member at a time. Its order
+ * and encoding match those that Redis reaches by the same steps.
  */
 import type { CommandContext } from '../../context.ts'
 import { Encoding } from '../../keyspace/collections/head.ts'
@@ -9,7 +9,7 @@ import { encodingWith, intsetMax, isInteger, sortIntegers } from './encoding.ts'
 export class GatheredSet {
   readonly #context: CommandContext
   encoding: Encoding
-  /** Of all members. */
+  /** The total length of all members. */
   bytes = 0
   #members = new Map<string, Buffer>()
 
@@ -18,7 +18,7 @@ export class GatheredSet {
     this.encoding = encoding
   }
 
-  /** What RESTORE makes of `members`. */
+  /** Builds the set as RESTORE would. */
   static restored(context: CommandContext, members: readonly Buffer[]): GatheredSet {
     const isLarge = members.length > context.settings.limit('set-max-intset-entries')
     const set = new GatheredSet(context, isLarge ? Encoding.hashtable : Encoding.intset)
@@ -40,12 +40,12 @@ export class GatheredSet {
     const { work } = this.#context
     const name = work.keyOf(member)
     if (this.#members.has(name)) return
-    // Its view, and its name with a slot in the map.
+    // Charge for the member's view, and for its name with a slot in the map.
     work.objects(2)
     work.hold(member.length)
     const encoding = encodingWith(this.#context, this.encoding, member, this.size + 1, () => this.#longest())
     if (encoding !== this.encoding) {
-      // Integers that stood in their own order keep it.
+      // The members of an intset keep their numeric order after the conversion.
       this.#members = new Map(this.members.map((one) => [work.keyOf(one), one]))
       this.encoding = encoding
     }
@@ -57,7 +57,7 @@ export class GatheredSet {
     if (this.#members.delete(this.#context.work.keyOf(member))) this.bytes -= member.length
   }
 
-  /** Once all were added: integers alone become an intset if they are few enough. */
+  /** Called after the last add(): converts to an intset if all members are integers and few enough. */
   preferIntset(): void {
     const isIntset = this.size <= intsetMax(this.#context) && this.members.every(isInteger)
     if (isIntset) this.encoding = Encoding.intset

@@ -1,4 +1,4 @@
-/** Members of sets: how they are found, read in Redis' order, added, removed, and put into a new set together. */
+/** Set member operations: opening a set, reading in Redis' order, adding, removing and bulk loading. */
 import { limits } from '../../../protocol/limits.ts'
 import { FRAME_BYTES } from '../../../protocol/reply-writer.ts'
 import { REPLY_TOO_LARGE } from '../../commands/arguments.ts'
@@ -13,7 +13,7 @@ import { PRICE, VIEW_BYTES } from '../../state/work.ts'
 import { compareIntegers, encodingWith, isInteger, sortIntegers } from './encoding.ts'
 import { GatheredSet } from './gathered-set.ts'
 
-/** Nothing belongs to a member. */
+/** A member's entry has no value. */
 const NOTHING = Buffer.alloc(0)
 
 /** The set at `key`, null when there is none, or the error reply for a key of another type. */
@@ -21,7 +21,7 @@ export function openSet(context: CommandContext, key: Buffer): Collection | null
   return openCollection(context, key, RecordType.set)
 }
 
-/** Every member in the order in which Redis tells them, while its encoding has one. */
+/** Visits every member, in Redis' order if the encoding defines one. */
 function eachMember({ head, names, work }: Collection, visit: VisitEntry): void {
   if (head.encoding !== Encoding.intset || head.entries !== null) return names.each(visit)
   work.gather(head.members, VIEW_BYTES)
@@ -31,7 +31,7 @@ function eachMember({ head, names, work }: Collection, visit: VisitEntry): void 
   for (const member of sortIntegers(members)) visit(member, 0, member.length, member.length)
 }
 
-/** The same as a list of views. */
+/** All members in the same order, as views. */
 export function membersOf(set: Collection): Buffer[] {
   set.work.gather(set.head.members, VIEW_BYTES)
   set.work.charge(set.head.members * PRICE.object)
@@ -40,7 +40,7 @@ export function membersOf(set: Collection): Buffer[] {
   return members
 }
 
-/** The reply that tells all of them. */
+/** A reply with all members. */
 export function wholeReply(context: CommandContext, set: Collection): Buffer {
   const { bytes, members } = set.head
   if (bytes > limits.multipleReplyBytes) return REPLY_TOO_LARGE
@@ -51,7 +51,7 @@ export function wholeReply(context: CommandContext, set: Collection): Buffer {
   return reply.finish()
 }
 
-/** False when it was there. */
+/** Returns false if the member already exists. */
 export function addMember(context: CommandContext, { head, names }: Collection, member: Buffer): boolean {
   if (head.encoding === Encoding.intset && head.entries !== null && isInteger(member)) {
     if (names.has(member)) return false
@@ -66,14 +66,14 @@ export function addMember(context: CommandContext, { head, names }: Collection, 
   return true
 }
 
-/** False when it was not there. */
+/** Returns false if the member does not exist. */
 export function removeMember({ head, names }: Collection, member: Buffer): boolean {
   if (names.delete(member) === null) return false
   head.bytes -= member.length
   return true
 }
 
-/** A new set of different members, in their order, that is not saved yet; null: the encoding that RESTORE gives it. */
+/** Builds an unsaved set from distinct members, in order. A null `encoding` selects the one that RESTORE uses. */
 export function makeSet(
   context: CommandContext,
   key: Buffer,

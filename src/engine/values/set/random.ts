@@ -1,4 +1,4 @@
-/** SPOP and SRANDMEMBER: members by chance. */
+/** SPOP and SRANDMEMBER: pick random members. */
 import {
   bulkReply,
   EMPTY_ARRAY_REPLY,
@@ -22,7 +22,7 @@ import { makeSet, membersOf, openSet, removeMember, wholeReply } from './members
 
 const NOT_POSITIVE = errorReply('ERR value is out of range, must be positive')
 const EMPTY_SET = setReply([])
-/** As Redis: of a set that loses so many for each that stays, these are made a new one. */
+/** As in Redis, a set that loses this many members per remaining one is rebuilt from those that remain. */
 const GONE_PER_STAYING = 5
 
 /** SPOP key [count]. */
@@ -57,7 +57,7 @@ function popAll(context: CommandContext, set: Collection, isSingle: boolean): Bu
   return reply
 }
 
-/** Puts a new set in the place of one that loses most of its members. */
+/** Replaces a set that loses most of its members with a new set of the remaining ones. */
 function keepOthers(context: CommandContext, set: Collection, popped: readonly Buffer[]): void {
   const gone = new Set(popped.map((member) => context.work.keyOf(member)))
   const isIntset = set.head.encoding === Encoding.intset
@@ -68,7 +68,7 @@ function keepOthers(context: CommandContext, set: Collection, popped: readonly B
   context.notify('s', 'spop', set.key)
 }
 
-/** SRANDMEMBER key [count]: a count below 0 gives that many, perhaps the same again. */
+/** SRANDMEMBER key [count]: a negative count returns exactly that many members and allows repeats. */
 function srandmember(context: CommandContext, args: readonly Buffer[]): Buffer {
   const [key, word] = args as [Buffer, Buffer?]
   if (args.length > 2) return SYNTAX_ERROR

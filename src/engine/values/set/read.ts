@@ -1,4 +1,4 @@
-/** SCARD, SISMEMBER, SMISMEMBER, SMEMBERS and SSCAN: what a set holds. */
+/** SCARD, SISMEMBER, SMISMEMBER, SMEMBERS and SSCAN: the read commands on sets. */
 
 import { limits } from '../../../protocol/limits.ts'
 import { arrayReply, integerReply, setReply, textReply } from '../../../protocol/reply.ts'
@@ -61,7 +61,7 @@ function sscan(context: CommandContext, [key, word, ...options]: readonly Buffer
   return arrayReply([textReply(String(next)), membersReply(context.work, '*', shown)])
 }
 
-/** What Redis tells together, because of its encoding, comes together and in order, if it is no more than a page. */
+/** Like Redis, returns an intset or listpack whole and in order, provided that it fits in one page. */
 function readPage(
   set: Collection,
   cursor: number,

@@ -1,4 +1,4 @@
-/** C8, C19: sets beside plain ones, while buckets split and join all the time and rows are missed. */
+/** Property test of sets against plain sets, with constant bucket splits, merges and misses (C8, C19). */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { SeededRandom } from '../../../lib/random.ts'

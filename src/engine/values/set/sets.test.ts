@@ -1,4 +1,6 @@
-/** Sets by command, where a comparison with redis-server does not reach: encodings, notices, limits, chance. */
+/**
+ * Tests of set behaviour that the differential tests miss: encodings, keyspace notifications, limits and randomness.
+ */
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { must } from '../../../lib/assert.ts'

@@ -1,16 +1,16 @@
-/** The order in which SORT puts elements: by numbers or by bytes, their own or those that stand for them. */
+/** The comparison rules of SORT: numeric or bytewise, by the elements themselves or by their weights. */
 import { parseDouble } from '../../commands/doubles.ts'
 import { PRICE, type Work } from '../../state/work.ts'
 
-/** An element, and what it is compared by. */
+/** An element and its sort key. */
 interface Item {
   readonly element: Buffer
   readonly number: number
-  /** Null: the pattern led to nothing. */
+  /** Null if the BY pattern found no value. */
   readonly text: Buffer | null
 }
 
-/** Null: what should be a number is none. `weights` stand for the elements; null: they stand for themselves. */
+/** Sorts by `weights`, or by the elements themselves if it is null. Returns null if a number cannot be parsed. */
 export function sorted(
   work: Work,
   elements: readonly Buffer[],
@@ -35,19 +35,19 @@ export function sorted(
   return items.map(({ element }) => element)
 }
 
-/** Elements without a number count as 0; of equal numbers their bytes decide. */
+/** A missing weight counts as 0. Ties are broken by the bytes of the elements. */
 function compareNumbers(a: Item, b: Item): number {
   if (a.number !== b.number) return a.number < b.number ? -1 : 1
   return a.element.compare(b.element)
 }
 
-/** Elements without a text come first; those with equal ones stay as they stood. */
+/** Elements without a weight come first. Ties keep their original order. */
 function compareTexts({ text: a }: Item, { text: b }: Item): number {
   if (a !== null && b !== null) return a.compare(b)
   return (a === null ? 0 : 1) - (b === null ? 0 : 1)
 }
 
-/** As C reads it: up to a zero byte, behind spaces; nothing is 0. */
+/** Parses as C does: up to a zero byte, skipping leading whitespace. The empty string is 0. */
 function numberOf(text: Buffer): number | null {
   const zero = text.indexOf(0)
   const end = zero < 0 ? text.length : zero

@@ -1,29 +1,29 @@
-/** What SORT is asked for, read from its words as Redis reads them. */
+/** Option parser for SORT, following Redis' rules. */
 import { errorReply } from '../../../protocol/reply.ts'
 import { NOT_AN_INTEGER, optionWord, SYNTAX_ERROR } from '../../commands/arguments.ts'
 import { type Integer, parseInteger } from '../../commands/integers.ts'
 import { SortPattern } from './pattern.ts'
 
 export interface SortOptions {
-  /** What is compared in the place of the elements; null: these themselves. */
+  /** The pattern of the weights to sort by; null = sort by the elements themselves. */
   readonly by: SortPattern | null
-  /** They stay in the order that they have. */
+  /** The elements keep their existing order. */
   readonly isUnsorted: boolean
   readonly isDescending: boolean
-  /** By their bytes, and not as numbers. */
+  /** ALPHA: compare bytes rather than numbers. */
   readonly isByText: boolean
   readonly offset: Integer
-  /** Below 0: all. */
+  /** Negative = all. */
   readonly count: Integer
-  /** What is told of each element; none: the element. */
+  /** The GET patterns. Without any, the elements themselves are returned. */
   readonly gets: readonly SortPattern[]
-  /** Where the result becomes a list; null: it is the reply. */
+  /** The key in which the result is stored as a list; null = reply with the result. */
   readonly destination: Buffer | null
 }
 
 /**
- * Or the error reply. `mayStore`: the command is SORT, not SORT_RO. `mayReadAll`: what patterns lead to is known only
- * when they are used, so they want the right to read every key.
+ * Returns the options or an error reply. `mayStore` is false for SORT_RO. The keys that a pattern reads are known only
+ * at run time, so patterns require the privilege to read every key, which `mayReadAll` checks.
  */
 export function parseSortOptions(
   words: readonly Buffer[],

@@ -1,6 +1,7 @@
 /**
- * Patterns of SORT: `weight_*` is the string whose key has the element in the place of the star, `data_*->name` a field
- * of a hash, `#` the element itself. As in Redis, a pattern is searched up to its first zero byte.
+ * SortPattern: a BY or GET pattern of SORT. `weight_*` reads the string whose key has the element in place of the star,
+ * `data_*->name` reads a hash field, and `#` is the element itself. As in Redis, a pattern is searched only up to its
+ * first zero byte.
  */
 
 import { limits } from '../../../protocol/limits.ts'
@@ -15,7 +16,7 @@ const ARROW = '->'
 export class SortPattern {
   readonly #isElement: boolean
   readonly #before: Buffer
-  /** Between the star and the field; null: there is no star. */
+  /** The text between the star and the field, or null if there is no star. */
   readonly #behind: Buffer | null
   readonly #field: Buffer | null
 
@@ -31,12 +32,12 @@ export class SortPattern {
     this.#field = hasField ? pattern.subarray(arrow + ARROW.length) : null
   }
 
-  /** Without a star it leads to the same for every element. */
+  /** A pattern without a star gives the same result for every element. */
   get isFixed(): boolean {
     return this.#behind === null
   }
 
-  /** Of the keys and fields that it names for these. */
+  /** The total length of the key and field names that the pattern produces for these elements. */
   nameBytes(elements: readonly Buffer[]): number {
     if (this.#behind === null) return 0
     const own = this.#before.length + this.#behind.length + (this.#field?.length ?? 0)
@@ -44,8 +45,8 @@ export class SortPattern {
   }
 
   /**
-   * What it leads to for each element, null where there is nothing; keys that are not in memory are one miss. Null in
-   * the place of all: these are more than one reply may tell.
+   * Looks up the value for each element, or null if it has none. All uncached keys together cause one miss. Returns
+   * null instead of an array if the values exceed the reply size limit.
    */
   valuesOf(context: CommandContext, elements: readonly Buffer[]): (Buffer | null)[] | null {
     if (this.#isElement) return [...elements]

@@ -1,4 +1,4 @@
-/** SORT where a comparison with redis-server does not reach: rights, notices, limits, and what it changes. */
+/** Tests of SORT behaviour that the differential tests miss: privileges, keyspace notifications, limits and writes. */
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { must } from '../../../lib/assert.ts'
@@ -21,7 +21,7 @@ function filled(level?: number): EngineClient {
 describe('who may not read every key', () => {
   const find = (name: string): 'command' | null => (commandTable.has(name) ? 'command' : null)
 
-  /** The reply to SORT_RO for an account of these rules. */
+  /** The reply to SORT_RO for a user with these ACL rules. */
   function asked(words: readonly string[], line: string): string {
     const rules = words.reduce((before, word) => {
       const changed = before.changed(word, find)

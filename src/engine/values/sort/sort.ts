@@ -1,6 +1,6 @@
 /**
- * SORT and SORT_RO: what a list, set or sorted set holds, in another order, and what patterns lead to from there. Which
- * keys these read is found while it runs: each pattern costs a miss, however many elements there are (R2).
+ * SORT and SORT_RO: sort the elements of a list, set or sorted set, and optionally look up other keys by pattern. Those
+ * keys are discovered at run time. Each pattern costs one miss, however many elements there are (R2).
  */
 import { limits } from '../../../protocol/limits.ts'
 import { errorCodeReply, errorReply, integerReply, NULL_REPLY } from '../../../protocol/reply.ts'
@@ -54,21 +54,21 @@ function sortBy(context: CommandContext, args: readonly Buffer[], mayStore: bool
   return destination === null ? valuesReply(context, values) : store(context, destination, values)
 }
 
-/** Doors may give SORT as SORT_RO: either right will do. */
+/** Frontends may submit SORT as SORT_RO, so the privilege for either command suffices. */
 function mayReadAll({ rules }: CommandContext, args: readonly Buffer[]): boolean {
   return rules === null || sortCommands.some((row) => rules.mayReadAll(row, args))
 }
 
-/** What can be sorted. */
+/** A collection that can be sorted. */
 interface Source {
   readonly length: number
-  /** A set: it gives all of its members, in an order that does not count. */
+  /** A set always returns all of its members, in no significant order. */
   readonly isSet: boolean
-  /** Null: they are more than one reply may tell. */
+  /** Returns null if the elements exceed the reply size limit. */
   readonly read: (rank: number, count: number, isBackwards: boolean) => Buffer[] | null
 }
 
-/** Null: there is nothing at the key. */
+/** Returns null if the key does not exist. */
 function openSource(context: CommandContext, key: Buffer): Source | null | Buffer {
   switch (context.read(key)?.type) {
     case undefined:
@@ -111,13 +111,13 @@ function membersIn(set: SortedSet, rank: number, count: number, isBackwards: boo
   return bytes > limits.multipleReplyBytes ? null : members
 }
 
-/** The elements that the result is made of. */
+/** The elements of the result, after sorting and LIMIT. */
 function inOrder(context: CommandContext, source: Source, options: SortOptions): Buffer[] | Buffer {
   const { length, isSet } = source
   const { offset, count, isDescending } = options
   const start = Math.max(0, Number(offset))
   const size = Math.max(0, Math.min(length - start, count < 0 ? length : Number(count)))
-  // As in Redis: what is stored, or read by a script, must not depend on how a set is kept.
+  // As in Redis, a result that is stored or read by a script must not depend on a set's internal order.
   const isForced = options.isUnsorted && isSet && (options.destination !== null || context.effects.isScripted)
   if (options.isUnsorted && !isForced) {
     context.work.assureRoomFor(isSet ? length : size)
@@ -138,7 +138,7 @@ function inOrder(context: CommandContext, source: Source, options: SortOptions):
   return found === null ? NO_NUMBERS : found.slice(start, start + size)
 }
 
-/** What is told of each element: itself, or all that the patterns lead to. */
+/** The output for each element: the element itself, or the values of its GET patterns. */
 function valuesOf(
   context: CommandContext,
   elements: readonly Buffer[],
@@ -160,7 +160,7 @@ function valuesOf(
   return elements.flatMap((_, i) => columns.map((values) => values[i] as Buffer | null))
 }
 
-/** A long pattern is work for each element: together they name no more than one request could. */
+/** A long pattern costs work for every element, so all generated names together must fit the request size limit. */
 function namesTooMuch(patterns: readonly SortPattern[], elements: readonly Buffer[]): boolean {
   return patterns.reduce((sum, pattern) => sum + pattern.nameBytes(elements), 0) > limits.requestBytes
 }
@@ -176,9 +176,9 @@ function valuesReply({ work }: CommandContext, values: readonly (Buffer | null)[
   return reply.finish()
 }
 
-/** Puts the values as a list in the place of whatever is at `key`; how many these are. */
+/** Replaces the value of `key` with a list of the values, and replies with their count. */
 function store(context: CommandContext, key: Buffer, values: readonly (Buffer | null)[]): Buffer {
-  // Doors bound only keys that have a fixed place.
+  // Frontends check the length only of keys at fixed argument positions.
   const refused = refuseLongNames([key])
   if (refused !== null) return refused
   if (values.length > 0) {

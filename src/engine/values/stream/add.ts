@@ -1,4 +1,4 @@
-/** XADD: a new entry behind all others. */
+/** XADD: appends an entry to a stream. */
 import { errorReply, NULL_REPLY, textReply } from '../../../protocol/reply.ts'
 import { wrongArity } from '../../commands/arguments.ts'
 import { command } from '../../commands/command.ts'
@@ -46,7 +46,7 @@ function xadd(context: CommandContext, args: readonly Buffer[]): Buffer {
   return textReply(idText(id))
 }
 
-/** Null: it would not come behind the last one. `*` follows the clocks, as all replicas know them (R12). */
+/** Returns null if the id would not exceed `last`. `*` uses the wall-clock time that all replicas agree on (R12). */
 function newId({ wallTime, nowMs }: CommandContext, last: Buffer, given: GivenId | null): Buffer | null {
   if (given === null) return nextId(last, wallTime.toWall(nowMs))
   if (!given.hasSequence) return withSequence(given.id, last)

@@ -1,4 +1,4 @@
-/** XDEL and XSETID: what changes a stream besides new entries and trimming. */
+/** XDEL and XSETID: delete stream entries and set a stream's metadata. */
 import { errorReply, integerReply, OK_REPLY } from '../../../protocol/reply.ts'
 import { NOT_AN_INTEGER, optionWord, SYNTAX_ERROR } from '../../commands/arguments.ts'
 import { command } from '../../commands/command.ts'
@@ -22,7 +22,7 @@ const BELOW_LENGTH = errorReply(
 )
 const FIRST_OPTION = 2
 
-/** XDEL key id...: how many were there. */
+/** XDEL key id...: replies with the number of entries removed. */
 function xdel(context: CommandContext, [key, ...words]: readonly Buffer[]): Buffer {
   const stream = openStream(context, key as Buffer)
   if (stream === null) return integerReply(0)
@@ -45,13 +45,13 @@ function xdel(context: CommandContext, [key, ...words]: readonly Buffer[]): Buff
 }
 
 interface SetIdOptions {
-  /** Null: it stays. */
+  /** Null = unchanged. */
   added: number | null
-  /** 0-0: it stays. */
+  /** 0-0 = unchanged. */
   highestDeletedId: Buffer
 }
 
-/** XSETID key last-id [ENTRIESADDED count] [MAXDELETEDID id]: for who copies streams. */
+/** XSETID key last-id [ENTRIESADDED count] [MAXDELETEDID id]: meant for tools that copy streams. */
 function xsetid(context: CommandContext, args: readonly Buffer[]): Buffer {
   const [key, word] = args as [Buffer, Buffer]
   const id = parseId(word)
@@ -84,7 +84,7 @@ function parseSetId(args: readonly Buffer[], id: Buffer): SetIdOptions | Buffer 
       const added = parseInteger(value)
       if (added === null) return NOT_AN_INTEGER
       if (added < 0) return NEGATIVE_ADDED
-      // No stream gets there, and the number is kept in 53 bits.
+      // The count is stored in 53 bits, which no real stream exceeds.
       options.added = Math.min(Number(added), Number.MAX_SAFE_INTEGER)
     } else if (word === 'MAXDELETEDID') {
       const deleted = parseId(value)

@@ -1,4 +1,4 @@
-/** Every command on streams. */
+/** The stream commands. */
 import type { CommandRow } from '../../commands/command.ts'
 import { xaddCommand } from './add.ts'
 import { changeCommands } from './change.ts'

@@ -1,8 +1,7 @@
 /**
- * Entries of streams: 16 bytes of the id, then one text with all that the entry holds, which is a row of its own when
- * it is long:
+ * The stream entry format: a 16-byte id, then one text with all fields, which is stored out of line if it is long:
  *
- *   varint fields, then for each its name and its value, as texts that stand in their place
+ *   varint field count, then each field's name and value as inline texts
  */
 import { readVarint, varintSize, writeVarint } from '../../../lib/varint.ts'
 import { limits } from '../../../protocol/limits.ts'
@@ -19,7 +18,7 @@ export function openStream(context: CommandContext, key: Buffer): Collection | n
   return openCollection(context, key, RecordType.stream)
 }
 
-/** Names and values, one after the other, as an entry holds them. */
+/** Encodes alternating names and values as the body of an entry. */
 export function packFields(words: readonly Buffer[]): Buffer {
   const fields = words.length / 2
   const size = words.reduce((sum, { length }) => sum + textSize(length), varintSize(fields))
@@ -29,7 +28,7 @@ export function packFields(words: readonly Buffer[]): Buffer {
   return out
 }
 
-/** What packFields() was given, as views. */
+/** The inverse of packFields(). Returns views. */
 export function unpackFields(packed: Buffer): Buffer[] {
   const fields = readVarint(packed, 0)
   let at = varintSize(fields)
@@ -40,13 +39,13 @@ export function unpackFields(packed: Buffer): Buffer[] {
   })
 }
 
-/** The error reply for more than one entry may hold, or null. */
+/** Returns an error reply if the entry exceeds the size limit, otherwise null. */
 export function refuseLargeEntry(packed: Buffer): Buffer | null {
   if (packed.length <= limits.valueBytes) return null
   return errorCodeReply('TOO_LARGE', `entry is ${packed.length} bytes, limit is ${limits.valueBytes}`)
 }
 
-/** Behind the last one; `id` is above that of every entry there ever was. Null: it is gone as soon as it came. */
+/** Appends an entry. `id` must exceed all earlier ids. A null `packed` means that the entry is trimmed at once. */
 export function appendEntry({ head, order, rows }: Collection, id: Buffer, packed: Buffer | null): void {
   if (packed !== null) order.insert(order.length, [Buffer.concat([id, longText(rows, packed)])])
   head.lastId = id
@@ -66,14 +65,14 @@ export function rankOf(order: Order, id: Buffer): number | null {
   return rank
 }
 
-/** The ranks [start, end) of entries between two ids, these included. */
+/** The ranks [start, end) of the entries between two ids, inclusive. */
 export function ranksBetween(order: Order, from: Buffer, to: Buffer): { start: number; end: number } {
   const behind = idAfter(to)
   const start = from.equals(FIRST_ID) ? 0 : order.countBelow(from)
   return { start, end: behind === null ? order.length : order.countBelow(behind) }
 }
 
-/** An entry by itself: its id, and its names and values as they are packed. */
+/** A stream entry in memory: its id and its packed fields. */
 export interface StreamEntry {
   readonly id: Buffer
   readonly packed: Buffer

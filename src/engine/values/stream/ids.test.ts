@@ -1,4 +1,4 @@
-/** Ids of streams as text and as numbers of 128 bits. */
+/** Tests of stream ids, as text and as 128-bit numbers. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { must } from '../../../lib/assert.ts'

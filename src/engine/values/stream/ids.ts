@@ -1,6 +1,6 @@
 /**
- * Ids of stream entries: 16 bytes, milliseconds and a sequence of 64 bits each, big-endian, so that they order as their
- * bytes do. Clients read and write them as 'ms-sequence'.
+ * Stream entry ids: 64-bit milliseconds and a 64-bit sequence, big-endian, so that ids sort bytewise. Their text form
+ * is 'ms-sequence'.
  */
 import { errorReply } from '../../../protocol/reply.ts'
 
@@ -15,10 +15,10 @@ export const INVALID_ID = errorReply('ERR Invalid stream ID specified as stream 
 export const ID_TEXT_MAX = 41
 const DASH = 0x2d
 const ZERO = 0x30
-/** Digits that always fit a safe number. */
+/** This many digits always fit in a safe integer. */
 const SAFE_DIGITS = 15
 const UINT64_MAX = 2n ** 64n - 1n
-/** What has more bytes is none. */
+/** A longer argument is not a valid id. */
 const WORD_BYTES_MAX = 127
 /** Redis reads numbers as C does. */
 const NUMBER = /^[\t-\r ]*\+?(\d+)$/
@@ -26,17 +26,17 @@ const NUMBER = /^[\t-\r ]*\+?(\d+)$/
 /** An id as a client wrote it. */
 export interface GivenId {
   readonly id: Buffer
-  /** False for 'ms-*': the sequence is to be found. */
+  /** False for 'ms-*', where the sequence is generated. */
   readonly hasSequence: boolean
 }
 
-/** An id, with `sequence` where it has none; null when it is none. */
+/** Parses an id, using the `sequence` default if it has no sequence part. Returns null if it is invalid. */
 export function parseId(word: Buffer, sequence: 'first' | 'last' = 'first'): Buffer | null {
   const given = parseGivenId(word, sequence)
   return given?.hasSequence === true ? given.id : null
 }
 
-/** The same, or 'ms-*'. */
+/** Like parseId(), but also accepts 'ms-*'. */
 export function parseGivenId(word: Buffer, sequence: 'first' | 'last' = 'first'): GivenId | null {
   const text = textOf(word)
   if (text === null) return null
@@ -50,7 +50,7 @@ export function parseGivenId(word: Buffer, sequence: 'first' | 'last' = 'first')
   return { id, hasSequence: !isOpen }
 }
 
-/** The same of one end of a range, where '-' is the first id that there can be and '+' the last. */
+/** Like parseId() for a range bound, where '-' is the smallest possible id and '+' the largest. */
 export function parseEnd(word: Buffer, sequence: 'first' | 'last'): Buffer | null {
   const text = textOf(word)
   if (text === '-') return FIRST_ID
@@ -62,14 +62,14 @@ export function idText(id: Buffer): string {
   return `${halfText(id, 0)}-${halfText(id, HALF_SIZE)}`
 }
 
-/** The same of the id at `at`, written to `out`, which has room for ID_TEXT_MAX; returns the number of bytes. */
+/** Writes the text of the id at `at` to `out`, which must hold ID_TEXT_MAX bytes. Returns the length. */
 export function writeIdText(out: Buffer, bytes: Buffer, at = 0): number {
   const dash = writeHalf(out, 0, bytes, at)
   out[dash] = DASH
   return writeHalf(out, dash + 1, bytes, at + HALF_SIZE)
 }
 
-/** The id that follows; null behind the last. */
+/** The next id, or null after the largest. */
 export function idAfter(id: Buffer): Buffer | null {
   const next = Buffer.from(id)
   for (let i = ID_SIZE - 1; i >= 0; i--) {
@@ -79,7 +79,7 @@ export function idAfter(id: Buffer): Buffer | null {
   return null
 }
 
-/** The id before; null in front of the first. */
+/** The previous id, or null before the smallest. */
 export function idBefore(id: Buffer): Buffer | null {
   const before = Buffer.from(id)
   for (let i = ID_SIZE - 1; i >= 0; i--) {
@@ -89,7 +89,7 @@ export function idBefore(id: Buffer): Buffer | null {
   return null
 }
 
-/** The next one of a stream when clocks show `nowMs`: ids never go back, whatever clocks do. Null: none is left. */
+/** Generates an id at wall-clock time `nowMs`. Ids increase even if the clock goes back. Null = none is left. */
 export function nextId(last: Buffer, nowMs: number): Buffer | null {
   const now = Buffer.alloc(ID_SIZE)
   now.writeUInt32BE(Math.floor(nowMs / 2 ** 32), 0)
@@ -97,7 +97,7 @@ export function nextId(last: Buffer, nowMs: number): Buffer | null {
   return last.compare(now, 0, HALF_SIZE, 0, HALF_SIZE) < 0 ? now : idAfter(last)
 }
 
-/** For 'ms-*': the next sequence of these milliseconds; null when it would not come behind `last`. */
+/** Completes 'ms-*' with the next sequence for that millisecond. Returns null if the id would not exceed `last`. */
 export function withSequence(id: Buffer, last: Buffer): Buffer | null {
   const order = id.compare(last, 0, HALF_SIZE, 0, HALF_SIZE)
   if (order > 0) return id
@@ -119,14 +119,14 @@ function writeHalf(out: Buffer, at: number, id: Buffer, half: number): number {
   return end
 }
 
-/** What Redis reads of a word: as C does, up to a zero byte. */
+/** Like Redis, reads an argument as a C string, up to a zero byte. */
 function textOf(word: Buffer): string | null {
   if (word.length > WORD_BYTES_MAX) return null
   const end = word.indexOf(0)
   return word.toString('latin1', 0, end < 0 ? word.length : end)
 }
 
-/** False when the text is no number of 64 bits. */
+/** Returns false if the text is not an unsigned 64-bit number. */
 function parseHalf(id: Buffer, half: number, text: string): boolean {
   const digits = NUMBER.exec(text)?.[1]
   if (digits === undefined) return false

@@ -1,4 +1,4 @@
-/** XINFO STREAM and XINFO HELP: what is known of a stream. */
+/** XINFO STREAM and XINFO HELP: report a stream's metadata. */
 import {
   arrayReply,
   EMPTY_ARRAY_REPLY,
@@ -65,7 +65,7 @@ function shortReply(context: CommandContext, stream: Collection): Buffer {
 }
 
 function fullReply(context: CommandContext, stream: Collection, count: number): Buffer {
-  // Ends where the entries begin, and goes on behind them.
+  // Build the reply without entries, then split it at the point where they go.
   const whole = mapReply([
     ...facts(context, stream),
     textReply('entries'),

@@ -1,4 +1,4 @@
-/** The options of XADD and XTRIM, and how many entries a trim takes. */
+/** Option parser for XADD and XTRIM. */
 import { errorReply } from '../../../protocol/reply.ts'
 import { NOT_AN_INTEGER, optionWord, SYNTAX_ERROR } from '../../commands/arguments.ts'
 import { type Integer, parseInteger } from '../../commands/integers.ts'
@@ -19,14 +19,14 @@ const NO_ID = Buffer.alloc(0)
 
 export const TRIM_SYNTAX = '( MAXLEN | MINID ) [( = | ~ )] threshold:string [LIMIT count:integer]'
 
-/** What is to go from the beginning of a stream. */
+/** Which entries to remove from the start of a stream. */
 export interface Trim {
-  /** The entries that stay at most; null = all before `minId` go. */
+  /** The maximum number of entries to keep; null = remove all entries before `minId`. */
   readonly maxLength: number | null
   readonly minId: Buffer
-  /** '~': groups of entries, as many as are outside as a whole. */
+  /** '~': remove only whole groups of entries that lie entirely beyond the threshold. */
   readonly isRough: boolean
-  /** Of rough ones: so many entries at most; 0 = any number, null = it was not given. */
+  /** The most entries that an approximate trim removes; 0 = no limit, null = not given. */
   readonly limit: number | null
 }
 
@@ -35,11 +35,11 @@ export interface AddOptions {
   readonly makesNone: boolean
   /** Null = '*'. */
   readonly id: GivenId | null
-  /** The place of the first field. */
+  /** The argument index of the first field. */
   readonly fieldsAt: number
 }
 
-/** `args` begin with the key; the error reply in Redis' order. */
+/** `args` start with the key. Errors are detected in the same order as in Redis. */
 export function parseAdd(args: readonly Buffer[]): AddOptions | Buffer {
   const parser = new OptionParser(args, true)
   const refused = parser.parse()
@@ -59,7 +59,7 @@ class OptionParser {
   #limit: number | null = null
   makesNone = false
   id: GivenId | null = null
-  /** Where the options end: the id of XADD. */
+  /** The current argument index. After parsing, it is the index of XADD's id. */
   at = 1
 
   constructor(args: readonly Buffer[], isAdd: boolean) {
@@ -73,7 +73,7 @@ class OptionParser {
     return { maxLength, minId, isRough, limit: this.#limit }
   }
 
-  /** The error reply, or null. */
+  /** Returns an error reply, or null on success. */
   parse(): Buffer | null {
     for (; this.at < this.#args.length; this.at++) {
       const arg = this.#args[this.at] as Buffer
@@ -133,7 +133,7 @@ class OptionParser {
   }
 }
 
-/** No stream has more entries. */
+/** Clamps to a safe integer, which no stream's length exceeds. */
 function small(value: Integer): number {
   return Math.min(Number(value), Number.MAX_SAFE_INTEGER)
 }

@@ -56,14 +56,14 @@ function range(
   return entriesReply(context, stream, { from, to, count, isBackwards })
 }
 
-/** One end of a range, '(' = without it. */
+/** Parses a range bound. A leading '(' makes it exclusive. */
 function parseBound(word: Buffer, which: 'first' | 'last'): { id: Buffer; isOpen: boolean } | null {
   const isOpen = word[0] === OPEN && word.length > 1
   const id = isOpen ? parseId(word.subarray(1), which) : parseEnd(word, which)
   return id === null ? null : { id, isOpen }
 }
 
-/** 0 when none are wanted. */
+/** Parses COUNT. A negative count becomes 0, which selects no entries. */
 function parseCount(args: readonly Buffer[]): number | Buffer {
   let count = Number.POSITIVE_INFINITY
   for (let i = FIRST_OPTION; i < args.length; i += 2) {

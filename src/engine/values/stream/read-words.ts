@@ -1,4 +1,4 @@
-/** The words of XREAD: what is read, from where on, and how long a client would wait for it. */
+/** Argument parser for XREAD: the streams, their start ids and the blocking timeout. */
 import { errorReply } from '../../../protocol/reply.ts'
 import { NOT_AN_INTEGER, optionWord, SYNTAX_ERROR } from '../../commands/arguments.ts'
 import { parseInteger } from '../../commands/integers.ts'
@@ -19,30 +19,30 @@ const TIMEOUT_NOT_AN_INTEGER = errorReply('ERR timeout is not an integer or out 
 const TIMEOUT_NEGATIVE = errorReply('ERR timeout is negative')
 const TIMEOUT_OUT_OF_RANGE = errorReply('ERR timeout is out of range')
 
-/** '$', '+' and '>' in the place of an id. */
+/** The special ids '$', '+' and '>'. */
 const LAST = 0x24
 const LAST_ENTRY = 0x2b
 const ONLY_NEW = 0x3e
-/** A time-out must end before times do. */
+/** Added to the current time, a timeout must still fit in 63 bits. */
 const TIMEOUT_MAX = 2n ** 63n - 2n ** 41n
 
-/** What XREAD asks for. */
+/** The parsed arguments of XREAD. */
 export interface StreamRead {
-  /** Entries of each stream; Infinity = all. */
+  /** The maximum number of entries per stream; Infinity = all. */
   readonly count: number
-  /** BLOCK: so long a client waits when there is nothing, 0 = for ever; null = not at all. */
+  /** BLOCK: how long a client waits if there are no entries; 0 = forever, null = do not block. */
   readonly blockMs: number | null
   readonly streams: readonly StreamPlace[]
 }
 
-/** A stream, and the word for the id behind which it is read. */
+/** A stream, and the id argument after which it is read. */
 export interface StreamPlace {
   readonly key: Buffer
-  /** An id, '$' = the last one that there is now, '+' = the one in front of the last entry. */
+  /** An id; '$' = the current last id; '+' = the id just before the last entry. */
   readonly after: Buffer
 }
 
-/** `args` are without the command's name; the error reply in Redis' order. */
+/** `args` exclude the command name. Errors are detected in the same order as in Redis. */
 export function parseStreamRead(args: readonly Buffer[]): StreamRead | Buffer {
   let count = Number.POSITIVE_INFINITY
   let blockMs: number | null = null
@@ -69,16 +69,16 @@ export function parseStreamRead(args: readonly Buffer[]): StreamRead | Buffer {
   return SYNTAX_ERROR
 }
 
-/** One of the streams as it is now. */
+/** One of the streams, opened and with its start id resolved. */
 export interface StartedRead {
   readonly key: Buffer
-  /** Null: there is none. */
+  /** Null if the stream does not exist. */
   readonly stream: Collection | null
-  /** The id behind which it is read. */
+  /** Reading starts after this id. */
   readonly after: Buffer
 }
 
-/** Each stream and where reading it begins now; or the error reply. */
+/** Opens each stream and resolves its start id, or returns an error reply. */
 export function startRead(context: CommandContext, { streams }: StreamRead): readonly StartedRead[] | Buffer {
   const started: StartedRead[] = []
   for (const { key, after: word } of streams) {
@@ -92,7 +92,7 @@ export function startRead(context: CommandContext, { streams }: StreamRead): rea
   return started
 }
 
-/** The same as ids that XREAD takes: who waits goes on from there, whatever '$' means later. */
+/** The resolved start ids as XREAD arguments. A blocked client resumes from these, even after '$' has moved on. */
 export function resolveStarts(context: CommandContext, read: StreamRead): readonly Buffer[] | Buffer {
   const started = startRead(context, read)
   return Buffer.isBuffer(started) ? started : started.map(({ after }) => Buffer.from(idText(after), 'latin1'))
@@ -107,7 +107,7 @@ function placeNow(stream: Collection | null, word: Buffer): Buffer | null {
   return entry === null ? lastId : idBefore(entry)
 }
 
-/** The keys come first, then as many ids; null when they are not as many. */
+/** Pairs the keys with the ids that follow them. Returns null if their numbers differ. */
 function pairsOf(words: readonly Buffer[]): StreamPlace[] | null {
   if (words.length % 2 === 1) return null
   const count = words.length / 2

@@ -1,4 +1,4 @@
-/** XREAD: what has come to streams since an id. */
+/** XREAD: reads the entries that follow a given id in one or more streams. */
 import { limits } from '../../../protocol/limits.ts'
 import { bulkReply, errorCodeReply, isErrorReply, NULL_ARRAY_REPLY } from '../../../protocol/reply.ts'
 import type { Wish } from '../../blocking/wish.ts'
@@ -13,7 +13,7 @@ import { idAfter } from './ids.ts'
 import { parseStreamRead, type StartedRead, startRead } from './read-words.ts'
 import { EVERY_ENTRY, entriesReply } from './telling.ts'
 
-/** What is told of several streams is told in one turn. */
+/** A reply for several streams is built in one event-loop iteration, so its size is limited. */
 const TOGETHER_MAX = limits.commandEntries
 const TOO_MANY = errorCodeReply(
   'TOO_LARGE',
@@ -21,7 +21,7 @@ const TOO_MANY = errorCodeReply(
 )
 const NOTHING = Buffer.alloc(0)
 
-/** XREAD [COUNT count] [BLOCK ms] STREAMS key... id...: here nobody waits. */
+/** XREAD [COUNT count] [BLOCK ms] STREAMS key... id...: the engine itself never blocks. */
 function xread(context: CommandContext, args: readonly Buffer[]): Buffer {
   const read = parseStreamRead(args)
   if (Buffer.isBuffer(read)) return read
@@ -56,7 +56,7 @@ interface NewEntries {
   readonly from: Buffer
 }
 
-/** None when there is nothing behind the id: most of those who ask know all that there is. */
+/** Returns nothing if no entry follows the id. This is the common case, because most readers are caught up. */
 function newEntries({ key, stream, after }: StartedRead): NewEntries[] {
   const last = stream === null ? null : outerId(stream.order, 'last')
   const from = idAfter(after)
@@ -64,7 +64,7 @@ function newEntries({ key, stream, after }: StartedRead): NewEntries[] {
   return [{ key, stream, from }]
 }
 
-/** BLOCK: for a stream that has changed. */
+/** With BLOCK, the client waits for a change to one of the streams. */
 function waitsFor(args: readonly Buffer[]): Wish | Buffer | null {
   const read = parseStreamRead(args)
   if (Buffer.isBuffer(read)) return read

@@ -1,4 +1,4 @@
-/** Streams by command, where a comparison with redis-server does not reach: clocks, trimming, limits, groups. */
+/** Tests of stream behaviour that the differential tests miss: clocks, trimming, limits and consumer groups. */
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { limits } from '../../../protocol/limits.ts'

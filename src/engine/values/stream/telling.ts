@@ -1,4 +1,4 @@
-/** Entries of streams in replies: each is its id, and its names and values. */
+/** Reply encoding for stream entries: each entry is its id, followed by its field names and values. */
 
 import { readVarint, varintSize } from '../../../lib/varint.ts'
 import { isErrorReply, NULL_REPLY } from '../../../protocol/reply.ts'
@@ -13,7 +13,7 @@ import { PRICE } from '../../state/work.ts'
 import { ranksBetween } from './entries.ts'
 import { FIRST_ID, ID_SIZE, ID_TEXT_MAX, LAST_ID, writeIdText } from './ids.ts'
 
-/** Which entries, ends included; `count` at most, from the end when `isBackwards`. */
+/** An inclusive id range of at most `count` entries, read from the end if `isBackwards`. */
 export interface EntryRange {
   readonly from: Buffer
   readonly to: Buffer
@@ -30,9 +30,9 @@ export const EVERY_ENTRY: EntryRange = {
 
 /** '*1' and its line end. */
 const ONE_HEADER_BYTES = 4
-/** Of a reply of the shortest fields. */
+/** The cost per reply byte, priced for the shortest fields. */
 const REPLY_BYTE_PRICE = 6
-/** An id as text, until it is copied. */
+/** Scratch buffer for the text of an id. */
 const idBytes = Buffer.alloc(ID_TEXT_MAX)
 
 const TELLING: EntryTelling = {
@@ -50,7 +50,7 @@ const TELLING: EntryTelling = {
   },
 }
 
-/** Those of the range, or the error reply when they are too much for one. */
+/** A reply with the entries in the range, or an error reply if they exceed the size limit. */
 export function entriesReply(
   context: CommandContext,
   stream: Collection,
@@ -61,19 +61,19 @@ export function entriesReply(
   const told = Math.max(0, Math.min(count, end - start))
   const ranks = { start: isBackwards ? end - told : start, count: told, isBackwards }
   const reply = ranksReply(context, stream, ranks, TELLING, frame)
-  // How many fields there are is not known before; the reply's memory, charged first, bounds them.
+  // The number of fields is not known in advance. It is bounded by the reply's memory, which is charged first.
   context.work.charge(reply.length * REPLY_BYTE_PRICE)
   return reply
 }
 
-/** The first or last entry by itself; null when there is none. */
+/** A reply with just the first or last entry, or a null reply if the stream is empty. */
 export function outerReply(context: CommandContext, stream: Collection, end: 'first' | 'last'): Buffer {
   if (stream.order.length === 0) return NULL_REPLY
   const reply = entriesReply(context, stream, { ...EVERY_ENTRY, count: 1, isBackwards: end === 'last' })
   return isErrorReply(reply) ? reply : reply.subarray(ONE_HEADER_BYTES)
 }
 
-/** Names and values as they are packed at `start`. */
+/** Writes the names and values that are packed at `start`. */
 function writeFields(reply: ReplyWriter, packed: Buffer, start: number): void {
   const fields = readVarint(packed, start)
   reply.header('*', 2 * fields)

@@ -1,6 +1,7 @@
 /**
- * Trimming: XTRIM, and what XADD does besides. With '~' Redis takes whole nodes of its own; here entries go in groups
- * of as many as such a node would hold: one command in a hundred has this work, and streams are as long as there.
+ * Stream trimming, for XTRIM and XADD. With '~', Redis removes whole radix tree nodes. We remove entries in groups of
+ * the size of such a node, so only about one command in a hundred has to trim, and streams have the same length as in
+ * Redis.
  */
 import { integerReply } from '../../../protocol/reply.ts'
 import { command } from '../../commands/command.ts'
@@ -10,12 +11,12 @@ import { ORDERS_LEVEL } from '../../level.ts'
 import { openStream } from './entries.ts'
 import { parseTrim, TRIM_SYNTAX, type Trim } from './options.ts'
 
-/** A rough trim leaves what is beyond these to the next command, unless everything goes. */
+/** An approximate trim removes at most this many entries per command, unless it empties the stream. */
 const STEP_ENTRIES = 10_000
-/** Groups that a rough trim takes when no limit is given. */
+/** The number of groups that an approximate trim may remove if no LIMIT is given. */
 const USUAL_GROUPS = 100
 
-/** XTRIM key (MAXLEN | MINID) [= | ~] threshold [LIMIT count]: how many are gone. */
+/** XTRIM key (MAXLEN | MINID) [= | ~] threshold [LIMIT count]: replies with the number of entries removed. */
 function xtrim(context: CommandContext, args: readonly Buffer[]): Buffer {
   const trim = parseTrim(args)
   if (Buffer.isBuffer(trim)) return trim
@@ -30,7 +31,7 @@ function xtrim(context: CommandContext, args: readonly Buffer[]): Buffer {
   return integerReply(going)
 }
 
-/** How many of the first entries go; `coming`: the id of one that is added behind them, which may be among these. */
+/** The number of leading entries to remove. `appendedId` is that of an entry being added, which may be trimmed too. */
 export function countToTrim(
   context: CommandContext,
   { head, order }: Collection,
@@ -48,13 +49,13 @@ export function countToTrim(
   if (!isRough || outside === 0) return outside
   const group = entriesOfGroup(context, head)
   const most = limit ?? usualLimit(context)
-  // The last group may be a part of one.
+  // The last group may be incomplete.
   const whole = outside === length ? length : outside - (outside % group)
   const going = most === 0 || whole <= most ? whole : most - (most % group)
   return going === length ? going : Math.min(going, STEP_ENTRIES)
 }
 
-/** As many as a node of Redis would hold. */
+/** The number of entries that a Redis stream node would hold. */
 export function entriesOfGroup({ settings }: CommandContext, { bytes, members }: Collection['head']): number {
   const most = settings.limit('stream-node-max-entries') || Number.POSITIVE_INFINITY
   const bytesMax = settings.limit('stream-node-max-bytes') || Number.POSITIVE_INFINITY

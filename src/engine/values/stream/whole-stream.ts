@@ -1,4 +1,4 @@
-/** A stream as a whole: what DUMP, RESTORE, COPY and MOVE read and make. */
+/** FullStream: an entire stream in memory. DUMP, RESTORE, COPY and MOVE work with it. */
 import type { CommandContext } from '../../context.ts'
 import { Collection } from '../../keyspace/collections/collection.ts'
 import { longText, textsOf } from '../../keyspace/collections/entries.ts'
@@ -10,7 +10,7 @@ export interface WholeStream {
   readonly type: 'stream'
   readonly lastId: Buffer
   readonly highestDeletedId: Buffer
-  /** Entries that were ever added. */
+  /** The number of entries ever added. */
   readonly added: number
   readonly entries: readonly StreamEntry[]
 }
@@ -25,7 +25,7 @@ export function wholeStream({ head, order, rows, work }: Collection): WholeStrea
   return { type: 'stream', lastId, highestDeletedId, added, entries }
 }
 
-/** A new one under an id of its own, which is not saved yet. */
+/** Builds an unsaved stream under a new collection id. */
 export function makeStream(
   context: CommandContext,
   key: Buffer,

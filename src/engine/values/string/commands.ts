@@ -1,4 +1,4 @@
-/** Commands on strings. */
+/** The string commands. */
 import type { CommandRow } from '../../commands/command.ts'
 import { get } from './get.ts'
 import { getdel, getex } from './get-forms.ts'

@@ -4,15 +4,15 @@ import { parseInteger } from '../../commands/integers.ts'
 import type { CommandContext } from '../../context.ts'
 import { MILLISECOND_MS, positiveExpiry, SECOND_MS } from '../../keyspace/expiry-time.ts'
 
-/** What an option word may be that gives an expiry. */
+/** The options that set an expiry. */
 export type ExpiryWord = 'EX' | 'PX' | 'EXAT' | 'PXAT'
 
-/** Whether an option word (in upper case) gives an expiry. */
+/** Whether an upper-case option sets an expiry. */
 export function isExpiryWord(word: string): word is ExpiryWord {
   return word === 'EX' || word === 'PX' || word === 'EXAT' || word === 'PXAT'
 }
 
-/** The log time in ms that `amount` behind `word` means, or an error reply. */
+/** Converts an option and its `amount` to an expiry time in log time (ms), or returns an error reply. */
 export function expiryOf(context: CommandContext, word: ExpiryWord, amount: Buffer): number | Buffer {
   const count = parseInteger(amount)
   if (count === null) return NOT_AN_INTEGER
@@ -21,13 +21,13 @@ export function expiryOf(context: CommandContext, word: ExpiryWord, amount: Buff
   return positiveExpiry(count, unitMs, from) ?? invalidExpireTime(context.spec)
 }
 
-/** Where parsed options keep their expiry. */
+/** The expiry fields of a command's parsed options. */
 export interface ExpiryOption {
   expiry: ExpiryWord | null
   amount: Buffer | null
 }
 
-/** Takes the expiry `word` and the amount behind it; false = a syntax error. `excluded`: another option forbids it. */
+/** Records an expiry option and its amount; false = syntax error. `excluded` means that another option forbids it. */
 export function takeExpiry(
   options: ExpiryOption,
   word: ExpiryWord,

@@ -1,4 +1,4 @@
-/** GETDEL and GETEX: a string, and what becomes of its key. */
+/** GETDEL and GETEX: read a string, then delete its key or change its TTL. */
 import { bulkReply, NULL_REPLY } from '../../../protocol/reply.ts'
 import { optionWord, SYNTAX_ERROR } from '../../commands/arguments.ts'
 import { command } from '../../commands/command.ts'
@@ -32,7 +32,7 @@ export const getdel = command(212, 'getdel', {
   },
 })
 
-/** A time that is past deletes the key. */
+/** An expiry time in the past deletes the key. */
 export const getex = command(213, 'getex', {
   ...row,
   syntax:
@@ -68,7 +68,7 @@ function expiryAfter(
   return persist ? 0 : record.expiresAt
 }
 
-/** Null = syntax error. As SET: a word may come twice, but not beside one that it contradicts. */
+/** Returns null on a syntax error. As in SET, an option may repeat, but conflicting options are rejected. */
 function parseOptions(args: readonly Buffer[]): GetexOptions | null {
   const options: GetexOptions = { persist: false, expiry: null, amount: null }
   for (let i = FIRST_OPTION; i < args.length; i++) {

@@ -1,4 +1,4 @@
-/** INCRBYFLOAT: a string as a decimal number; its expiry stays. */
+/** INCRBYFLOAT: floating-point addition on a string. The key keeps its TTL. */
 import { bulkReply, errorReply } from '../../../protocol/reply.ts'
 import { command } from '../../commands/command.ts'
 import type { CommandContext } from '../../context.ts'
@@ -27,7 +27,7 @@ export function parseOperand({ work }: CommandContext, text: Buffer): LongDouble
   return parseLongDouble(text)
 }
 
-/** The number afterwards, as it is stored. */
+/** Replies with the new value as stored. */
 export const incrbyfloat = command(220, 'incrbyfloat', {
   syntax: 'key:key increment:double',
   group: 'string',

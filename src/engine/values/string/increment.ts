@@ -1,4 +1,4 @@
-/** INCR, INCRBY, DECR, DECRBY: a string as a signed 64-bit counter; its expiry stays. */
+/** INCR, INCRBY, DECR and DECRBY: treat a string as a signed 64-bit counter. The key keeps its TTL. */
 import { errorReply, integerReply } from '../../../protocol/reply.ts'
 import { NOT_AN_INTEGER, OVERFLOW, WRONG_TYPE } from '../../commands/arguments.ts'
 import { command } from '../../commands/command.ts'

@@ -1,4 +1,4 @@
-/** LCS: the longest sequence of bytes that two strings have in common, in order but not without gaps. */
+/** LCS: the longest common subsequence of two strings. */
 import { limits } from '../../../protocol/limits.ts'
 import {
   arrayReply,
@@ -19,7 +19,7 @@ const BOTH_FORMS = errorReply('ERR If you want both the length and indexes, plea
 const TOO_LONG = errorReply(
   `ERR Insufficient memory, transient memory for LCS exceeds the limit of ${limits.lcsCells} cells`,
 )
-/** One cell takes as long as looking at so many bytes. */
+/** Computing one cell takes as long as scanning this many bytes. */
 const BYTES_PER_CELL = 2
 const CELL_PRICE = 6
 
@@ -86,8 +86,9 @@ function parseOptions(args: readonly Buffer[]): LcsOptions | Buffer {
 }
 
 /**
- * At (i, j) of rows as wide as b and one more: the length for the first i bytes of a and the first j of b. 16
- * bits are enough, because a length is at most the shorter string's and the table is limited.
+ * The dynamic programming table, with rows of b.length + 1 cells. Cell (i, j) is the LCS length of the first i bytes of
+ * a and the first j of b. 16 bits suffice, because a length is at most that of the shorter string and the table size is
+ * limited.
  */
 function lengthTable(a: Buffer, b: Buffer): Uint16Array {
   const width = b.length + 1
@@ -105,7 +106,7 @@ function lengthTable(a: Buffer, b: Buffer): Uint16Array {
   return table
 }
 
-/** The runs of one longest sequence, last first; of equal ways, the one that Redis takes. */
+/** The runs of one longest subsequence, last first. Ties are broken as in Redis. */
 function runsOf(a: Buffer, b: Buffer, lengths: Uint16Array): Run[] {
   const width = b.length + 1
   const runs: Run[] = []

@@ -1,4 +1,4 @@
-/** Decimal numbers as x87 computes and Redis prints them; compared with redis-server in differential.strings. */
+/** Tests of x87 arithmetic and of Redis' number formatting. differential.strings compares them with redis-server. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import {

@@ -1,29 +1,29 @@
 /**
- * Decimal numbers as Redis' INCRBYFLOAT computes them: read, added and printed as x87 extended precision (64
- * bits of mantissa, round to nearest, ties to even), so that every replica on every processor gives the bytes
- * that Redis gives on x86-64. Exact integers stand in for the processor.
+ * Software emulation of the x87 long double that Redis' INCRBYFLOAT uses (64-bit mantissa, round to nearest, ties to
+ * even). Parsing, addition and formatting use exact integer arithmetic, so every replica on any CPU produces the same
+ * bytes as Redis on x86-64.
  */
 import { toByteString } from '../../../lib/bytes.ts'
 
-/** mantissa * 2 ** exponent; 0 has mantissa 0n, others have 64 bits of it. */
+/** mantissa * 2 ** exponent. Zero has the mantissa 0n; all other numbers have a 64-bit mantissa. */
 export interface LongDouble {
   readonly mantissa: bigint
   readonly exponent: number
 }
 
-/** Stands for both infinities: no command may keep one. */
+/** Represents both infinities. No command may store one. */
 export const INFINITE = 'infinite'
 export type Infinite = typeof INFINITE
 
 export const ZERO: LongDouble = { mantissa: 0n, exponent: 0 }
 
 const MANTISSA_BITS = 64
-/** Numbers of 2 ** this and above are infinite; those below 2 ** MIN_EXPONENT become 0. */
+/** Numbers from 2 ** MAX_EXPONENT up are infinite; those below 2 ** MIN_EXPONENT become 0. */
 const MAX_EXPONENT = 16_384
 const MIN_EXPONENT = -16_446
-/** Decimal digits in front of the point of the largest number, and a little more. */
+/** Slightly more than the number of integer digits in the largest number. */
 const DECIMAL_EXPONENT_MAX = 5_000
-/** Redis' buffer: longer texts are no numbers. */
+/** The size of Redis' parse buffer. Longer text is not a number. */
 const TEXT_BYTES_MAX = 5 * 1024 - 1
 const FRACTION_DIGITS = 17
 
@@ -31,7 +31,7 @@ const DECIMAL = /^([+-]?)(\d*)(?:\.(\d*))?(?:[eE]([+-]?\d+))?$/
 const HEXADECIMAL = /^([+-]?)0[xX]([\da-fA-F]*)(?:\.([\da-fA-F]*))?(?:[pP]([+-]?\d+))?$/
 const INFINITY = /^[+-]?inf(?:inity)?$/i
 
-/** The number that `text` spells, or null when it is none, too large, or too small to differ from 0. */
+/** Parses a number. Returns null if the text is invalid, overflows, or underflows to 0. */
 export function parseLongDouble(text: Buffer): LongDouble | Infinite | null {
   if (text.length === 0 || text.length > TEXT_BYTES_MAX) return null
   const spelled = toByteString(text)
@@ -49,7 +49,7 @@ export function addLongDoubles(a: LongDouble, b: LongDouble): LongDouble | Infin
   return rounded(sum, 1n, exponent)
 }
 
-/** With 17 digits behind the point, less the zeros at their end: how Redis shows numbers to people. */
+/** Formats with 17 decimal places and strips trailing zeros, like Redis' human-readable format. */
 export function formatLongDouble({ mantissa, exponent }: LongDouble): string {
   const scaled = mantissa * 10n ** BigInt(FRACTION_DIGITS)
   const value = exponent >= 0 ? scaled << BigInt(exponent) : divideToEven(scaled, 1n << BigInt(-exponent))
@@ -61,7 +61,7 @@ export function formatLongDouble({ mantissa, exponent }: LongDouble): string {
   return `${sign}${whole}.${fraction}`
 }
 
-/** From the groups of a match: sign, digits before and behind the point, exponent. */
+/** Converts the groups of a match: sign, integer digits, fraction digits and exponent. */
 function fromDigits(
   [, sign, whole = '', fraction = '', power = '0']: RegExpExecArray,
   base: 10 | 16,
@@ -82,7 +82,7 @@ function fromBinary(value: bigint, exponent: number): LongDouble | Infinite {
   return rounded(value, 1n, exponent)
 }
 
-/** value * 10 ** exponent. Exponents beyond all digits are not computed. */
+/** value * 10 ** exponent. Exponents that are far out of range skip the computation. */
 function fromDecimal(value: bigint, exponent: number): LongDouble | Infinite {
   const places = String(value).length + exponent
   if (places > DECIMAL_EXPONENT_MAX) return INFINITE
@@ -91,7 +91,7 @@ function fromDecimal(value: bigint, exponent: number): LongDouble | Infinite {
   return rounded(value, 10n ** BigInt(-exponent), 0)
 }
 
-/** What is not 0 but so small that it became 0. */
+/** Whether a nonzero number underflowed to 0. */
 function isLost({ mantissa, exponent }: LongDouble): boolean {
   return mantissa === 0n || exponent + MANTISSA_BITS <= MIN_EXPONENT
 }

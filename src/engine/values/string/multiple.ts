@@ -9,7 +9,7 @@ import { RecordType } from '../../keyspace/records.ts'
 /** The most that a bulk string takes besides its value. With it the reply's buffer never has to grow. */
 const BULK_FRAME_BYTES = 13
 
-/** A key that is absent or no string gives null. */
+/** A key that is missing or not a string yields null. */
 export const mget = command(206, 'mget', {
   syntax: 'key:key...',
   group: 'string',
@@ -53,7 +53,7 @@ export const mset = command(207, 'mset', {
   },
 })
 
-/** 1 when none of the keys was there and all are set, else 0 and none is. */
+/** Sets all keys and replies 1 if none of them exists. Otherwise it sets none and replies 0. */
 export const msetnx = command(214, 'msetnx', {
   syntax: '( key:key value:string )...',
   group: 'string',

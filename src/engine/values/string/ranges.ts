@@ -19,7 +19,7 @@ import {
 const NOTHING = bulkReply(Buffer.alloc(0))
 const OFFSET_OUT_OF_RANGE = errorReply('ERR offset is out of range')
 
-/** The length afterwards. */
+/** Replies with the new length. */
 export const append = command(215, 'append', {
   syntax: 'key:key value:string',
   group: 'string',
@@ -87,7 +87,7 @@ export const getrangeCommands: readonly CommandRow[] = [
   }),
 ]
 
-/** The length afterwards. An empty value changes and creates nothing. */
+/** Replies with the new length. An empty value neither changes nor creates the key. */
 export const setrange = command(219, 'setrange', {
   syntax: 'key:key offset:integer value:string',
   group: 'string',

@@ -44,7 +44,7 @@ export const psetex = command(210, 'psetex', {
   execute: (context, args) => setWithExpiry(context, args, 'PX'),
 })
 
-/** The expiry goes. */
+/** Clears the key's TTL. */
 export const getset = command(211, 'getset', {
   ...row,
   syntax: 'key:key value:string',

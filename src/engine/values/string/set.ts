@@ -1,4 +1,4 @@
-/** SET: a string with optional condition, expiry and return of the value before. */
+/** SET: stores a string, optionally with a condition or a TTL, and can return the old value. */
 import { NULL_REPLY, OK_REPLY } from '../../../protocol/reply.ts'
 import { optionWord, SYNTAX_ERROR, WRONG_TYPE } from '../../commands/arguments.ts'
 import { command } from '../../commands/command.ts'
@@ -55,7 +55,7 @@ function expiresAtOf(record: KeyHeader | null): number {
   return record === null ? 0 : record.expiresAt
 }
 
-/** Null = syntax error. As Redis: a word may come twice, but not beside one that it contradicts. */
+/** Returns null on a syntax error. As in Redis, an option may repeat, but conflicting options are rejected. */
 function parseOptions(args: readonly Buffer[]): SetOptions | null {
   const options: SetOptions = { condition: null, keepTtl: false, get: false, expiry: null, amount: null }
   for (let i = FIRST_OPTION; i < args.length; i++) {

@@ -1,6 +1,6 @@
 /**
- * Strings as the commands on them share it: reading one or refusing another type, replacing one that keeps
- * its expiry, how long one may be, and how ranges given by clients fall on one.
+ * Helpers shared by the string commands: type-checked reads, replacement that keeps the TTL, the length limit, and
+ * range resolution.
  */
 import { limits } from '../../../protocol/limits.ts'
 import { errorReply } from '../../../protocol/reply.ts'
@@ -52,14 +52,14 @@ export interface Span {
 }
 
 /**
- * Where the inclusive range `start` to `end` falls on `length` items: negative positions count from the end,
- * and whatever is still outside is moved to the nearest end.
+ * Resolves the inclusive range `start` to `end` against `length` items. Negative positions count from the end, and
+ * positions that are out of range are clamped.
  */
 export function spanOf(start: Integer, end: Integer, length: number): Span {
   return { from: positionOf(start, length), to: Math.min(positionOf(end, length), length - 1) + 1 }
 }
 
-/** A range whose ends are both negative and the wrong way round is empty even where both fall on item 0. */
+/** A range with two negative ends in reverse order is empty, even if both are clamped to item 0. */
 export function isReversed(start: Integer, end: Integer): boolean {
   return start < 0 && end < 0 && start > end
 }

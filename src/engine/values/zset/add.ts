@@ -1,4 +1,4 @@
-/** ZADD and ZINCRBY: members with new scores. */
+/** ZADD and ZINCRBY: add members or update their scores. */
 import { errorReply, integerReply, NULL_REPLY } from '../../../protocol/reply.ts'
 import { optionWord, refuseLongNames, SYNTAX_ERROR } from '../../commands/arguments.ts'
 import { command } from '../../commands/command.ts'
@@ -16,15 +16,15 @@ const ONE_INCREMENT = errorReply('ERR INCR option supports a single increment-el
 const NOT_A_NUMBER = errorReply('ERR resulting score is not a number (NaN)')
 const WORDS: readonly string[] = ['NX', 'XX', 'GT', 'LT', 'CH', 'INCR']
 
-/** What goes before the scores, in capitals. */
+/** The options before the first score, in upper case. */
 type Options = ReadonlySet<string>
 
-/** ZADD key [NX | XX] [GT | LT] [CH] [INCR] score member...: how many are new, with CH also how many moved. */
+/** ZADD key [NX | XX] [GT | LT] [CH] [INCR] score member...: counts new members, and with CH also updated ones. */
 export function zadd(context: CommandContext, args: readonly Buffer[]): Buffer {
   return add(context, args, [])
 }
 
-/** ZINCRBY key increment member: as Redis, which takes the options of ZADD here, too. */
+/** ZINCRBY key increment member: as in Redis, it also accepts the options of ZADD. */
 function zincrby(context: CommandContext, args: readonly Buffer[]): Buffer {
   return add(context, args, ['INCR'])
 }
@@ -45,7 +45,7 @@ function add(context: CommandContext, [key, ...words]: readonly Buffer[], given:
   return integerReply(addAll(context, key as Buffer, set, members, options))
 }
 
-/** What is wrong with them, in the order of Redis. */
+/** Validates the options in the same order as Redis. Returns an error reply or null. */
 function refuse(options: Options, pairWords: number): Buffer | null {
   if (pairWords === 0 || pairWords % 2 !== 0) return SYNTAX_ERROR
   if (options.has('NX') && options.has('XX')) return NX_AND_XX
@@ -64,7 +64,7 @@ function parsePairs(words: readonly Buffer[]): Scored[] | Buffer {
   return refuseLongNames(members.map(({ member }) => member)) ?? members
 }
 
-/** `found`: the set at `key`, or null. Without a change nothing is written. */
+/** `found` is the set at `key`, or null. Nothing is written unless something changes. */
 function addAll(
   context: CommandContext,
   key: Buffer,
@@ -119,7 +119,7 @@ function increment(
   return doubleReply(next)
 }
 
-/** Whether the conditions let a member have that score; `before` null = it is not there. */
+/** Whether the conditions allow a member to get this score. `before` is null for a new member. */
 function isWanted(options: Options, before: number | null, score: number): boolean {
   if (before === null) return !options.has('XX')
   if (options.has('NX')) return false

@@ -1,6 +1,6 @@
 /**
- * BZPOPMIN, BZPOPMAX and BZMPOP. Here they take what there is or answer null, at once, as they do in MULTI and
- * scripts; for clients their node waits (C14).
+ * BZPOPMIN, BZPOPMAX and BZMPOP. The engine never blocks: it pops a member or replies null at once, as in MULTI and
+ * scripts. The client's node does the waiting (C14).
  */
 import { arrayReply, bulkReply, NULL_ARRAY_REPLY } from '../../../protocol/reply.ts'
 import type { Wish, WishOf } from '../../blocking/wish.ts'

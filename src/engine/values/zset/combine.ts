@@ -1,4 +1,4 @@
-/** ZUNION, ZINTER, ZDIFF, ZINTERCARD, and the forms that store what they find. */
+/** Sorted set algebra: ZUNION, ZINTER, ZDIFF, ZINTERCARD and their STORE variants. */
 import { limits } from '../../../protocol/limits.ts'
 import { errorReply, integerReply } from '../../../protocol/reply.ts'
 import { NOT_AN_INTEGER, optionWord, REPLY_TOO_LARGE, SYNTAX_ERROR } from '../../commands/arguments.ts'
@@ -17,7 +17,7 @@ const NEGATIVE_LIMIT = errorReply("ERR LIMIT can't be negative")
 
 type Aggregate = (a: number, b: number) => number
 
-/** What a member gets that stands in several. Infinity times 0 is no number: a sum is 0, others leave it out. */
+/** Combines the scores of a member of several sources. Infinity * 0 is NaN: SUM yields 0, MIN and MAX ignore it. */
 const AGGREGATES: ReadonlyMap<string, Aggregate> = new Map([
   ['SUM', (a, b) => orZero(a + b)],
   ['MIN', (a, b) => (b >= a || Number.isNaN(b) ? a : b)],
@@ -31,23 +31,23 @@ interface Weighted {
 
 interface Wanted {
   readonly work: Work
-  /** Null where there is no such key. */
+  /** Null for a missing key. */
   readonly sources: readonly (Source | null)[]
   weights: readonly number[]
   aggregate: Aggregate
   withScores: boolean
-  /** Of ZINTERCARD. */
+  /** The LIMIT of ZINTERCARD. */
   limit: number
 }
 
-/** Which words may follow the keys. */
+/** The options that may follow the keys. */
 interface Words {
   readonly withWeights?: boolean
   readonly withScores?: boolean
   readonly withLimit?: boolean
 }
 
-/** Null: it is more than a reply may tell. */
+/** Returns null if the result exceeds the reply size limit. */
 type Combine = (wanted: Wanted) => Scored[] | null
 
 /** ZUNION numkeys key... [WEIGHTS weight...] [AGGREGATE <SUM | MIN | MAX>] [WITHSCORES]. */
@@ -65,7 +65,7 @@ function tell(
   }
 }
 
-/** ZUNIONSTORE destination numkeys key... [WEIGHTS weight...] [AGGREGATE <SUM | MIN | MAX>]: how many there are now. */
+/** ZUNIONSTORE destination numkeys key... [WEIGHTS weight...] [AGGREGATE <SUM | MIN | MAX>]: replies with the size. */
 function store(
   combine: Combine,
   withWeights: boolean,
@@ -73,7 +73,7 @@ function store(
   return (context, [destination, ...args]) => {
     const wanted = parseWanted(context, args, { withWeights })
     if (Buffer.isBuffer(wanted)) return wanted
-    // It has all members of the largest source: what cannot be stored is not gathered.
+    // A union is at least as large as its largest source, so an oversized one is rejected before it is built.
     if (combine === union) {
       context.work.legacy?.expectChanges(
         wanted.sources.reduce((most, source) => Math.max(most, source?.length ?? 0), 0),
@@ -96,7 +96,7 @@ function zintercard(context: CommandContext, args: readonly Buffer[]): Buffer {
   return integerReply(countInAll(wanted, smallest.source, others))
 }
 
-/** Goes on in larger and larger pages until there are `limit`. */
+/** Counts the intersection in pages of doubling size, stopping at `limit`. */
 function countInAll({ work, limit }: Wanted, smallest: Source, others: readonly Weighted[]): number {
   let found = 0
   let cursor = 0
@@ -148,7 +148,7 @@ function difference({ work, sources: [first, ...others] }: Wanted): Scored[] {
   if (first == null || others.includes(first)) return []
   const sources = [...new Set(others)].filter((source) => source !== null)
   const sizes = sources.reduce((sum, { length }) => sum + length, 0)
-  // To look for each member in each of the others, or to go through all of them: whichever is less.
+  // Either look up each member in the other sources or scan them all, whichever is cheaper.
   if ((first.length * (sources.length - 1)) / 2 <= sizes || sizes > LEGACY_LIMITS.gatheredMembers) {
     return sources.reduce(
       (found, source) => {
@@ -171,7 +171,7 @@ function inAll(others: readonly Weighted[], members: Scored[]): Scored[] {
   }, members)
 }
 
-/** What there is, the smallest first: scores are added in this order. */
+/** The sources that exist, smallest first. Scores are summed in this order. */
 function bySize({ sources, weights }: Wanted): Weighted[] {
   const found = sources.flatMap((source, i) => (source === null ? [] : { source, weight: weights[i] ?? 1 }))
   return found.sort((a, b) => a.source.length - b.source.length)
@@ -204,7 +204,9 @@ function parseWanted(
   return wrong ?? wanted
 }
 
-/** Puts into `wanted` what follows the keys; an error reply, or null. The last one of several counts. */
+/**
+ * Parses the options after the keys into `query`; returns an error reply or null. The last of a repeated option wins.
+ */
 function readWords(wanted: Wanted, args: readonly Buffer[], words: Words): Buffer | null {
   const { withWeights = false, withScores = false, withLimit = false } = words
   const count = wanted.sources.length

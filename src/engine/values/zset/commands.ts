@@ -1,4 +1,4 @@
-/** Every command on sorted sets. */
+/** The sorted set commands. */
 import type { CommandRow } from '../../commands/command.ts'
 import { addCommands } from './add.ts'
 import { blockingCommands } from './blocking.ts'

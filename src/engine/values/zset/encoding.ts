@@ -1,15 +1,18 @@
-/** The encoding of a sorted set as Redis tells it: moved by Redis' rules, never back to a smaller one (C5). */
+/**
+ * The encoding that OBJECT ENCODING reports for a sorted set. It follows Redis' rules and never reverts to a smaller
+ * one (C5).
+ */
 import type { CommandContext } from '../../context.ts'
 import { Encoding } from '../../keyspace/collections/head.ts'
 
-/** Of a set that has `count` members, the longest of `bytes`. */
+/** The encoding of a set of `count` members, the longest of which has `bytes` bytes. */
 export function encodingOf({ settings }: CommandContext, count: number, bytes: number): Encoding {
   const fits =
     count <= settings.limit('zset-max-listpack-entries') && bytes <= settings.limit('zset-max-listpack-value')
   return fits ? Encoding.listpack : Encoding.skiplist
 }
 
-/** Of one that had `encoding` and comes to have `count` members, a new one of `bytes` among them. */
+/** The encoding after adding a member of `bytes` bytes makes the size `count`. */
 export function encodingWith(
   context: CommandContext,
   encoding: Encoding,

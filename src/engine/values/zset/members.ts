@@ -1,4 +1,4 @@
-/** Members with their scores: as lists in their order, in replies, and as a new sorted set. */
+/** Helpers for sorted set members with their scores: reading, sorting, reply encoding and bulk loading. */
 import { limits } from '../../../protocol/limits.ts'
 import { bulkReply } from '../../../protocol/reply.ts'
 import { FRAME_BYTES } from '../../../protocol/reply-writer.ts'
@@ -26,15 +26,15 @@ export interface Ranks {
 }
 
 export interface Telling {
-  /** From the highest score on. */
+  /** Start from the highest score. */
   readonly isReversed: boolean
   readonly withScores: boolean
 }
 
-/** The heap that a Scored takes. */
+/** The heap size of a ScoredMember. */
 const SCORED_BYTES = 160
 
-/** All of them, or those of some ranks, from the lowest score on or from the highest. */
+/** Reads all members, or a range of ranks, in ascending or descending order. */
 export function membersOf(
   set: SortedSet,
   { start, count }: Ranks = { start: 0, count: set.length },
@@ -52,7 +52,7 @@ export function membersOf(
   return found
 }
 
-/** By score, and where that is equal by the bytes of members. */
+/** Sorts by score, then by the bytes of the member. */
 export function inOrder(work: Work, members: Scored[]): Scored[] {
   work.sort(members.length, bytesOf(members))
   return members.sort((a, b) => {
@@ -61,7 +61,7 @@ export function inOrder(work: Work, members: Scored[]): Scored[] {
   })
 }
 
-/** Of the members themselves. */
+/** The total length of the members. */
 export function bytesOf(members: readonly Scored[]): number {
   return members.reduce((sum, { member }) => sum + member.length, 0)
 }
@@ -95,7 +95,7 @@ const PAIRS: EntryTelling = {
   },
 }
 
-/** The same of some ranks, in that direction. */
+/** Like membersReply() for a range of ranks, in the given direction. */
 export function ranksReply(
   context: CommandContext,
   { collection }: SortedSet,
@@ -107,7 +107,7 @@ export function ranksReply(
   return tellRanks(context, collection, ranks, PAIRS, { ...NO_FRAME, type: '&' })
 }
 
-/** A new one of different members in their order, that is not saved yet; without an encoding it gets that of Redis. */
+/** Builds an unsaved sorted set from distinct, sorted members. A null `encoding` applies Redis' rules. */
 export function makeSortedSet(
   context: CommandContext,
   key: Buffer,
@@ -121,7 +121,7 @@ export function makeSortedSet(
   return set
 }
 
-/** Puts `members` in the place of whatever is at `key`; how many these are. */
+/** Replaces the value of `key` with `members`, and returns their count. */
 export function storeMembers(
   context: CommandContext,
   key: Buffer,

@@ -1,4 +1,4 @@
-/** ZPOPMIN, ZPOPMAX and ZMPOP: members are removed and told. */
+/** ZPOPMIN, ZPOPMAX and ZMPOP: remove and return the members with the lowest or highest scores. */
 import { limits } from '../../../protocol/limits.ts'
 import {
   arrayReply,
@@ -21,11 +21,11 @@ import { removeRanks } from './remove.ts'
 
 const NOT_POSITIVE = errorReply('ERR value is out of range, must be positive')
 
-/** Which members go first: those of the lowest score, or of the highest. */
+/** The end to pop from: the lowest or the highest score. */
 export type End = 'MIN' | 'MAX'
 const ENDS: readonly End[] = ['MIN', 'MAX']
 
-/** Removes `count` members at most, and gives them in the order in which they went; or the error reply. */
+/** Removes up to `count` members and returns them in the order of removal, or returns an error reply. */
 export function popMembers(
   set: SortedSet,
   { end, count }: { readonly end: End; readonly count: Integer },
@@ -40,7 +40,7 @@ export function popMembers(
   return members
 }
 
-/** ZPOPMIN key [count]: with a count there may be several pairs, which RESP3 tells one by one. */
+/** ZPOPMIN key [count]: with a count, the reply is a list of pairs, which RESP3 nests. */
 function pop(end: End): (context: CommandContext, args: readonly Buffer[]) => Buffer {
   return (context, args) => {
     const [key, word] = args as [Buffer, Buffer?]
@@ -56,7 +56,7 @@ function pop(end: End): (context: CommandContext, args: readonly Buffer[]) => Bu
   }
 }
 
-/** ZMPOP numkeys key... <MIN | MAX> [COUNT count]: of the first key that there is. */
+/** ZMPOP numkeys key... <MIN | MAX> [COUNT count]: pops from the first key that exists. */
 function zmpop(context: CommandContext, args: readonly Buffer[]): Buffer {
   const wanted = parseMultiplePop(args)
   if (Buffer.isBuffer(wanted)) return wanted
@@ -70,12 +70,12 @@ function zmpop(context: CommandContext, args: readonly Buffer[]): Buffer {
   return NULL_ARRAY_REPLY
 }
 
-/** Of numkeys key... <MIN | MAX> [COUNT count], or the error reply. */
+/** Parses numkeys key... <MIN | MAX> [COUNT count], or returns an error reply. */
 export function parseMultiplePop(args: readonly Buffer[]): MultiplePop<End> | Buffer {
   return parsePop(args, ENDS)
 }
 
-/** Of ZMPOP and BZMPOP: the key, then its pairs, each by itself in RESP2 as well. */
+/** The reply of ZMPOP and BZMPOP: the key, then its pairs, which are nested even in RESP2. */
 export function keyedReply(key: Buffer, members: readonly Scored[]): Buffer {
   return arrayReply([bulkReply(key), arrayReply(members.map(pairReply))])
 }

@@ -1,4 +1,4 @@
-/** ZRANDMEMBER: members by chance, the same on every node. */
+/** ZRANDMEMBER: picks random members, identically on every node. */
 import { limits } from '../../../protocol/limits.ts'
 import { bulkReply, EMPTY_ARRAY_REPLY, errorReply, NULL_REPLY } from '../../../protocol/reply.ts'
 import { NOT_AN_INTEGER, optionWord, REPLY_TOO_LARGE, SYNTAX_ERROR } from '../../commands/arguments.ts'
@@ -19,7 +19,7 @@ import { membersOf, membersReply, ranksReply, type Scored } from './members.ts'
 
 const OUT_OF_RANGE = errorReply('ERR value is out of range')
 
-/** ZRANDMEMBER key [count [WITHSCORES]]: a count below 0 gives that many, perhaps the same again. */
+/** ZRANDMEMBER key [count [WITHSCORES]]: a negative count returns exactly that many members and allows repeats. */
 function zrandmember(context: CommandContext, [key, word, ...options]: readonly Buffer[]): Buffer {
   const count = word === undefined ? 1 : parseCount(word, options)
   if (Buffer.isBuffer(count)) return count
@@ -27,7 +27,7 @@ function zrandmember(context: CommandContext, [key, word, ...options]: readonly 
   if (Buffer.isBuffer(set)) return set
   if (set === null || count === 0) return word === undefined ? NULL_REPLY : EMPTY_ARRAY_REPLY
   const withScores = options.length > 0
-  // All of them come as in Redis, from the highest score on.
+  // As in Redis, the whole set is returned in descending order.
   if (count > 1 && count >= set.length) {
     return ranksReply(context, set, { start: 0, count: set.length }, { isReversed: true, withScores })
   }
@@ -49,7 +49,7 @@ function parseCount(word: Buffer, options: readonly Buffer[]): number | Buffer {
   return count < COUNT_MIN / 2n || count > -COUNT_MIN / 2n ? OUT_OF_RANGE : Number(count)
 }
 
-/** Below 0: perhaps the same again. */
+/** A negative `count` allows repeats. */
 function draw(context: CommandContext, set: SortedSet, count: number): Scored[] {
   if (set.collection.head.entries === null) {
     const drawSome = count < 0 ? drawAny : drawDifferent

@@ -1,4 +1,4 @@
-/** ZRANGE with its options, the older commands for each of them, and ZRANGESTORE. */
+/** ZRANGE, ZRANGESTORE and the older range commands that ZRANGE's options replace. */
 import { EMPTY_ARRAY_REPLY, errorReply, integerReply } from '../../../protocol/reply.ts'
 import { NOT_AN_INTEGER, optionWord, SYNTAX_ERROR } from '../../commands/arguments.ts'
 import { command } from '../../commands/command.ts'
@@ -14,7 +14,7 @@ const LIMIT_OF_RANKS = errorReply(
 )
 const SCORES_OF_LEX = errorReply('ERR syntax error, WITHSCORES not supported in combination with BYLEX')
 
-/** What a command's name says already; its words cannot say it again. */
+/** The options that a command's name implies. Its arguments may not repeat them. */
 interface Form {
   readonly kind?: RangeKind
   readonly isReversed?: boolean
@@ -26,7 +26,7 @@ interface Selection {
   isReversed: boolean
   withScores: boolean
   offset: Integer
-  /** Below 0 = all. */
+  /** Negative = all. */
   limit: Integer
 }
 
@@ -45,7 +45,7 @@ function range(form: Form): (context: CommandContext, args: readonly Buffer[]) =
   }
 }
 
-/** ZRANGESTORE destination source min max [options]: how many there are now. */
+/** ZRANGESTORE destination source min max [options]: replies with the number of members stored. */
 function zrangestore(context: CommandContext, [destination, ...args]: readonly Buffer[]): Buffer {
   const query = parseQuery({ isStored: true }, args)
   if (Buffer.isBuffer(query)) return query
@@ -100,10 +100,10 @@ function parseWords(form: Form, words: readonly Buffer[]): Selection | Buffer {
   return selection
 }
 
-/** What offset and limit leave of the range. */
+/** Applies the offset and limit to the range. */
 function ranksOf(set: SortedSet, { kind, range, isReversed, offset, limit }: Query): Ranks {
   const { start, count } = range(set)
-  // LIMIT with -1 is let through, and says nothing.
+  // A rank range accepts LIMIT with a count of -1, and ignores it.
   if (kind === 'rank') return { start, count }
   const skipped = offset < 0 ? count : Math.min(Number(offset), count)
   const left = count - skipped

@@ -1,4 +1,4 @@
-/** Ranges of sorted sets as clients write them: by score, by the bytes of members, by rank; and the ranks in them. */
+/** Range bounds of sorted set commands: parses ranges by score, member bytes or rank, and resolves them to ranks. */
 import { errorReply } from '../../../protocol/reply.ts'
 import { NOT_AN_INTEGER } from '../../commands/arguments.ts'
 import { parseBound } from '../../commands/doubles.ts'
@@ -14,12 +14,12 @@ const CLOSED = 0x5b
 const LOWEST = 0x2d
 const HIGHEST = 0x2b
 
-/** Which ranks of a set are meant. */
+/** Resolves a range to the ranks that it covers in a set. */
 export type FindRanks = (set: SortedSet) => Ranks
 
 export type RangeKind = 'rank' | 'score' | 'lex'
 
-/** What `from` and `to` say, the lower end first; reversed ranks count from the highest score. Or the error reply. */
+/** Parses a range, lower bound first, or returns an error reply. Reversed ranks count from the highest score. */
 export function parseRange(
   kind: RangeKind,
   [from, to]: readonly [Buffer, Buffer],
@@ -41,7 +41,7 @@ function parseRanks(from: Buffer, to: Buffer, isReversed: boolean): FindRanks | 
   }
 }
 
-/** Below 0 counts from the end. */
+/** A negative index counts from the end. */
 function placeOf(index: Integer, length: number): number {
   return index < 0 ? length + Number(index) : Number(index)
 }
@@ -63,7 +63,7 @@ function parseScore(text: Buffer): { readonly score: number; readonly isOpen: bo
 interface LexBound {
   /** How many members lie below it, in a set whose members all have one score. */
   readonly rankIn: (set: SortedSet) => number
-  /** Whether the member is on the inner side of it. */
+  /** Whether the member satisfies the bound. */
   readonly admits: (member: Buffer) => boolean
 }
 
@@ -91,8 +91,8 @@ function parseString(text: Buffer, isLower: boolean): LexBound | null {
 }
 
 /**
- * As Redis does in a listpack: nothing unless the first and last member allow a match, else from the first member
- * that the near end admits, for as long as the far end admits them.
+ * Mimics Redis' listpack scan. The range is empty unless the first and last members allow a match. Otherwise it starts
+ * at the first member within the near bound and continues while the far bound holds.
  */
 function visitRange(set: SortedSet, min: LexBound, max: LexBound, isReversed: boolean): Ranks {
   const { length } = set

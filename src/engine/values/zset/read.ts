@@ -20,7 +20,7 @@ function zscore(context: CommandContext, [key, member]: readonly Buffer[]): Buff
   return Buffer.isBuffer(set) ? set : scoreReply(set, member as Buffer)
 }
 
-/** ZMSCORE key member...: null for each that is not there. */
+/** ZMSCORE key member...: replies null for each missing member. */
 function zmscore(context: CommandContext, [key, ...members]: readonly Buffer[]): Buffer {
   const set = openSortedSet(context, key as Buffer)
   if (Buffer.isBuffer(set)) return set

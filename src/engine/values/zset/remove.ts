@@ -7,7 +7,7 @@ import { ORDERS_LEVEL } from '../../level.ts'
 import type { Ranks } from './members.ts'
 import { parseRange, type RangeKind } from './ranges.ts'
 
-/** ZREM key member...: how many were there. */
+/** ZREM key member...: replies with the number of members removed. */
 function zrem(context: CommandContext, [key, ...members]: readonly Buffer[]): Buffer {
   const set = openSortedSet(context, key as Buffer)
   if (Buffer.isBuffer(set)) return set
@@ -21,7 +21,7 @@ function zrem(context: CommandContext, [key, ...members]: readonly Buffer[]): Bu
   return integerReply(removed)
 }
 
-/** ZREMRANGEBY… key min max: how many they were. */
+/** ZREMRANGEBY… key min max: replies with the number of members removed. */
 function removeRange(
   kind: RangeKind,
   event: string,
@@ -39,7 +39,7 @@ function removeRange(
   }
 }
 
-/** Removes them, and the key when none is left; `event` tells of it. */
+/** Removes the ranks, deletes the key if the set becomes empty, and notifies `event`. */
 export function removeRanks(set: SortedSet, { start, count }: Ranks, event: string): void {
   if (count === 0) return
   set.deleteRanks(start, count)

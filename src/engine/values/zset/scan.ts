@@ -15,7 +15,7 @@ import { ORDERS_LEVEL } from '../../level.ts'
 import { PRICE } from '../../state/work.ts'
 import { membersOf, type Scored } from './members.ts'
 
-/** Digits with which Redis shows the scores of large sets here, and only here. */
+/** Redis prints the scores of large sets with this many digits, but only in ZSCAN. */
 const LONG_DIGITS = 17
 
 /** ZSCAN key cursor [MATCH pattern] [COUNT count]. */
@@ -35,7 +35,7 @@ function zscan(context: CommandContext, [key, word, ...options]: readonly Buffer
   return arrayReply([textReply(String(next)), pageReply(context, shown, isLarge)])
 }
 
-/** What Redis tells together, because of its encoding, comes together and in order, if it is no more than a page. */
+/** Like Redis, returns a listpack whole and in order, provided that it fits in one page. */
 function readPage(
   set: SortedSet,
   cursor: number,

@@ -1,4 +1,4 @@
-/** C8, C19: sorted sets beside plain ones, while rows split and join all the time and are missed. */
+/** Property test of sorted sets against a plain model, with constant row splits, merges and misses (C8, C19). */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { SeededRandom } from '../../../lib/random.ts'
@@ -35,7 +35,7 @@ test('C8, C19: every command finds what plain sorted sets hold, and nothing is l
     for (let step = 0; step < STEPS; step++) {
       const key = KEYS[random.below(KEYS.length)] as string
       const set = plain.get(key) as Plain
-      // It grows and shrinks by turns.
+      // The set alternately grows and shrinks.
       const isGrowing = step % 300 < 150
       const many = 1 + random.below(isGrowing ? 25 : 3)
       const few = 1 + random.below(isGrowing ? 3 : 25)

@@ -1,4 +1,7 @@
-/** Sorted sets by command, where a comparison with redis-server does not reach: notices, revisions, limits, chance. */
+/**
+ * Tests of sorted set behaviour that the differential tests miss: keyspace notifications, revisions, limits and
+ * randomness.
+ */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { must } from '../../../lib/assert.ts'
@@ -13,7 +16,7 @@ import { SortedSet } from '../../keyspace/collections/sorted-set.ts'
 import { LEASES_LEVEL } from '../../level.ts'
 import { LEGACY_LIMITS } from '../../state/legacy-limits.ts'
 
-/** Scores and members, in turn. */
+/** Alternating scores and members. */
 function pairs(from: number, count: number): Word[] {
   return Array.from({ length: count }, (_, i) => [from + i, `m${from + i}`]).flat()
 }

@@ -1,4 +1,4 @@
-/** What ZUNION and its like take: sorted sets, and sets, whose members have the score 1. */
+/** The inputs of ZUNION and similar commands: sorted sets, or plain sets, whose members have the score 1. */
 import { limits } from '../../../protocol/limits.ts'
 import { errorCodeReply } from '../../../protocol/reply.ts'
 import { WRONG_TYPE } from '../../commands/arguments.ts'
@@ -11,7 +11,10 @@ import { PRICE, type Work } from '../../state/work.ts'
 import { membersOf, type Scored } from './members.ts'
 
 const SCORE_IN_SETS = 1
-/** Below the cost meter's version. Each mention of a key counts, and a short command may have a million of the same. */
+/**
+ * Applies before the cost meter's cluster version. Every mention of a key counts, because a short command can name one
+ * key a million times.
+ */
 const TOO_OFTEN = errorCodeReply(
   'TOO_LARGE',
   `keys that are named again have more than ${LEGACY_LIMITS.visitedEntries} entries or ${limits.requestBytes} bytes`,
@@ -19,17 +22,19 @@ const TOO_OFTEN = errorCodeReply(
 
 export interface Source {
   readonly length: number
-  /** Of all members. */
+  /** The total length of all members. */
   readonly bytes: number
-  /** C2: makes sure of what they lead to, before any is looked at. */
+  /** Ensures that the rows of these members are loaded before any of them is read (C2). */
   need(members: readonly Buffer[]): void
-  /** Null when it is not there. */
+  /** Returns null for a missing member. */
   scoreOf(member: Buffer): number | null
-  /** About `count` members from `cursor` on, 0 = the first; the cursor that goes on, 0 = none. */
+  /** Reads about `count` members from `cursor` (0 = the start). `next` is the next cursor, or 0 at the end. */
   page(cursor: number, count: number): { readonly next: number; readonly members: Scored[] }
 }
 
-/** Null where there is none; a key that is named twice gives the same one. Or the error reply for another type. */
+/**
+ * Opens each key, giving null if it is missing and the same object if it repeats. A wrong type gives an error reply.
+ */
 export function openSources(
   context: CommandContext,
   keys: readonly Buffer[],

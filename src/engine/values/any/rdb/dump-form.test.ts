@@ -1,4 +1,4 @@
-/** The bytes of dumps: what is written is read back, what is damaged is refused; redis-dumps.test.ts asks Redis. */
+/** Tests of the dump format: round trips and rejection of corrupt input. redis-dumps.test.ts compares it with Redis. */
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { crc64 } from '../../../../lib/crc64.ts'
@@ -14,13 +14,13 @@ import { RdbReader } from './rdb-reader.ts'
 const TOO_LARGE = /: RESTORE accepts at most 65536 elements/
 const BAD_FORMAT = '-ERR Bad data format\r\n'
 
-/** A dump with this body and a right footer. */
+/** A dump with this body and a valid footer. */
 function sealed(...body: number[]): Buffer {
   const bytes = Buffer.from([...body, 9, 0])
   return Buffer.concat([bytes, crc64(bytes)])
 }
 
-/** The same of bytes in hexadecimal digits; spaces are for people. */
+/** Like sealed(), with the body in hexadecimal. Spaces are ignored. */
 function sealedHex(text: string): Buffer {
   return sealed(...Buffer.from(text.replaceAll(' ', ''), 'hex'))
 }
@@ -30,7 +30,7 @@ function stringOf(dump: Buffer): string | null {
   return Buffer.isBuffer(whole) || whole.type !== 'string' ? null : whole.value.toString()
 }
 
-/** What a dump holds, as text; 'refused' when it is damaged. */
+/** The contents of a dump as text, or 'refused' if it is corrupt. */
 function shown(dump: Buffer): string {
   const whole = decodeDump(dump)
   if (Buffer.isBuffer(whole)) return whole.toString() === BAD_FORMAT ? 'refused' : whole.toString()
@@ -165,7 +165,7 @@ test('what is damaged, cut off or newer is refused and harms nothing', () => {
     '0201',
     '0400',
     '1800',
-    // Parts of a list that are neither listpacks nor elements, scores that are no numbers.
+    // List nodes that are neither listpacks nor plain elements, and scores that are not numbers.
     '1201030161',
     '03010161fd',
     '05010161000000000000f87f',

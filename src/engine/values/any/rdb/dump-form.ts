@@ -1,7 +1,7 @@
 /**
- * What DUMP gives and RESTORE takes, as Redis does: a type byte, the value, then u16 LE version and CRC-64 of all that
- * stands before it. Written are the plain forms, which every Redis reads that knows the type; read is also what Redis
- * up to 7.4 writes for small collections.
+ * The RDB payload format of DUMP and RESTORE: a type byte, the value, a u16 LE version, and a CRC-64 of all preceding
+ * bytes. The encoder writes only the plain encodings, which any Redis that knows the type can read. The decoder also
+ * reads the compact encodings that Redis up to 7.4 writes for small collections.
  */
 import { ByteWriter } from '../../../../lib/byte-writer.ts'
 import { toByteString } from '../../../../lib/bytes.ts'
@@ -26,11 +26,11 @@ import { readLength, readLongLength, readString, writeLength, writeString } from
 import { readIntset, readZipmap } from './small-forms.ts'
 import { readStream, writeStream } from './stream-form.ts'
 
-/** Redis 7.2 wrote 11, which 7.0 refuses; streams as they are written here came with 10, fields that expire with 12. */
+/** RDB versions. Redis 7.2 writes 11, which 7.0 rejects. Our stream encoding needs 10, and field TTLs need 12. */
 export const DumpVersion = { plain: 9, streams: 10, strings: 11, expiringFields: 12 } as const
 
 const FOOTER_SIZE = 10
-/** Redis keeps times of fields in 48 bits. */
+/** Redis stores field expiry times in 48 bits. */
 const FIELD_TIME_MAX = 2 ** 48 - 2
 const RdbType = {
   string: 0,
@@ -56,7 +56,7 @@ const RdbType = {
   hashListpackExpiring: 25,
 } as const
 
-/** Times of fields are those of clocks here. `stringVersion` is for strings alone. */
+/** Field expiry times must be wall-clock times here. `stringVersion` applies only to strings. */
 export function encodeDump(whole: Whole, stringVersion: number = DumpVersion.plain): Buffer {
   const writer = new ByteWriter()
   let version: number = DumpVersion.plain
@@ -89,7 +89,7 @@ export function encodeDump(whole: Whole, stringVersion: number = DumpVersion.pla
   return Buffer.concat([body, crc64(body)])
 }
 
-/** Times are written as what lies between them and the first, plus one; 0 = none. */
+/** Each expiry time is written as its offset from the earliest one, plus one; 0 = no TTL. */
 function writeFields(writer: ByteWriter, fields: readonly Field[], isExpiring: boolean): void {
   writer.u8(isExpiring ? RdbType.hashExpiring : RdbType.hash)
   const first = fields.reduce((least, { expiresAt }) => Math.min(least, expiresAt || least), Infinity)
@@ -102,7 +102,7 @@ function writeFields(writer: ByteWriter, fields: readonly Field[], isExpiring: b
   }
 }
 
-/** Whether the footer is that of a format up to `newest`, and the checksum right. */
+/** Whether the footer has a version up to `newest` and a valid checksum. */
 export function isDump(bytes: Buffer, newest: number): boolean {
   const end = bytes.length - FOOTER_SIZE
   if (end < 0 || bytes.readUInt16LE(end) > newest) return false
@@ -110,8 +110,8 @@ export function isDump(bytes: Buffer, newest: number): boolean {
 }
 
 /**
- * What a dump that isDump() passed holds, or the error reply when it is damaged, too large, or of a type that the
- * engine level does not know.
+ * Decodes a dump that passed isDump(). Returns an error reply if it is corrupt, too large, or of a type that the
+ * cluster version does not support.
  */
 export function decodeDump(
   bytes: Buffer,
@@ -148,7 +148,7 @@ function readValue(reader: RdbReader, level: number): Whole {
     case RdbType.hashListpack:
       return hashOf(readListpack(readString(reader)), 2)
     case RdbType.hashListpackExpiring:
-      // The first time of all; each field has its own.
+      // Skip the earliest expiry time: each field carries its own.
       reader.raw(8)
       return hashOf(readListpack(readString(reader)), 3)
     case RdbType.hashExpiring:
@@ -187,7 +187,7 @@ function readSortedSet(reader: RdbReader, type: number): readonly Scored[] {
   return readScored(reader, type === RdbType.sortedSetBefore5)
 }
 
-/** Behind their number; `each` for one entry. */
+/** Reads an entry count, followed by `each` strings per entry. */
 function readStrings(reader: RdbReader, each: number): Buffer[] {
   const count = readLength(reader)
   checkCount(count)
@@ -212,7 +212,7 @@ function setOf(members: Buffer[]): Whole {
   return { type: 'set', members }
 }
 
-/** `words` of each field: its name, its value and, if there are three, its time. */
+/** Each field has `words` strings: its name, its value and, if there are three, its expiry time. */
 function hashOf(texts: readonly Buffer[], words: 2 | 3): Whole {
   if (texts.length % words !== 0) throw new DumpError()
   const fields = Array.from({ length: texts.length / words }, (_, number) => {

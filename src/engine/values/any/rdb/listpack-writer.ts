@@ -1,10 +1,10 @@
-/** Writes the packed lists in which Redis keeps small things; listpack.ts reads them. */
+/** Encoder for listpacks, Redis' compact encoding of small collections. The decoder is in listpack.ts. */
 import { assert } from '../../../../lib/assert.ts'
 import { sizeOfLength } from '../../../keyspace/collections/packed-size.ts'
 
 const HEAD_SIZE = 6
 const END = 0xff
-/** More elements are not counted in the head. */
+/** The element count in the header saturates at this value. */
 const COUNT_MAX = 0xffff
 
 export class ListpackWriter {
@@ -12,12 +12,12 @@ export class ListpackWriter {
   #size = HEAD_SIZE + 1
   #count = 0
 
-  /** Bytes of all that was written. */
+  /** The encoded size so far, in bytes. */
   get size(): number {
     return this.#size
   }
 
-  /** Any signed integer of 64 bits. */
+  /** Appends a signed 64-bit integer. */
   integer(value: number | bigint): void {
     const number = BigInt(value)
     if (number >= 0n && number < 128n) return this.#add(Buffer.of(Number(number)))
@@ -56,9 +56,11 @@ export class ListpackWriter {
   }
 }
 
-/** The length of an element as it stands behind it: 7 bits a byte, the highest first, all but that one marked. */
+/**
+ * The length that follows each element: 7 bits per byte, big-endian, with the top bit set in all but the first byte.
+ */
 function lengthBehind(length: number): Buffer {
-  // Redis gives 16 383 and 2 097 151 one byte more than they need, and its readers count on that.
+  // Redis uses one byte more than necessary for 16 383 and 2 097 151, and its readers depend on that.
   const bytes = Buffer.allocUnsafe(sizeOfLength(length))
   for (let at = bytes.length - 1, rest = length; at >= 0; at--, rest >>>= 7) {
     bytes[at] = (rest & 0x7f) | (at === 0 ? 0 : 0x80)

@@ -1,16 +1,16 @@
 /**
- * The packed lists in which Redis keeps small collections: listpacks, and the ziplists before them. Integers stand for
- * their texts. How long an element is, which stands behind or in front of it for walks backwards, is passed over.
+ * Decoders for listpacks and the older ziplists, Redis' compact encodings of small collections. Integers are returned
+ * as text. The element lengths that Redis stores for backward traversal are skipped.
  */
 import { limits } from '../../../../protocol/limits.ts'
 import { DumpError, RdbReader } from './rdb-reader.ts'
 
 const END = 0xff
-/** Three for each field of a hash that expires; whoever gets more refuses them. */
+/** A hash with field TTLs has three elements per field. Decoding stops here, and the caller rejects the result. */
 const ELEMENTS_MAX = 3 * (limits.commandEntries + 1)
 const LISTPACK_HEAD = 6
 const ZIPLIST_HEAD = 10
-/** In front of an element: the length of the one before follows as a u32. */
+/** Marker before an element: the length of the previous element follows as a u32. */
 const LONG_BEFORE = 0xfe
 
 /** u32 bytes, u16 elements, the elements, 0xff. */
@@ -83,7 +83,7 @@ function readZipped(reader: RdbReader): Buffer {
   }
 }
 
-/** Bytes that the length of a listpack's element takes behind it, 7 bits each. */
+/** The size of the length that follows a listpack element, at 7 bits per byte. */
 function sizeOfLength(length: number): number {
   if (length <= 127) return 1
   if (length < 16_383) return 2

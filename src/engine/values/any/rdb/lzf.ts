@@ -1,7 +1,10 @@
-/** LZF: runs of literals (000lllll) and references back (lllooooo oooooooo, lll = 7: one more length byte). */
+/**
+ * LZF decompression. The input consists of literal runs (000lllll) and back references (lllooooo oooooooo; lll = 7 adds
+ * a length byte).
+ */
 import { DumpError } from './rdb-reader.ts'
 
-/** The `size` bytes that were compressed to `packed`. */
+/** Decompresses `packed`, which must yield exactly `size` bytes. */
 export function decompress(packed: Buffer, size: number): Buffer {
   const out = Buffer.alloc(size)
   let to = 0

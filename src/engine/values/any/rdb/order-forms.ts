@@ -1,6 +1,6 @@
 /**
- * Lists and sorted sets as Redis' dumps hold them. Scores are doubles, or texts in the older forms; members come in any
- * order.
+ * The RDB encodings of lists and sorted sets. Scores are doubles, or text in the older encodings. Members may come in
+ * any order.
  */
 import type { ByteWriter } from '../../../../lib/byte-writer.ts'
 import { parseDouble } from '../../../commands/doubles.ts'
@@ -10,13 +10,13 @@ import { checkCount, checkNames, DumpError, type RdbReader } from './rdb-reader.
 import { readLength, readString, writeLength, writeString } from './rdb-string.ts'
 
 const SCORE_SIZE = 8
-/** In the place of the length of a score's text. */
+/** Special values of the length byte of a textual score. */
 const SCORE_WORDS: Readonly<Record<number, number>> = {
   253: Number.NaN,
   254: Number.POSITIVE_INFINITY,
   255: Number.NEGATIVE_INFINITY,
 }
-/** In front of each part of a list from Redis 7 on. */
+/** The container type that precedes each quicklist node since Redis 7. */
 const SINGLE = 1
 const PACKED = 2
 
@@ -25,14 +25,14 @@ export function writeElements(writer: ByteWriter, elements: readonly Buffer[]): 
   for (const element of elements) writeString(writer, element)
 }
 
-/** Behind their number. */
+/** Reads a count, followed by that many elements. */
 export function readElements(reader: RdbReader): Buffer[] {
   const count = readLength(reader)
   checkCount(count)
   return elementsOf(Array.from({ length: count }, () => readString(reader)))
 }
 
-/** A number of ziplists, or of listpacks and single elements by turns. */
+/** Reads a quicklist: a count of nodes, which are either all ziplists or a mix of listpacks and plain elements. */
 export function readParts(reader: RdbReader, hasSingles: boolean): Buffer[] {
   const elements: Buffer[] = []
   for (let left = readLength(reader); left > 0; left--) {
@@ -46,7 +46,7 @@ export function readParts(reader: RdbReader, hasSingles: boolean): Buffer[] {
   return elementsOf(elements)
 }
 
-/** There is no empty list. */
+/** Rejects a list that is empty or too long. */
 export function elementsOf(elements: Buffer[]): Buffer[] {
   checkCount(elements.length)
   if (elements.length === 0) throw new DumpError()
@@ -63,7 +63,7 @@ export function writeScored(writer: ByteWriter, members: readonly Scored[]): voi
   }
 }
 
-/** Behind their number; `isText`: as Redis wrote them before 5.0. */
+/** Reads a count, followed by that many members. `isText` selects the textual scores of Redis before 5.0. */
 export function readScored(reader: RdbReader, isText: boolean): Scored[] {
   const count = readLength(reader)
   checkCount(count)
@@ -74,7 +74,7 @@ export function readScored(reader: RdbReader, isText: boolean): Scored[] {
   return scoredOf(members)
 }
 
-/** Of the texts of a packed list: members, each with its score behind it. */
+/** Parses the strings of a listpack or ziplist as pairs of member and score. */
 export function pairsOf(texts: readonly Buffer[]): Scored[] {
   if (texts.length % 2 !== 0) throw new DumpError()
   const members = Array.from({ length: texts.length / 2 }, (_, number) => {

@@ -1,4 +1,4 @@
-/** Reads the bytes of a dump, which may be anything: what is damaged or cut off ends with an error. */
+/** Reader for untrusted RDB bytes. Corrupt or truncated input throws a DumpError. */
 import { mapKey } from '../../../../lib/map-key.ts'
 import { limits } from '../../../../protocol/limits.ts'
 import { errorCodeReply, errorReply } from '../../../../protocol/reply.ts'
@@ -13,7 +13,7 @@ const TOO_LARGE = errorCodeReply(
   `RESTORE accepts at most ${limits.commandEntries} elements, names of ${limits.keyBytes} bytes, and ${limits.requestBytes} bytes after decompression; write the key in parts`,
 )
 
-/** Thrown by whatever reads dumps; RESTORE answers with `reply`. */
+/** Thrown while decoding a dump; RESTORE answers with `reply`. */
 export class DumpError extends Error {
   override readonly name = 'DumpError'
   readonly reply: Buffer
@@ -24,7 +24,7 @@ export class DumpError extends Error {
   }
 }
 
-/** A place that moves forward; what it gives out are views. */
+/** A forward-only cursor. The buffers that it returns are views of the input. */
 export class RdbReader {
   readonly #bytes: Buffer
   readonly #work: Work | null
@@ -40,7 +40,7 @@ export class RdbReader {
     return this.#bytes.length - this.#at
   }
 
-  /** The next byte, which stays the next one. */
+  /** Returns the next byte without consuming it. */
   peek(): number {
     const at = this.#take(1)
     this.#at = at
@@ -51,7 +51,7 @@ export class RdbReader {
     return this.#bytes[this.#take(1)] as number
   }
 
-  /** Of 1 to 6 bytes. */
+  /** Reads an unsigned little-endian integer of 1 to 6 bytes. */
   uint(size: number): number {
     return this.#bytes.readUIntLE(this.#take(size), size)
   }
@@ -72,12 +72,12 @@ export class RdbReader {
     return this.#bytes.subarray(at, at + size)
   }
 
-  /** Nothing may be left over. */
+  /** Throws if any input remains. */
   end(): void {
     if (this.left > 0) throw new DumpError()
   }
 
-  /** So many bytes come out of compressed ones: a short dump must not fill the memory. */
+  /** Accounts for the output of decompression, so that a short dump cannot exhaust memory. */
   unpacks(bytes: number): void {
     this.#unpackedBytes += bytes
     if (this.#unpackedBytes > limits.requestBytes) throw new DumpError(TOO_LARGE)
@@ -93,12 +93,12 @@ export class RdbReader {
   }
 }
 
-/** Before so many entries are read, or once they are. */
+/** Enforces the limit on the number of entries, either before or after they are read. */
 export function checkCount(entries: number): void {
   if (entries > limits.commandEntries) throw new DumpError(TOO_LARGE)
 }
 
-/** Of the entries of a collection: none is empty, or has a name twice. */
+/** Validates the entry names of a collection: there must be at least one, and no duplicates. */
 export function checkNames(names: readonly Buffer[]): void {
   checkCount(names.length)
   if (names.some(({ length }) => length > limits.keyBytes)) throw new DumpError(TOO_LARGE)

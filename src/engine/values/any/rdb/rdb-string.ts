@@ -1,10 +1,10 @@
 /**
- * Lengths and strings as Redis' dumps hold them. A string is its length and bytes, an integer of 8 to 32 bits, or, when
- * read, LZF-compressed; nothing is compressed here.
+ * The RDB encoding of lengths and strings. A string is its length and bytes, an integer of 8 to 32 bits, or, when read,
+ * LZF-compressed; nothing is compressed here.
  *
  *   00xxxxxx            length up to 63       11000000 i8     11000010 i32 LE
  *   01xxxxxx byte       length up to 16 383   11000001 i16 LE 11000011 compressed length, length, bytes
- *   10000000 u32 BE     length                10000001 u64 BE, of times alone
+ *   10000000 u32 BE     length                10000001 u64 BE, only for times
  */
 import type { ByteWriter } from '../../../../lib/byte-writer.ts'
 import { parseInteger } from '../../../commands/integers.ts'
@@ -12,7 +12,7 @@ import { STRING_BYTES_MAX } from '../../string/strings.ts'
 import { decompress } from './lzf.ts'
 import { DumpError, type RdbReader } from './rdb-reader.ts'
 
-/** Longer texts are never integers of 32 bits. */
+/** Longer text cannot be a 32-bit integer. */
 const INTEGER_TEXT_MAX = 11
 const INT8 = 0xc0
 const INT16 = 0xc1
@@ -72,7 +72,7 @@ export function readLongLength(reader: RdbReader): number {
   return reader.uintBigEndian(4) * 2 ** 32 + reader.uintBigEndian(4)
 }
 
-/** A string, a view where it stands as it is. */
+/** Reads a string. One that is stored verbatim is returned as a view of the input. */
 export function readString(reader: RdbReader): Buffer {
   const ahead = reader.peek()
   if (ahead < INT8) return reader.raw(readLength(reader))

@@ -1,11 +1,11 @@
-/** Two older forms of small collections: sets of integers, and the zipmaps that hashes were before Redis 2.6. */
+/** Decoders for two older encodings of small collections: intsets, and the zipmaps of hashes before Redis 2.6. */
 import { checkCount, DumpError, RdbReader } from './rdb-reader.ts'
 
 const END = 0xff
 /** The length follows as a u32. */
 const LONG = 0xfe
 
-/** u32 bytes of each integer (2, 4 or 8), u32 integers, the integers in order. */
+/** Layout: u32 width of each integer (2, 4 or 8), u32 count, the sorted integers. */
 export function readIntset(bytes: Buffer): Buffer[] {
   const reader = new RdbReader(bytes)
   const size = reader.uint(4)
@@ -16,7 +16,7 @@ export function readIntset(bytes: Buffer): Buffer[] {
   return Array.from({ length: count }, () => reader.integer(size))
 }
 
-/** u8 fields, then for each: length, name, length, u8 free, value, so many free bytes; 0xff. */
+/** Layout: u8 count; per field: length, name, length, u8 padding size, value, padding; then 0xff. */
 export function readZipmap(bytes: Buffer): Buffer[] {
   const reader = new RdbReader(bytes)
   reader.u8()

@@ -1,4 +1,4 @@
-/** Dumps of streams: read back as they were written, understood by Redis and taken from it, refused when damaged. */
+/** Tests of stream dumps: round trips, exchange with Redis in both directions, and rejection of corrupt input. */
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
 import { ByteWriter } from '../../../../lib/byte-writer.ts'
@@ -20,13 +20,13 @@ import { writeLength, writeString } from './rdb-string.ts'
 const KEYS = ['a', 'b', 'c', 'now', 'rough']
 const ASKED = [(key: string) => ['XINFO', 'STREAM', key], (key: string) => ['XRANGE', key, '-', '+']]
 
-/** A dump with this body and a right footer. */
+/** A dump with this body and a valid footer. */
 function sealed(body: Buffer): Buffer {
   const bytes = Buffer.concat([body, Buffer.from([10, 0])])
   return Buffer.concat([bytes, crc64(bytes)])
 }
 
-/** Streams of many shapes, without those that are gone. */
+/** Builds streams of many shapes. The returned keys omit streams that no longer exist. */
 function filled(seed: number): { client: EngineClient; keys: string[] } {
   const client = new EngineClient()
   const script = new StreamScript(seed)
@@ -67,7 +67,7 @@ for (const version of ['', '7.4']) {
     })
 
     test('takes values at whose lengths its listpacks change their form', async () => {
-      // An element takes 1, 2 or 5 bytes more than its text; behind it stands how many these are, 7 bits a byte.
+      // An element is 1, 2 or 5 bytes longer than its text, and is followed by that size at 7 bits per byte.
       for (const length of [64, 126, 4_096, 2 ** 14 - 6, 2 ** 21 - 6].flatMap((n) => [n - 1, n, n + 1])) {
         const client = new EngineClient()
         client.run('XADD', 'k', '1-1', 'f', Buffer.alloc(length, 'v'))
@@ -131,7 +131,7 @@ test('cut and changed dumps are read or refused, and nothing else happens', () =
     const body = Buffer.from(
       dump.subarray(0, dump.length - 10 - (random.below(4) === 0 ? random.below(8) : 0)),
     )
-    // The first byte is the type: others are read as dump-form.test.ts has it.
+    // Keep the type in the first byte: dump-form.test.ts covers the other types.
     for (let i = random.below(3); i >= 0; i--) body[1 + random.below(body.length - 1)] = random.below(256)
     const other = new EngineClient()
     const reply = other.run('RESTORE', 'k', 0, sealed(body))
@@ -182,7 +182,7 @@ test('C13: fields and deleted entries count, however short they are', () => {
     const fields = 90_000
     const writer = new ByteWriter()
     const head = new ListpackWriter()
-    // No entry lives, one is deleted, and they have no names in common.
+    // No live entries, one deleted entry, and no shared field names.
     for (const number of [0, 1, 0, 0, 1, 0, 0, fields]) head.integer(number)
     const empty = Buffer.alloc(2 * (2 * fields + 1), '8001', 'hex')
     const listpack = Buffer.concat([head.finish().subarray(0, -1), empty, Buffer.of(0xff)])

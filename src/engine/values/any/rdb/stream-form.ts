@@ -1,12 +1,12 @@
 /**
- * Streams as Redis' dumps hold them: listpacks of entries, each with the names of its first entry's fields in front,
- * which others with the same names leave out. Ids are differences from the first one's.
+ * The RDB encoding of streams: a sequence of listpacks of entries. Each listpack starts with the field names of its
+ * first entry, and entries with the same names omit them. Ids are deltas from the first entry's id.
  *
  *   count, deleted, fields, the names of the fields, 0
  *   flags (1 = deleted, 2 = the same names), ms, sequence, [fields,] [names and] values, elements of this entry
  *
- * Behind the listpacks: entries, last id, and from type 19 on first id, highest deleted id, entries ever added; then
- * how many consumer groups there are, which must be none.
+ * After the listpacks come the entry count and the last id; from type 19 on also the first id, the highest deleted id
+ * and the number of entries ever added; then the number of consumer groups, which must be zero.
  */
 import type { ByteWriter } from '../../../../lib/byte-writer.ts'
 import { errorReply } from '../../../../protocol/reply.ts'
@@ -20,10 +20,10 @@ import { readLength, readLongLength, readString, writeLength, writeString } from
 
 const DELETED = 1
 const SAME_NAMES = 2
-/** About what Redis puts into one listpack. */
+/** Roughly what Redis puts into one listpack. */
 const NODE_ENTRIES = 100
 const NODE_BYTES = 4_096
-/** What an element of a listpack counts for among the bytes that a dump unfolds to: the shortest is work, too. */
+/** Bytes that each listpack element adds to the decompressed size, because even the shortest takes work. */
 const ELEMENT_BYTES = 64
 const HALF_SIZE = 8
 const LENGTH_64 = 0x81
@@ -48,7 +48,7 @@ export function writeStream(
   writeLength(writer, 0)
 }
 
-/** `isOld`: type 15, of Redis before 7. */
+/** `isOld` selects type 15, which Redis wrote before version 7. */
 export function readStream(reader: RdbReader, isOld: boolean): WholeStream {
   const entries: StreamEntry[] = []
   for (let left = readLength(reader); left > 0; left--) {
@@ -104,7 +104,7 @@ function nodeOf(entries: readonly StreamEntry[]): Node {
     if (!isSame) writer.integer(own.length)
     const told = isSame ? words.filter((_, i) => i % 2 === 1) : words
     for (const word of told) writer.text(word)
-    // Flags, two differences, and the number of fields.
+    // Also count the flags, the two deltas and, if present, the number of fields.
     writer.integer(told.length + (isSame ? 3 : 4))
   }
   return { id, listpack: writer.finish() }
@@ -114,10 +114,10 @@ function namesOf(words: readonly Buffer[]): Buffer[] {
   return words.filter((_, i) => i % 2 === 0)
 }
 
-/** Adds what the next listpack holds; its elements come as texts. */
+/** Appends the entries of the next listpack to `found`. Its elements are decoded as text. */
 function readNode(reader: RdbReader, found: StreamEntry[], first: Buffer): void {
   const elements = readListpack(readString(reader))
-  // Neither fields nor deleted entries are counted elsewhere.
+  // No other limit counts fields or deleted entries.
   reader.unpacks(ELEMENT_BYTES * elements.length)
   let at = 0
   const take = (count: number): readonly Buffer[] => {
@@ -142,7 +142,7 @@ function readNode(reader: RdbReader, found: StreamEntry[], first: Buffer): void 
     const told = take(isSame ? fields : 2 * fields)
     take(1)
     if (fields === 0) throw new DumpError()
-    // Every entry has names of its own here: a short dump could fill the memory.
+    // Each decoded entry gets its own copy of the names, so a short dump could otherwise exhaust memory.
     if (isSame) reader.unpacks(nameBytes)
     const words = isSame ? names.flatMap((name, i) => [name, told[i] as Buffer]) : told
     if ((flags & DELETED) === 0) found.push({ id, packed: packFields(words) })
@@ -150,7 +150,7 @@ function readNode(reader: RdbReader, found: StreamEntry[], first: Buffer): void 
   }
 }
 
-/** Of the milliseconds or sequences of two ids: 64 bits, whatever the sign. */
+/** The difference of the millisecond or sequence parts of two ids, wrapped to a signed 64-bit integer. */
 function difference(id: Buffer, first: Buffer, half: number): bigint {
   return BigInt.asIntN(64, id.readBigUInt64BE(half) - first.readBigUInt64BE(half))
 }
