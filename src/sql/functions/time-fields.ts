@@ -1,4 +1,4 @@
-/** Parts of dates, times and intervals: EXTRACT, DATE_PART, DATE_TRUNC. */
+/** Field extraction and truncation for dates, times and intervals: EXTRACT, DATE_PART and DATE_TRUNC. */
 
 import { must } from '../../lib/assert.ts'
 import { type CalendarDate, dateOf, daysOf } from '../../lib/calendar.ts'
@@ -15,21 +15,21 @@ import { type Compile, define, type Result, type SqlFunction, signature, strict 
 import { FUNCTION } from './numbers.ts'
 import { isoWeekOf, shownYear, weekdayOf } from './weeks.ts'
 
-/** A moment in pieces. */
+/** A timestamp broken down into its parts. */
 interface Pieces extends CalendarDate {
-  /** Since 1970. */
+  /** Days since 1970. */
   readonly days: number
-  /** Of the day. */
+  /** Microseconds since midnight. */
   readonly micros: number
 }
 
 interface Field {
-  /** The field is a whole number of 10^-scale. */
+  /** The field's value is an integer in units of 10^-scale. */
   readonly scale: number
   readonly of: (pieces: Pieces) => Integer
 }
 
-/** Centuries and millennia begin with their year 1. */
+/** Centuries and millennia start with year 1, not year 0. */
 function eraOf(year: number, length: number): number {
   return year > 0 ? Math.floor((year + length - 1) / length) : -Math.floor((length - year) / length)
 }
@@ -86,7 +86,7 @@ function fieldNamed(name: string): string {
   return unitOfTime(small) ?? small
 }
 
-/** A field of the values of one type. */
+/** Reads one field from values of one type. */
 interface FieldReader {
   readonly scale: number
   readonly read: (value: Value) => Integer
@@ -115,8 +115,8 @@ function readerOf(name: string, type: SqlType): FieldReader {
 }
 
 /**
- * A function of the name of a field or unit and of a value: `of` looks the name up, which is done again only when it is
- * another one than for the row before.
+ * Compiles a function of a field or unit name and a value. `of` resolves the name, and is called again only when the
+ * name differs from that of the previous row.
  */
 function byName(of: (name: string, call: CallExpression) => (value: Value) => Value): Compile {
   return (call, args) => {
@@ -125,7 +125,7 @@ function byName(of: (name: string, call: CallExpression) => (value: Value) => Va
     return strict((asked: string, value: Value) => {
       if (asked !== name) {
         evaluate = of(asked, call)
-        // Not before: a name that failed must fail again (Q2).
+        // Cache the name only after it resolved: a name that failed must fail again (Q2).
         name = asked
       }
       return evaluate(value)
@@ -133,7 +133,7 @@ function byName(of: (name: string, call: CallExpression) => (value: Value) => Va
   }
 }
 
-/** `finish` makes the result of a whole number of 10^-scale. */
+/** `finish` computes the result from an integer in units of 10^-scale. */
 function extraction(finish: (found: Integer, scale: number, type: SqlType) => Value): Compile {
   return byName((name, { type, args }) => {
     const { scale, read } = readerOf(name, must(args[1], 'operand').type)
@@ -146,14 +146,14 @@ const extract = extraction((found, scale, { kind }) =>
 )
 const datePart = extraction((found, scale) => Number(found) / Number(powerOfTen(scale)))
 
-/** Seconds and their parts have digits behind the point; where the field is not known before, all have. */
+/** Fields that include seconds are decimals, and so is any field that is not known at bind time. */
 const extractType: Result = ([, type], constant) => {
   const name = constant(0)
   const field = typeof name === 'string' && type !== undefined ? readerOf(name, type) : null
   return field?.scale === 0 ? { kind: 'bigint' } : { kind: 'decimal', precision: 38, scale: 6 }
 }
 
-/** Months of the units that have them. */
+/** The length in months of each calendar unit. */
 const MONTHS: ReadonlyMap<string, number> = new Map([
   ['month', 1],
   ['quarter', 3],
@@ -189,10 +189,10 @@ function truncation(name: string): (moment: Value) => Value {
   }
 }
 
-/** The start of the piece of so many months in which a day lies. */
+/** The start of the period of `length` months that contains a day. */
 function startOfMonths(days: number, length: number): Integer {
   const { year, month } = dateOf(days)
-  // Centuries and millennia begin with their year 1.
+  // Centuries and millennia start with year 1, not year 0.
   const first = length > 120 ? 12 : 0
   const months = year * 12 + month - 1 - first
   const start = Math.floor(months / length) * length + first
@@ -217,7 +217,7 @@ function intervalTruncation(name: string): (interval: Value) => Value {
   }
 }
 
-/** The start of the piece of so many microseconds, counted from `origin`, in which `moment` lies. */
+/** The start of the bin that contains `timestamp`. Bins are `stride` wide and aligned with `origin`. */
 function bin(stride: Interval, moment: Integer, origin: Integer = 0): Integer {
   if (stride.months !== 0) {
     throw new SqlFailure('INVALID_ARGUMENT', [

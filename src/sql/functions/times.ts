@@ -1,4 +1,4 @@
-/** Arithmetic of dates, times and intervals. All times are UTC. */
+/** Date, time and interval arithmetic. All times are UTC. */
 
 import { dateOf, daysOf } from '../../lib/calendar.ts'
 import { SqlFailure } from '../errors/failure.ts'
@@ -14,7 +14,7 @@ import { roundDouble } from './mathematics.ts'
 const MONTH_DAYS = 30
 const DAY_SECONDS = 86_400
 
-/** Months first, then days, then the rest: a month after 31 January is 28 February. */
+/** Adds months first, then days, then microseconds: a month after 31 January is 28 February. */
 export function addInterval(moment: Integer, { months, days, micros }: Interval): Integer {
   const split = splitMicros(moment)
   const day = (months === 0 ? split.days : addMonths(split.days, months)) + days
@@ -30,8 +30,8 @@ export function joinIntervals(a: Interval, b: Interval): Interval {
 }
 
 /**
- * What a part of a month or day cannot say goes into the next smaller unit. `scale` multiplies or divides; where
- * PostgreSQL rounds to microseconds on the way, so does this.
+ * Fractions of a month or day cascade into the next smaller unit. `scale` multiplies or divides. Intermediate results
+ * are rounded to microseconds exactly where PostgreSQL rounds them.
  */
 export function scaleInterval({ months, days, micros }: Interval, scale: (part: number) => number): Interval {
   const [allMonths, allDays] = [scale(months), scale(days)]
@@ -49,7 +49,7 @@ function roundMicros(value: number): number {
   return roundDouble(value * SECOND) / SECOND
 }
 
-/** Between two moments: whole days, and the rest of the same sign. */
+/** The difference of two timestamps: whole days, and a remainder with the same sign. */
 function betweenMoments(a: Integer, b: Integer): Interval {
   const micros = subtractIntegers(a, b)
   const days = Number(BigInt(micros) / BigInt(DAY))
@@ -60,7 +60,7 @@ function timeOfDay(micros: Integer): number {
   return splitMicros(micros).micros
 }
 
-/** Years, months and days between two moments, as people count them. */
+/** The difference of two timestamps in calendar years, months and days. */
 function age(a: Integer, b: Integer): Interval {
   if (a < b) return negatedInterval(age(b, a))
   const [later, earlier] = [splitMicros(a), splitMicros(b)]
@@ -100,20 +100,20 @@ function makeTimestamp(...values: [Integer, Integer, Integer, Integer, Integer, 
   return joinMicros(makeDate(year, month, day), makeTime(hour, minute, second))
 }
 
-/** Seconds since 1970. */
+/** Converts seconds since 1970 to a timestamp. */
 function momentOf(seconds: number): Integer {
   const micros = Math.round(seconds * SECOND)
   if (!Number.isSafeInteger(micros)) throw new SqlFailure('OUT_OF_RANGE', ['timestamp'])
   return checkTimestamp(micros)
 }
 
-/** 24 hours are a day. */
+/** Converts each 24 hours into a day. */
 function justifyHours({ months, days, micros }: Interval): Interval {
   const more = Number(BigInt(micros) / BigInt(DAY))
   return alike(intervalOf(months, days + more, subtractIntegers(micros, multiplyIntegers(more, DAY))))
 }
 
-/** 30 days are a month. */
+/** Converts each 30 days into a month. */
 function justifyDays({ months, days, micros }: Interval): Interval {
   const more = Math.trunc(days / MONTH_DAYS)
   const [month, day] = [months + more, days - more * MONTH_DAYS]
@@ -122,14 +122,14 @@ function justifyDays({ months, days, micros }: Interval): Interval {
   return intervalOf(month, day, micros)
 }
 
-/** Days and the rest with one sign. */
+/** Gives the days and the microseconds the same sign. */
 function alike({ months, days, micros }: Interval): Interval {
   if (days > 0 && micros < 0) return intervalOf(months, days - 1, addIntegers(micros, DAY))
   if (days < 0 && micros > 0) return intervalOf(months, days + 1, addIntegers(micros, -DAY))
   return { months, days, micros }
 }
 
-/** All parts with the sign of the largest. */
+/** Gives all parts the sign of the largest one. */
 function justify(interval: Interval): Interval {
   const { months, days, micros } = justifyDays(justifyHours(interval))
   if (months > 0 && (days < 0 || (days === 0 && micros < 0)))
@@ -257,7 +257,7 @@ const made: readonly SqlFunction[] = [
   define(257, 'justify_interval', 'interval -> interval', strict(justify)),
 ]
 
-/** Zones have histories that change with the runtime, so only the one is known that all times are in. */
+/** Only UTC is supported, because the rules of other time zones change with the runtime. */
 function inZone(zone: string, moment: Integer): Integer {
   if (/^(?:utc|gmt|z|zulu|etc\/utc)$/i.test(zone)) return moment
   throw new SqlFailure('NOT_SUPPORTED', [`the time zone "${zone}"`, 'times are UTC: add an INTERVAL'])

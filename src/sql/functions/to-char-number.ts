@@ -1,28 +1,28 @@
-/** TO_CHAR of numbers: digits by a template, as PostgreSQL shows them. */
+/** TO_CHAR for numbers: formats a number by a template, as PostgreSQL does. */
 
 import { SqlFailure } from '../errors/failure.ts'
 import { decimalText, rescale, roundDouble } from '../types/decimal.ts'
 import type { Decimal } from '../types/value.ts'
 import { type Compile, define, type SqlFunction, strict } from './function.ts'
 
-/** Text in quotes, what stands for something, what is not known here, and a character that is shown as it is. */
+/** Matches quoted text, a supported pattern, an unsupported pattern, or a literal character. */
 const TOKENS = /"((?:[^"\\]|\\.)*)"?|(FM|MI|PL|SG|PR|[09.,DGLS])|(EEEE|RN|TH|[VB])|./gis
 
 const LENGTH_MAX = 1_000
 
 interface Template {
-  /** Each a sign in capital letters, or a text behind a quote. */
+  /** Each token is a pattern in upper case, or literal text prefixed with a double quote. */
   readonly tokens: readonly string[]
-  /** Places for digits before and behind the point. */
+  /** The number of digit positions before and after the point. */
   readonly whole: number
   readonly fraction: number
-  /** From the first of these on, a place before the point shows a zero where the number has no digit. */
+  /** From this position on, the integer part is padded with zeros. */
   readonly firstZero: number
-  /** Places behind the point that are shown in any case. */
+  /** The number of fraction digits that are always printed. */
   readonly lastZero: number
-  /** FM: without blanks and zeros at the end. */
+  /** FM (fill mode) suppresses padding and trailing zeros. */
   readonly isShort: boolean
-  /** Where the sign stands: S before or behind the digits, MI or SG in a place of its own, PR around them. */
+  /** The position of the sign: S before or after the digits, MI or SG where they appear, PR around the digits. */
   readonly sign: '' | 'before' | 'behind' | 'own' | 'around'
 }
 
@@ -57,30 +57,30 @@ function readTemplate(text: string): Template {
 
 interface Digits {
   readonly isNegative: boolean
-  /** What each place shows; '' is a blank. */
+  /** The character at each digit position; '' is a blank. */
   readonly places: readonly string[]
   readonly hasPoint: boolean
 }
 
 /** A number with no more fraction digits than are shown. */
 interface Rounded {
-  /** Null when it is infinite, or none. */
+  /** Null for infinity and NaN. */
   readonly value: Decimal | null
   readonly isNegative: boolean
-  /** As a template's, or less. */
+  /** At most the template's number of fraction digits. */
   readonly fraction: number
 }
 
-/** What is rounded to 0 has no sign. */
+/** A number that rounds to 0 has no sign. */
 function roundedDecimal(value: Decimal, fraction: number): Rounded {
   const rounded = rescale(value, Math.min(value.scale, fraction))
   return { value: rounded, isNegative: rounded.units < 0n, fraction }
 }
 
-/** As many digits as every double keeps. */
+/** The number of decimal digits that every double preserves. */
 const DOUBLE_DIGITS = 15
 
-/** Of its exact value, which a shorter text of it would round twice. */
+/** Rounds the exact binary value. Going through a shorter decimal string would round twice. */
 function roundedDouble(value: number, most: number): Rounded {
   const isNegative = value < 0
   if (!Number.isFinite(value)) return { value: null, isNegative, fraction: most }
@@ -99,7 +99,7 @@ function digitsOf({ value, isNegative, fraction }: Rounded, template: Template):
   }
   const behind = [...text.slice(text.length - scale).padEnd(fraction, '0')]
   if (isShort) while (behind.length > lastZero && behind.at(-1) === '0') behind.pop()
-  // .5, but 0.
+  // Omit the leading zero of .5, but keep that of a plain 0.
   const isHidden = before === '0' && fraction > 0 && firstZero > whole && behind.length > 0
   const places = Array.from({ length: whole }, (_none, place) => {
     const digit = before[place - whole + before.length]
@@ -145,7 +145,7 @@ function show({ places, hasPoint, isNegative }: Digits, { tokens, isShort, sign 
   return result
 }
 
-/** Templates are the same for all rows, as a rule. */
+/** Caches the parsed template, which is usually the same for all rows. */
 function byTemplate<Kind>(round: (value: Kind, fraction: number) => Rounded): Compile {
   return (call, args) => {
     let known: string | null = null

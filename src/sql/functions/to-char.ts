@@ -1,4 +1,4 @@
-/** TO_CHAR of moments: texts by a template, as PostgreSQL makes them. All times are UTC. */
+/** TO_CHAR for timestamps: formats a timestamp by a template, as PostgreSQL does. All times are UTC. */
 
 import { type CalendarDate, dateOf, daysOf } from '../../lib/calendar.ts'
 import { SqlFailure } from '../errors/failure.ts'
@@ -12,7 +12,7 @@ interface Moment extends CalendarDate {
   readonly micros: number
 }
 
-/** A number with so many digits at least, or a text that is filled up to a width. */
+/** A number with a minimum count of digits, or a string that is padded to a width. */
 type Piece =
   | { readonly digits: number; readonly value: number }
   | { readonly text: string; readonly width: number }
@@ -27,7 +27,7 @@ const NAME_WIDTH = 9
 const number = (digits: number, value: number): Piece => ({ digits, value })
 const text = (shown: string, width = 0): Piece => ({ text: shown, width })
 
-/** The name as its pattern is written: MONTH, Month or month. */
+/** Returns the name in the case of its pattern: MONTH, Month or month. */
 function named(pattern: string, name: string): string {
   if (pattern === pattern.toUpperCase()) return name.toUpperCase()
   return pattern === pattern.toLowerCase() ? name.toLowerCase() : name
@@ -47,7 +47,7 @@ const month = (pattern: string, { month: at }: Moment): string => named(pattern,
 const day = (pattern: string, { days }: Moment): string => named(pattern, DAYS[weekdayOf(days) % 7] as string)
 const dayOfYear = ({ days, year }: Moment): number => days - daysOf(year, 1, 1) + 1
 
-/** By their patterns in capital letters; longer ones first where one begins with another. */
+/** Keyed by the pattern in upper case. A pattern comes before those that are its prefixes. */
 const patterns: Readonly<Record<string, (moment: Moment, pattern: string) => Piece>> = {
   'A.D.': ({ year }, pattern) => half(pattern, year > 0, ['BC', 'AD']),
   'B.C.': ({ year }, pattern) => half(pattern, year > 0, ['BC', 'AD']),
@@ -107,7 +107,7 @@ const patterns: Readonly<Record<string, (moment: Moment, pattern: string) => Pie
   J: ({ days }) => number(0, days + JULIAN_1970),
 }
 
-/** The first digits of the microseconds, never without their zeros. */
+/** The leading digits of the microseconds, always padded with zeros. */
 function fraction(micros: number, digits: number): Piece {
   return text(
     String(micros % SECOND)
@@ -119,13 +119,13 @@ function fraction(micros: number, digits: number): Piece {
 const names = Object.keys(patterns).map((name) => name.replace(/\./g, '\\.'))
 const TOKENS = new RegExp(`"((?:[^"\\\\]|\\\\.)*)"?|(FM)?(${names.join('|')})(TH)?|(TM|SP|FX)|[^]`, 'gi')
 
-/** Of 1, 2, 3: st, nd, rd; of all others th. */
+/** The ordinal suffix: st, nd, rd or th. */
 function ordinal(value: number): string {
   const isTeen = Math.floor((value % 100) / 10) === 1
   return isTeen ? 'th' : (['th', 'st', 'nd', 'rd'][value % 10] ?? 'th')
 }
 
-/** No template gives NULL, as in PostgreSQL. */
+/** An empty template yields NULL, as in PostgreSQL. */
 function toChar(moment: Integer, template: string): string | null {
   if (template === '') return null
   const { days, micros } = splitMicros(moment)

@@ -1,4 +1,4 @@
-/** Days of the week, and weeks as ISO 8601 counts them. */
+/** Weekdays and ISO 8601 week numbers. */
 
 import { dateOf, daysOf } from '../../lib/calendar.ts'
 
@@ -17,7 +17,7 @@ export function isoWeekOf(days: number): { readonly year: number; readonly week:
   return { year, week: Math.floor((thursday - daysOf(year, 1, 1)) / 7) + 1 }
 }
 
-/** Years are counted without 0; `year` 0 is 1 BC. */
+/** There is no year 0: `year` 0 is 1 BC. */
 export function shownYear(year: number): number {
   return year > 0 ? year : year - 1
 }

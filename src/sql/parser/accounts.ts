@@ -1,4 +1,4 @@
-/** Statements about users, in KalamDB's words; PostgreSQL's forms of them are taken, too. */
+/** Grammar of user statements. It accepts both KalamDB's and PostgreSQL's syntax. */
 
 import type { Name } from './query-syntax.ts'
 import type { Reader } from './reader.ts'
@@ -7,7 +7,7 @@ import { TEXT } from './tokens.ts'
 
 const FOREIGN = 'users log in with a password'
 
-/** Behind CREATE. */
+/** Called after CREATE. */
 export function parseCreateUser(reader: Reader, at: number): StatementSyntax {
   reader.expect('user')
   const ifNotExists = reader.takeAll('if not exists')
@@ -16,7 +16,7 @@ export function parseCreateUser(reader: Reader, at: number): StatementSyntax {
   return { kind: 'create user', name, ifNotExists, changes: parseChanges(reader), at }
 }
 
-/** Behind ALTER. */
+/** Called after ALTER. */
 export function parseAlterUser(reader: Reader, at: number): StatementSyntax {
   reader.expect('user')
   const name = parseUserName(reader)
@@ -25,7 +25,7 @@ export function parseAlterUser(reader: Reader, at: number): StatementSyntax {
   return { kind: 'alter user', name, changes: parseChanges(reader), at }
 }
 
-/** Behind UPDATE system.users: how KalamDB brings a dropped user back. Null: it is something else. */
+/** Called after UPDATE system.users, which is how KalamDB restores a dropped user. Returns null for other updates. */
 export function parseRestoredUser(reader: Reader, at: number): StatementSyntax | null {
   if (!reader.takeAll('set deleted_at = null where')) return null
   reader.expectOne(['user_id', 'username'])
@@ -38,7 +38,7 @@ export function parseRestoredUser(reader: Reader, at: number): StatementSyntax |
   }
 }
 
-/** Behind DROP. */
+/** Called after DROP. */
 export function parseDropUser(reader: Reader, at: number): StatementSyntax {
   reader.expect('user')
   const ifExists = reader.takeAll('if exists')
@@ -46,7 +46,7 @@ export function parseDropUser(reader: Reader, at: number): StatementSyntax {
   return { kind: 'drop user', name, ifExists, isPurged: reader.take('purge'), at }
 }
 
-/** In single quotes, in double ones, or as a word. */
+/** A user name may be in single quotes, in double quotes or unquoted. */
 function parseUserName(reader: Reader): Name {
   const { at } = reader
   return reader.kind === TEXT ? { text: reader.quoted(), at } : reader.anyName('the name of a user')

@@ -1,4 +1,4 @@
-/** ALTER TABLE, in PostgreSQL's and KalamDB's words. */
+/** Grammar of ALTER TABLE, in PostgreSQL's and KalamDB's syntax. */
 
 import { isConstraintNext, parseColumn, parseConstraint, parseDefault } from './columns.ts'
 import { parseOptions, parseValue } from './options.ts'
@@ -8,7 +8,7 @@ import type { StatementSyntax, TableChange } from './syntax.ts'
 import { parseCascade } from './tables.ts'
 import { parseType } from './types.ts'
 
-/** Behind ALTER. */
+/** Called after ALTER. */
 export function parseAlterTable(reader: Reader, at: number): StatementSyntax {
   if (reader.word !== 'table') reader.advance()
   reader.expect('table')

@@ -1,11 +1,11 @@
-/** Calls of functions, those with words between their arguments among them. */
+/** Grammar of function calls, including those with keywords between their arguments. */
 
 import type { ExpressionSyntax, OrderSyntax, WindowSyntax } from './query-syntax.ts'
 import type { Reader } from './reader.ts'
 import { TEXT, WORD } from './tokens.ts'
 import { typeWords } from './words.ts'
 
-/** A call with arguments and nothing more. */
+/** Builds a call without aggregate or window clauses. */
 export function plainCall(name: string, args: readonly ExpressionSyntax[], at: number): ExpressionSyntax {
   return {
     kind: 'call',
@@ -41,7 +41,7 @@ const SPECIAL: Readonly<Record<string, (reader: Reader, at: number) => Expressio
   trim: parseTrim,
   overlay: parseOverlay,
 }
-/** Types by their word that are functions, too. */
+/** Keywords that cannot normally name a function, but do here. */
 const CALLED_TYPE_WORDS = new Set([
   'coalesce',
   'greatest',
@@ -73,12 +73,12 @@ export function parseSpecialCall(reader: Reader): ExpressionSyntax {
   return found
 }
 
-/** Is the word, with a parenthesis behind it, a function and not a type? */
+/** Whether the current word, followed by a parenthesis, names a function rather than a type. */
 export function isFunctionCall(reader: Reader): boolean {
   return reader.isFunctionName() || CALLED_TYPE_WORDS.has(reader.word) || /^(?:json|xml)/.test(reader.word)
 }
 
-/** name(…), with all that aggregates and windows may have behind it. */
+/** Parses name(…), and any aggregate and window clauses after it. */
 export function parseCall(reader: Reader): ExpressionSyntax {
   const { at, word } = reader
   if (!isFunctionCall(reader)) {
@@ -152,7 +152,7 @@ export function parseWindow(reader: Reader): WindowSyntax {
   return { name, partition, order, frame: parseFrame(reader) }
 }
 
-/** ROWS BETWEEN … AND …, up to the parenthesis behind it. */
+/** Parses ROWS BETWEEN … AND …, through the closing parenthesis. */
 function parseFrame(reader: Reader): string {
   const first = reader.at
   if (reader.word !== ')') reader.expectOne(['rows', 'range', 'groups'])
@@ -201,7 +201,7 @@ function parseSubstring(reader: Reader, at: number): ExpressionSyntax {
   return plainCall('substring', args, at)
 }
 
-/** TRIM is called by the names that PostgreSQL has for its three forms: btrim, ltrim, rtrim. */
+/** TRIM becomes one of PostgreSQL's three functions: btrim, ltrim or rtrim. */
 function parseTrim(reader: Reader, at: number): ExpressionSyntax {
   const { word } = reader
   const isNamed = reader.take('both') || reader.take('leading') || reader.take('trailing')

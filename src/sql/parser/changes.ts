@@ -1,4 +1,4 @@
-/** INSERT, UPDATE and DELETE. */
+/** Grammar of INSERT, UPDATE and DELETE. */
 
 import { parseRestoredUser } from './accounts.ts'
 import { parseItems } from './queries.ts'

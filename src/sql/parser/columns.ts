@@ -1,4 +1,4 @@
-/** Columns and constraints of tables as CREATE TABLE and ALTER TABLE have them. */
+/** Grammar of column definitions and table constraints, for CREATE TABLE and ALTER TABLE. */
 
 import type { ExpressionSyntax, QualifiedName } from './query-syntax.ts'
 import type { Reader } from './reader.ts'
@@ -31,7 +31,7 @@ export function parseColumn(reader: Reader): ColumnSyntax {
   return column
 }
 
-/** One of NOT NULL, DEFAULT … and their like; false when none stands next. */
+/** Parses one column constraint, such as NOT NULL or DEFAULT. Returns false if none follows. */
 function parseColumnPart(
   reader: Reader,
   column: Writable<ColumnSyntax>,
@@ -88,7 +88,7 @@ function parseColumnPart(
   return false
 }
 
-/** An expression whose operators are signs, so that NOT NULL may follow. */
+/** Parses an expression without keyword operators, so that NOT NULL may follow it. */
 export function parseDefault(reader: Reader): ExpressionSyntax {
   return reader.grammar.expression(reader, 0, true)
 }
@@ -125,7 +125,7 @@ function parseCheck(reader: Reader, name: string, at: number): ConstraintSyntax 
   return { kind: 'check', name, condition, text, at }
 }
 
-/** REFERENCES t [(a)] [ON DELETE …]: read whole, since it is refused by name. */
+/** REFERENCES t [(a)] [ON DELETE …] is parsed in full, so that it can be reported as unsupported. */
 function parseReferences(reader: Reader): QualifiedName {
   reader.expect('references')
   const table = reader.qualified()
@@ -154,7 +154,7 @@ function parseTiming(reader: Reader): boolean {
 
 const CONSTRAINT_WORDS = new Set(['constraint', 'primary', 'unique', 'check', 'foreign', 'exclude', 'like'])
 
-/** Does a constraint of the table stand next, and not a column? */
+/** Whether a table constraint follows, rather than a column definition. */
 export function isConstraintNext(reader: Reader): boolean {
   return CONSTRAINT_WORDS.has(reader.word)
 }

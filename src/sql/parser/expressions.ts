@@ -1,4 +1,4 @@
-/** Expressions: operators by precedence climbing. What stands between them is read by operands.ts. */
+/** Expression parser: parses operators by precedence climbing. operands.ts parses their operands. */
 
 import { plainCall } from './calls.ts'
 import { parseGroup, parseOperand } from './operands.ts'
@@ -20,7 +20,7 @@ export function parseExpression(
   reader.enter()
   let links = 1
   let left = parsePrefix(reader, isPlain)
-  // The level of an operator that has just taken its right operand and does not stand twice in a row: a < b < c.
+  // The precedence of the operator just parsed, if it is non-associative: a < b < c is an error.
   let single = 0
   for (;;) {
     const level = levelOf(reader.word, reader.kind === SIGN)
@@ -43,7 +43,7 @@ function isPlainOperator(reader: Reader, level: number): boolean {
   return level === LEVEL.comparison || (level >= LEVEL.other && level <= LEVEL.power)
 }
 
-/** Does `node` end with an operand that stands free, so that a second operator of its level would be ambiguous? */
+/** Whether `node` ends in a bare operand, so that another operator of the same precedence would be ambiguous. */
 function isOpen(node: ExpressionSyntax, level: number): boolean {
   switch (level) {
     case LEVEL.comparison:
@@ -73,7 +73,7 @@ function parsePrefix(reader: Reader, isPlain: boolean): ExpressionSyntax {
   return { kind: 'unary', operator: word, operand, at }
 }
 
-/** The operator that stands next, behind `left`. */
+/** Parses the operator that follows `left`. */
 function parseNext(
   reader: Reader,
   left: ExpressionSyntax,
@@ -114,7 +114,7 @@ function parseBinary(
   return { kind: 'binary', operator, left, right, at }
 }
 
-/** ANY, SOME or ALL behind an operator. */
+/** Parses ANY, SOME or ALL after an operator. */
 function parseQuantified(
   reader: Reader,
   left: ExpressionSyntax,
@@ -136,7 +136,7 @@ function only(reader: Reader, group: readonly ExpressionSyntax[]): ExpressionSyn
   return first
 }
 
-/** a OR b OR c … as a balanced tree: programs write thousands of them, and the order of the parts stays. */
+/** Parses a OR b OR c … into a balanced tree, in order, because applications generate thousands of terms. */
 function parseChain(reader: Reader, first: ExpressionSyntax, level: number): ExpressionSyntax {
   const operator = reader.word
   const operands = [first]
@@ -214,7 +214,7 @@ function parseIn(
   at: number,
 ): ExpressionSyntax {
   if (reader.word !== '(') reader.fail('the values of IN stand in parentheses')
-  // Programs write lists that may be empty: nothing is in one, not even NULL.
+  // Applications generate empty lists. Nothing is in an empty list, not even NULL.
   if (reader.takeAll('( )')) return reader.constant({ kind: 'boolean', value: isNegated }, at)
   return { kind: 'in', operand, items: parseGroup(reader), isNegated, at }
 }

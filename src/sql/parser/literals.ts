@@ -1,4 +1,4 @@
-/** What the text of a literal means. */
+/** Literal decoding: converts literal tokens into values. */
 
 import { SqlFailure } from '../errors/failure.ts'
 import type { Literal } from './query-syntax.ts'
@@ -7,7 +7,7 @@ import { BYTES, INTEGER, NUMBER, type Tokens } from './tokens.ts'
 const ESCAPES: Readonly<Record<string, string>> = { b: '\b', f: '\f', n: '\n', r: '\r', t: '\t', v: '\v' }
 const ESCAPE = /''|\\(?:x[\da-fA-F]{1,2}|[0-7]{1,3}|u[\da-fA-F]{4}|U[\da-fA-F]{8}|[\s\S])/g
 
-/** Of a token from INTEGER to BYTES. Throws SqlFailure. */
+/** Decodes a token of a kind from INTEGER to BYTES. Throws SqlFailure. */
 export function literalOf(tokens: Tokens, token: number): Literal {
   const kind = tokens.kinds[token]
   const text = tokens.slice(token)
@@ -17,7 +17,7 @@ export function literalOf(tokens: Tokens, token: number): Literal {
   return { kind: 'text', text: unquote(text, token) }
 }
 
-/** Text in quotes of any kind. */
+/** Decodes a string literal in any quoting style. */
 export function unquote(text: string, token: number): string {
   const first = text[0]
   if (first === "'") return piecesOf(text, 0)
@@ -38,7 +38,7 @@ function bytesOf(text: string, token: number): Buffer {
   return Buffer.from(digits, 'hex')
 }
 
-/** 'a''b' and, behind a new line, its further pieces. */
+/** Decodes 'a''b' and any continuations on later lines. */
 function piecesOf(text: string, from: number): string {
   if (text.indexOf("'", from + 1) === text.length - 1) return text.slice(from + 1, -1)
   let found = ''
@@ -46,7 +46,7 @@ function piecesOf(text: string, from: number): string {
   return found
 }
 
-/** E'a\\nb' and its further pieces. */
+/** E'a\\nb' and its continuations. */
 function withoutEscapes(text: string, token: number): string {
   let found = ''
   for (const [, piece = ''] of text.matchAll(/'((?:[^'\\]|''|\\[\s\S])*)'/g)) {

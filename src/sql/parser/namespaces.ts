@@ -1,11 +1,11 @@
-/** Statements about namespaces. PostgreSQL's schemas are namespaces whose tables are as people expect them there. */
+/** Grammar of namespace statements. CREATE SCHEMA creates a namespace with PostgreSQL compatibility. */
 
 import { parseOptions } from './options.ts'
 import type { Reader } from './reader.ts'
 import type { StatementSyntax } from './syntax.ts'
 import { parseCascade } from './tables.ts'
 
-/** Behind CREATE. */
+/** Called after CREATE. */
 export function parseCreateNamespace(reader: Reader, at: number): StatementSyntax {
   const isSchema = reader.expectOne(['namespace', 'schema']) === 'schema'
   const ifNotExists = reader.takeAll('if not exists')
@@ -16,7 +16,7 @@ export function parseCreateNamespace(reader: Reader, at: number): StatementSynta
   return { kind: 'create namespace', name, ifNotExists, options, at }
 }
 
-/** Behind ALTER. */
+/** Called after ALTER. */
 export function parseAlterNamespace(reader: Reader, at: number): StatementSyntax {
   reader.expectOne(['namespace', 'schema'])
   const name = reader.namespace()
@@ -34,7 +34,7 @@ export function parseAlterNamespace(reader: Reader, at: number): StatementSyntax
   return { kind: 'alter namespace', name, options: parseOptions(reader), at }
 }
 
-/** Behind DROP. */
+/** Called after DROP. */
 export function parseDropNamespace(reader: Reader, at: number): StatementSyntax {
   reader.expectOne(['namespace', 'schema'])
   const ifExists = reader.takeAll('if exists')

@@ -1,4 +1,4 @@
-/** What stands between the operators of expressions: values, names, calls, CASE, parentheses. */
+/** Grammar of operands: literals, names, calls, CASE and parenthesized expressions. */
 
 import { isFunctionCall, isSpecialCall, parseCall, parseSpecialCall } from './calls.ts'
 import type { ExpressionSyntax, QuerySyntax } from './query-syntax.ts'
@@ -25,7 +25,7 @@ export function parseOperand(reader: Reader): ExpressionSyntax {
   return found
 }
 
-/** (a, b) or (SELECT …), whose parentheses are not part of it. */
+/** Parses (a, b) or (SELECT …), and returns the contents of the parentheses. */
 export function parseGroup(reader: Reader): readonly ExpressionSyntax[] | QuerySyntax {
   reader.expect('(')
   if (reader.word !== '(' && reader.isQueryNext()) {
@@ -99,10 +99,10 @@ function parseWord(reader: Reader): ExpressionSyntax {
   return isSpecialCall(reader) ? parseSpecialCall(reader) : parseNamed(reader)
 }
 
-/** What tools write before functions of PostgreSQL's own. */
+/** The schema with which tools qualify PostgreSQL's built-in functions. */
 const STANDARD_FUNCTIONS = 'pg_catalog'
 
-/** A column, a call, or a type before a text: DATE '2026-01-02'. */
+/** Parses a column, a call, or a typed literal such as DATE '2026-01-02'. */
 function parseNamed(reader: Reader): ExpressionSyntax {
   const { at, kind } = reader
   const next = reader.kindAt()
@@ -125,7 +125,7 @@ function parseNamed(reader: Reader): ExpressionSyntax {
   return { kind: 'column', table, name, isQuoted: table === '' && kind === QUOTED_NAME, at }
 }
 
-/** Is it a type of several words, or one with a length, before its text? */
+/** Whether a typed literal follows whose type has several words or a length. */
 function isTypeNext(reader: Reader, next: string): boolean {
   const { word } = reader
   if (word === 'double') return next === 'precision'

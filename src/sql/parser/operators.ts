@@ -1,4 +1,4 @@
-/** Which operators there are between two operands, and how strongly they bind: PostgreSQL's precedence. */
+/** Operator precedence for infix operators, as in PostgreSQL. */
 
 export const LEVEL = {
   lowest: 0,
@@ -13,12 +13,12 @@ export const LEVEL = {
   product: 9,
   power: 10,
   zone: 11,
-  /** Known and refused by name. */
+  /** Operators that are recognized only to be reported as unsupported. */
   refused: 12,
   sign: 13,
 } as const
 
-/** Signs that are not here are operators, too, of the level `other`. */
+/** Symbols that are not listed here are operators too, with precedence `other`. */
 const levels: ReadonlyMap<string, number> = new Map([
   ['or', LEVEL.or],
   ['and', LEVEL.and],
@@ -35,10 +35,10 @@ const levels: ReadonlyMap<string, number> = new Map([
   ['collate', LEVEL.refused],
   ['overlaps', LEVEL.refused],
 ])
-/** Signs that are no operators. */
+/** Symbols that are not operators. */
 const others = new Set(['(', ')', '[', ']', ',', ';', '.', ':', '::', ':=', '=>', '..'])
 
-/** 0: no operator between two operands. */
+/** Returns 0 if the token is not an infix operator. */
 export function levelOf(word: string, isSign: boolean): number {
   const level = levels.get(word)
   if (level !== undefined) return level

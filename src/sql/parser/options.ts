@@ -1,4 +1,4 @@
-/** Options of tables, namespaces and storages: names with values, in parentheses or as clauses. */
+/** Grammar of table, namespace and storage options: name-value pairs, in parentheses or as clauses. */
 
 import type { Reader } from './reader.ts'
 import type { OptionSyntax } from './syntax.ts'
@@ -20,14 +20,14 @@ export function parseOptions(reader: Reader): OptionSyntax[] {
   return found
 }
 
-/** Names of settings and options may have points. */
+/** Names of settings and options may contain dots. */
 export function parseDotted(reader: Reader): string {
   let name = reader.anyName('the name of an option').text
   while (reader.take('.')) name += `.${reader.anyName().text}`
   return name
 }
 
-/** A text in quotes, a word or a number, as text. */
+/** Parses a quoted string, a word or a number, and returns it as text. */
 export function parseValue(reader: Reader): string {
   if (reader.kind === TEXT) return reader.quoted('a value')
   const sign = reader.take('-') ? '-' : ''
@@ -37,7 +37,7 @@ export function parseValue(reader: Reader): string {
   return sign + reader.text(at)
 }
 
-/** KalamDB's older clauses behind the columns of a table, as the options that they stand for. */
+/** Parses one of KalamDB's legacy clauses after the column list into the equivalent option. */
 export function parseOlderClause(reader: Reader): OptionSyntax | null {
   const { at } = reader
   if (reader.take('storage')) return { name: 'storage_id', value: parseValue(reader), at }

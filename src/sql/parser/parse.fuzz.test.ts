@@ -1,4 +1,6 @@
-/** No text makes the parser slow, overflow the stack, or throw anything but what a user may be told. */
+/**
+ * Fuzz tests of the parser: no input makes it slow, overflows the stack, or throws anything but a user-facing error.
+ */
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { SeededRandom } from '../../lib/random.ts'
@@ -24,7 +26,7 @@ const PARTS = [
   '/*',
   '*/',
 ]
-/** Each is far beyond a limit, or long enough to show work that grows with the square of its length. */
+/** Each input is far beyond a limit, or long enough to expose quadratic work. */
 const EXTREMES: readonly [text: string, code: SqlErrorName | null][] = [
   [`SELECT ${'('.repeat(200_000)}`, 'TOO_DEEP'],
   [`SELECT ${'- '.repeat(200_000)}1`, 'TOO_DEEP'],

@@ -1,4 +1,4 @@
-/** What statements become: their trees, their values, and where their mistakes are. */
+/** Tests of the parser: syntax trees, literals and error positions. */
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { SqlFailure } from '../errors/failure.ts'
@@ -23,7 +23,7 @@ function failureOf(text: string): SqlFailure {
   return assert.fail(`${text} was accepted`)
 }
 
-/** The operators of SELECT `text` with all parentheses. */
+/** Parses SELECT `text`, and prints the expression fully parenthesized. */
 function grouped(text: string): string {
   const { statement } = only(`SELECT ${text}`)
   assert.ok(statement.kind === 'select' && statement.query.body.kind === 'select')

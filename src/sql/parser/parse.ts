@@ -1,4 +1,4 @@
-/** SQL text into statements. */
+/** SQL parser: the entry point that turns text into statements. */
 
 import { isByteValue } from '../../lib/well-formed.ts'
 import { SqlFailure } from '../errors/failure.ts'
@@ -11,7 +11,7 @@ import { Tokens } from './tokens.ts'
 const tokens = new Tokens()
 const shapes = new Shapes()
 
-/** The statements of `text`, empty ones left out. Throws SqlFailure. */
+/** Parses the statements of `text`, skipping empty ones. Throws SqlFailure. */
 export function parse(text: string): readonly ParsedStatement[] {
   if (!isByteValue(text)) throw new SqlFailure('MALFORMED', ['half a character', '', ''])
   tokens.read(text)

@@ -1,4 +1,4 @@
-/** Where in a text the token stands that `at` of an error or a tree names. */
+/** Source positions: maps the token number in the `at` of an error or syntax node to a line and column. */
 
 import { SqlFailure } from '../errors/failure.ts'
 import { Tokens } from './tokens.ts'
@@ -12,7 +12,7 @@ export interface Place {
   readonly offset: number
 }
 
-/** `text` is that of the whole request. */
+/** `text` must be the text of the whole request. */
 export function placeOf(text: string, at: number): Place {
   const tokens = new Tokens()
   try {

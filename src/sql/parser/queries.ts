@@ -1,4 +1,4 @@
-/** Queries: SELECT, VALUES, set operations, WITH, and what orders and limits them. */
+/** Grammar of queries: SELECT, VALUES, set operations, WITH, ORDER BY and LIMIT. */
 
 import { parseWindow } from './calls.ts'
 import type {
@@ -37,7 +37,7 @@ export function parseQuery(reader: Reader): QuerySyntax {
   return query
 }
 
-/** Goes on behind a query that stood in parentheses: ((SELECT 1) UNION …). */
+/** Continues after a parenthesized query: ((SELECT 1) UNION …). */
 export function parseQueryRest(reader: Reader, first: QuerySyntax): QuerySyntax {
   if (!SET_WORDS.has(reader.word)) return parseEnd(reader, first)
   return parseEnd(reader, queryOf(NO_TABLES, parseUnion(reader, first), first.at))
@@ -130,7 +130,7 @@ function parseBody(reader: Reader): QueryBody {
   }
 }
 
-/** A query with an order or limit of its own, as part of another, is one that is selected from. */
+/** A nested query with its own WITH, ORDER BY or LIMIT is wrapped as SELECT * FROM (query). */
 function bodyOf(query: QuerySyntax): QueryBody {
   const isBody =
     query.with.length === 0 && query.order.length === 0 && query.limit === null && query.offset === null
@@ -200,7 +200,7 @@ function parseDistinct(reader: Reader): SelectSyntax['distinct'] {
   return found
 }
 
-/** Of select lists and RETURNING. */
+/** Parses a select list or a RETURNING list. */
 export function parseItems(reader: Reader): SelectItem[] {
   const items: SelectItem[] = []
   if (reader.isEnd() || reader.word === 'from') reader.fail('what is selected is missing: SELECT * FROM …')
@@ -233,14 +233,14 @@ function parseGroupBy(reader: Reader): ExpressionSyntax[] {
       reader.unsupported('GROUP BY ()', 'without GROUP BY, aggregates are of all rows')
     }
     const key = parseOrdinal(reader)
-    // (a, b) is a, b.
+    // GROUP BY (a, b) is the same as GROUP BY a, b.
     if (key.kind === 'row') found.push(...key.items)
     else found.push(key)
   } while (reader.take(','))
   return found
 }
 
-/** An expression, or the place of one in the select list: that is no value, but part of the statement's form. */
+/** Parses an expression or a select list position. A position is part of the statement's shape, not a literal. */
 function parseOrdinal(reader: Reader): ExpressionSyntax {
   const { at } = reader
   const expression = reader.expression()
@@ -253,7 +253,7 @@ function parseOrdinal(reader: Reader): ExpressionSyntax {
   return { kind: 'ordinal', number: Number(literal.text), at }
 }
 
-/** ORDER BY …, which stands next. */
+/** Parses ORDER BY …, which must come next. */
 export function parseOrder(reader: Reader): OrderSyntax[] {
   reader.expect('order')
   reader.expect('by')
@@ -272,7 +272,7 @@ export function parseOrderItem(reader: Reader, expression: ExpressionSyntax): Or
   return { expression, isDescending, nullsFirst }
 }
 
-/** ORDER BY, LIMIT and OFFSET behind `query`, each of which it may have once. */
+/** Parses ORDER BY, LIMIT and OFFSET after `query`. Each may appear once. */
 function parseEnd(reader: Reader, query: QuerySyntax): QuerySyntax {
   let { order, limit, offset } = query
   for (;;) {
@@ -293,7 +293,7 @@ function parseEnd(reader: Reader, query: QuerySyntax): QuerySyntax {
   return { ...queryOf(query, query.body, query.at), order, limit, offset }
 }
 
-/** LIMIT ALL and LIMIT NULL set none. */
+/** LIMIT ALL and LIMIT NULL mean no limit. */
 function parseLimit(reader: Reader): ExpressionSyntax | null {
   reader.advance()
   if (reader.take('all')) return null

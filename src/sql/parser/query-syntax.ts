@@ -1,7 +1,7 @@
 /**
- * What the parser makes of expressions and queries. Statements that differ in literals only share one tree, so that it
- * can stand for their plan. `at` is the number of a token in the text of the request (place.ts finds its line and
- * column). Names in quotes keep their letters, others are in small ones.
+ * Syntax tree (AST) of expressions and queries. Statements that differ only in literals share one tree, so the tree can
+ * serve as the key of their plan. `at` is a token number in the text of the request (place.ts maps it to a line and
+ * column). Quoted names keep their case; others are folded to lower case.
  */
 
 export interface Name {
@@ -24,7 +24,7 @@ export interface TypeSyntax {
   readonly at: number
 }
 
-/** A value that stands in the text. */
+/** A literal value in the text. */
 export type Literal =
   | { readonly kind: 'null' }
   | { readonly kind: 'boolean'; readonly value: boolean }
@@ -38,18 +38,18 @@ export interface At {
 }
 
 export type ExpressionSyntax = At &
-  /** Its value is in the literals of the statement, by `index`. */
+  /** The value is at `index` in the statement's literals. */
   (
     | { readonly kind: 'literal'; readonly index: number }
     /** $1 is 1. */
     | { readonly kind: 'parameter'; readonly number: number }
-    /** `table` is '' when none is given; of a.b.c the last two. isQuoted: it could be meant as a text. */
+    /** `table` is '' if unqualified; a.b.c keeps b.c. `isQuoted` hints that a string may have been meant. */
     | { readonly kind: 'column'; readonly table: string; readonly name: string; readonly isQuoted: boolean }
-    /** ORDER BY 2, GROUP BY 2: what stands there in the select list, from 1. */
+    /** ORDER BY 2, GROUP BY 2: a one-based position in the select list. */
     | { readonly kind: 'ordinal'; readonly number: number }
-    /** A text that belongs to the form of the statement, like the field of EXTRACT, in small letters. */
+    /** A lower-case word that is part of the statement's shape, such as the field of EXTRACT. */
     | { readonly kind: 'symbol'; readonly text: string }
-    /** Of select lists and COUNT(*). */
+    /** The * of a select list or of COUNT(*). */
     | { readonly kind: 'star'; readonly table: string }
     | { readonly kind: 'unary'; readonly operator: string; readonly operand: ExpressionSyntax }
     /**
@@ -66,7 +66,7 @@ export type ExpressionSyntax = At &
         readonly operand: ExpressionSyntax
         readonly low: ExpressionSyntax
         readonly high: ExpressionSyntax
-        /** The greater one may stand first. */
+        /** BETWEEN SYMMETRIC: the bounds may be in either order. */
         readonly isSymmetric: boolean
         readonly isNegated: boolean
       }
@@ -109,11 +109,11 @@ export type ExpressionSyntax = At &
         readonly type: TypeSyntax
         readonly isTry: boolean
       }
-    /** INTERVAL '1 hour', INTERVAL '1' HOUR, INTERVAL 5 DAY: `unit` is '' when the text says it. */
+    /** INTERVAL '1 hour', INTERVAL '1' HOUR, INTERVAL 5 DAY. `unit` is '' if the string contains the unit. */
     | { readonly kind: 'interval'; readonly text: string; readonly unit: string }
     /**
-     * Functions by their names in small letters. EXTRACT(YEAR FROM x) is extract('year', x), POSITION(a IN b) is
-     * position(a, b), SUBSTRING and TRIM have their arguments in order; CURRENT_TIMESTAMP and their like are calls
+     * A call, with the name in lower case. EXTRACT(YEAR FROM x) becomes extract('year', x), POSITION(a IN b) becomes
+     * position(a, b), and SUBSTRING and TRIM get positional arguments. CURRENT_TIMESTAMP and similar keywords are calls
      * without arguments.
      */
     | {
@@ -122,7 +122,7 @@ export type ExpressionSyntax = At &
         readonly args: readonly ExpressionSyntax[]
         readonly isDistinct: boolean
         readonly order: readonly OrderSyntax[]
-        /** The order stands in WITHIN GROUP (…). */
+        /** Whether `order` came from WITHIN GROUP (…). */
         readonly isWithin: boolean
         readonly filter: ExpressionSyntax | null
         readonly window: WindowSyntax | null
@@ -137,12 +137,12 @@ export type ExpressionSyntax = At &
         readonly quantifier: 'any' | 'all'
         readonly right: ExpressionSyntax | QuerySyntax
       }
-    /** Of SET lists and VALUES. */
+    /** DEFAULT in a SET list or in VALUES. */
     | { readonly kind: 'default' }
   )
 
 export interface WindowSyntax {
-  /** Of the window that it stands for or begins with; '' when none is named. */
+  /** The named window that this one refers to or extends; '' if there is none. */
   readonly name: string
   readonly partition: readonly ExpressionSyntax[]
   readonly order: readonly OrderSyntax[]
@@ -153,7 +153,7 @@ export interface WindowSyntax {
 export interface OrderSyntax {
   readonly expression: ExpressionSyntax
   readonly isDescending: boolean
-  /** Null: as PostgreSQL does, last when ascending. */
+  /** Null means PostgreSQL's default: NULLs last when ascending. */
   readonly nullsFirst: boolean | null
 }
 
@@ -163,7 +163,7 @@ export interface SelectItem {
   readonly alias: string
 }
 
-/** `columns`: of AS alias (a, b). */
+/** `columns` are the column aliases of AS alias (a, b). */
 export type SourceSyntax = At &
   (
     | {
@@ -198,7 +198,7 @@ export type SourceSyntax = At &
 
 export interface SelectSyntax extends At {
   readonly kind: 'select'
-  /** on: DISTINCT ON (…). */
+  /** An array holds the expressions of DISTINCT ON (…). */
   readonly distinct: 'all' | 'distinct' | readonly ExpressionSyntax[]
   readonly items: readonly SelectItem[]
   /** Null without FROM; FROM a, b is a cross join. */

@@ -1,4 +1,4 @@
-/** Walks over the tokens of a text for the grammar: what stands next, what must stand there, and what is wrong. */
+/** Token reader: the cursor with which the grammar peeks at tokens, consumes them and reports syntax errors. */
 
 import { nearestWord, suggestion } from '../../lib/suggest.ts'
 import { limits } from '../../protocol/limits.ts'
@@ -28,18 +28,18 @@ import { isColumnWord, isFunctionWord, isReserved } from './words.ts'
 
 /** How much of a token an error shows. */
 const SHOWN_MAX = 60
-/** A longer word is no mistyped keyword, and comparing it would take its time. */
+/** A longer word cannot be a mistyped keyword, and would be slow to compare. */
 const KEYWORD_LENGTH_MAX = 20
 
-/** What may follow a finished part of a statement. */
+/** Keywords that can follow a complete clause. */
 const CLAUSES = 'from where group having order limit offset join on union values set returning'.split(' ')
 
 const QUERY_WORDS = new Set(['select', 'with', 'values', 'table'])
 
-/** Words and signs as written, and in the form that the grammar compares: found, and not made each time. */
+/** A cache of the lower-case form of words and symbols, to avoid an allocation for each token. */
 const forms = new Map<string, string>()
 const FORMS_MAX = 4_096
-/** A part of a text that is longer keeps the whole text in memory. */
+/** A longer substring would keep the whole request text in memory. */
 const FORM_LENGTH_MAX = 12
 
 function formOf(raw: string): string {
@@ -52,23 +52,23 @@ function formOf(raw: string): string {
   return form
 }
 
-/** Only letters of ASCII become small, as in PostgreSQL: what others become differs between releases of Node. */
+/** Folds only ASCII letters, as PostgreSQL does. The mapping of others differs between Node releases. */
 function lowerOf(raw: string): string {
   return /^[\x20-\x7e]*$/.test(raw) ? raw.toLowerCase() : raw.replace(/[A-Z]+/g, (part) => part.toLowerCase())
 }
 
-/** The clause that `word` probably means; null when it is one, or like none. */
+/** The clause keyword that `word` is probably a typo of; null if it is that keyword or resembles none. */
 function nearestClause(word: string): string | null {
   const clause = word.length > KEYWORD_LENGTH_MAX ? null : nearestWord(word, CLAUSES)
   return clause === word ? null : clause
 }
 
-/** Expressions hold queries, and these hold expressions: each finds the other here. */
+/** Expressions and queries contain each other. This interface breaks the import cycle between their parsers. */
 export interface Grammar {
-  /** Operators that bind less than `level` end it; `isPlain`: those that begin with a word, too. */
+  /** Stops at an operator with a precedence below `level` and, if `isRestricted`, at keyword operators. */
   expression(reader: Reader, level?: number, isPlain?: boolean): ExpressionSyntax
   query(reader: Reader): QuerySyntax
-  /** What follows a query that stood in parentheses. */
+  /** Parses what follows a parenthesized query. */
   queryRest(reader: Reader, first: QuerySyntax): QuerySyntax
   order(reader: Reader): OrderSyntax[]
 }
@@ -76,12 +76,12 @@ export interface Grammar {
 export class Reader {
   readonly tokens: Tokens
   readonly grammar: Grammar
-  /** Number of the token that stands next. */
+  /** The number of the current token. */
   at = 0
   kind = END
-  /** It as a word in small letters or as a sign; '' when it is neither. */
+  /** The current token if it is a word (in lower case) or a symbol; otherwise ''. */
   word = ''
-  /** Of the statement: its literals by index, the token of each (-1: a word), and its highest parameter. */
+  /** The current statement's literals, the token of each (-1 for a keyword), and its highest parameter number. */
   literals: Literal[] = []
   literalTokens: number[] = []
   parameters = 0
@@ -105,7 +105,7 @@ export class Reader {
     this.moveTo(this.at + 1)
   }
 
-  /** The word or sign that stands `distance` tokens further on. */
+  /** The word or symbol `distance` tokens ahead. */
   peek(distance = 1): string {
     const kind = this.kindAt(distance)
     return kind === WORD || kind === SIGN ? formOf(this.tokens.slice(this.at + distance)) : ''
@@ -116,26 +116,26 @@ export class Reader {
     return token < this.tokens.count ? (this.tokens.kinds[token] ?? END) : END
   }
 
-  /** As a call, since a comparison with `word` holds for the compiler even behind what has moved on. */
+  /** A method, because TypeScript would keep `word` narrowed even after the reader has advanced. */
   is(word: string): boolean {
     return this.word === word
   }
 
-  /** Do the parentheses that stand next hold a query? */
+  /** Whether a query follows, after any opening parentheses. */
   isQueryNext(): boolean {
     let next = 0
     while (next < limits.sqlNesting && this.peek(next) === '(') next++
     return QUERY_WORDS.has(this.peek(next))
   }
 
-  /** Goes past `word` when it stands next. */
+  /** Consumes `word` if it is the current token. */
   take(word: string): boolean {
     if (this.word !== word) return false
     this.advance()
     return true
   }
 
-  /** Goes past all of `words`, separated by blanks, or past none. */
+  /** Consumes all of the space-separated `words`, or none of them. */
   takeAll(words: string): boolean {
     const all = words.split(' ')
     if (!all.every((word, index) => this.peek(index) === word)) return false
@@ -148,7 +148,7 @@ export class Reader {
     else this.fail(this.#expected([word]))
   }
 
-  /** The one of `words` that stands next, which is passed; else a failure that names them. */
+  /** Consumes and returns one of `words`, or throws an error that lists them. */
   expectOne(words: readonly string[]): string {
     const { word } = this
     if (!words.includes(word)) this.fail(this.#expected(words))
@@ -160,7 +160,7 @@ export class Reader {
     return this.kind === END || this.word === ';'
   }
 
-  /** In small letters unless quoted. */
+  /** The text of a token, in lower case unless it is quoted. */
   text(token: number): string {
     const raw = this.tokens.slice(token)
     return this.tokens.kinds[token] === QUOTED_NAME ? raw.slice(1, -1).replaceAll('""', '"') : formOf(raw)
@@ -172,7 +172,7 @@ export class Reader {
     return this.anyName(what)
   }
 
-  /** The same where a definition gives the name: a word of SQL there is meant as one. */
+  /** Like name(), for a name being defined: a reserved word there was meant as a name, so suggest quoting it. */
   newName(what: string): Name {
     if (this.kind === WORD && !this.isName()) this.fail(this.#quotedHint())
     return this.name(what)
@@ -186,7 +186,7 @@ export class Reader {
     return this.kind === QUOTED_NAME || (this.kind === WORD && isFunctionWord(this.word))
   }
 
-  /** Keywords are names, too: behind a point and behind AS. */
+  /** Accepts keywords as names too, as is allowed after a dot and after AS. */
   anyName(what = 'a name'): Name {
     if (this.kind !== WORD && this.kind !== QUOTED_NAME) this.#failName(what)
     const { at } = this
@@ -195,12 +195,12 @@ export class Reader {
     return { text, at }
   }
 
-  /** `default` is the namespace that is there from the start, and written without quotes. */
+  /** The built-in namespace `default` may be written without quotes, although it is a reserved word. */
   namespace(): Name {
     return this.word === 'default' ? this.anyName() : this.name('the name of a namespace')
   }
 
-  /** [namespace.]name; of a.b.c the last two. */
+  /** Parses [namespace.]name. Of a.b.c it keeps the last two parts. */
   qualified(what = 'the name of a table'): QualifiedName {
     const { at } = this
     let namespace = ''
@@ -216,7 +216,7 @@ export class Reader {
     return this.grammar.expression(this)
   }
 
-  /** One or more, separated by commas. */
+  /** Parses one or more comma-separated expressions. */
   expressions(): ExpressionSyntax[] {
     const found = [this.expression()]
     while (this.take(',')) found.push(this.expression())
@@ -232,7 +232,7 @@ export class Reader {
     return found
   }
 
-  /** A text in single quotes. */
+  /** Parses a string literal. */
   quoted(what = 'a text in single quotes'): string {
     if (this.kind !== TEXT) this.fail(`${what} is expected`)
     const { at } = this
@@ -240,7 +240,7 @@ export class Reader {
     return unquote(this.tokens.slice(at), at)
   }
 
-  /** A whole number that belongs to the form of the statement, like that of VARCHAR(30). */
+  /** Parses an integer that is part of the statement's shape, as in VARCHAR(30). */
   integer(what = 'a whole number'): number {
     const value = this.kind === INTEGER ? Number(this.tokens.slice(this.at).replaceAll('_', '')) : Number.NaN
     if (!Number.isSafeInteger(value)) this.fail(`${what} is expected`)
@@ -248,7 +248,7 @@ export class Reader {
     return value
   }
 
-  /** The token that stands next as a value that is given to the statement. */
+  /** Consumes the current token as a literal input of the statement. */
   input(): ExpressionSyntax {
     const { at } = this
     const literal = literalOf(this.tokens, at)
@@ -276,7 +276,7 @@ export class Reader {
     return this.tokens.text.slice(this.tokens.starts[first], this.tokens.ends[last])
   }
 
-  /** What the statement had that was read; the next one begins with nothing. */
+  /** Returns the literals and parameter count of the statement just parsed, and resets them for the next. */
   startStatement(): Pick<Reader, 'literals' | 'literalTokens' | 'parameters'> {
     const { literals, literalTokens, parameters } = this
     this.literals = []
@@ -285,7 +285,7 @@ export class Reader {
     return { literals, literalTokens, parameters }
   }
 
-  /** Counts one more level of nesting; `leave` takes as many back. */
+  /** Adds one level of nesting, which leave() takes back. */
   enter(): void {
     if (++this.#depth > limits.sqlNesting) throw new SqlFailure('TOO_DEEP', [`${limits.sqlNesting}`], this.at)
   }
@@ -294,7 +294,7 @@ export class Reader {
     this.#depth -= levels
   }
 
-  /** The token that stands next has no place there. */
+  /** Throws a syntax error at the current token. */
   fail(hint = ''): never {
     if (this.kind === END) throw new SqlFailure('TEXT_ENDS', [hint], this.at)
     const shown = this.tokens.slice(this.at)
@@ -314,7 +314,7 @@ export class Reader {
     return `${shown.join(' or ')} is expected${/^\w/.test(words[0] ?? '') ? this.suggestion(shown) : ''}`
   }
 
-  /** ' (did you mean …?)' for a mistyped word that stands next, or nothing. */
+  /** Returns ' (did you mean …?)' if the current word looks mistyped; otherwise ''. */
   suggestion(known: readonly string[]): string {
     const length = (this.tokens.ends[this.at] ?? 0) - (this.tokens.starts[this.at] ?? 0)
     if (this.kind !== WORD || length > KEYWORD_LENGTH_MAX) return ''
@@ -333,7 +333,7 @@ export class Reader {
     return `${this.word.toUpperCase()} is a word of SQL; as a name it stands in double quotes: "${this.word}"`
   }
 
-  /** What most often leads to a token that has no place; '' when it is none of that. */
+  /** A hint for the most common causes of an unexpected token, or '' if none applies. */
   #usualMistake(): string {
     const { kind, word } = this
     if (kind === MEASURE) return 'a number ends where its digits do; names do not begin with one'
@@ -353,7 +353,7 @@ export class Reader {
     if (isValue && (before >= PARAMETER || before === QUOTED_NAME || wordBefore === ')')) {
       return 'is a comma or an operator missing before it?'
     }
-    // SELECT * FROM t WERE a = 1 takes WERE for an alias.
+    // In SELECT * FROM t WERE a = 1, WERE has been parsed as an alias.
     const clause = before === WORD && !isReserved(wordBefore) ? nearestClause(wordBefore) : null
     return clause === null ? '' : `did you mean ${clause.toUpperCase()} before it?`
   }

@@ -1,4 +1,4 @@
-/** Statements about the session and about what there is: transactions, SET, SHOW, USE, DESCRIBE. */
+/** Grammar of session and introspection statements: transactions, SET, SHOW, USE and DESCRIBE. */
 
 import { parseDotted, parseValue } from './options.ts'
 import type { Reader } from './reader.ts'
@@ -21,7 +21,7 @@ export function parseTransaction(reader: Reader): StatementSyntax {
   return { kind: word === 'commit' || word === 'end' ? 'commit' : 'rollback', at }
 }
 
-/** All transactions are serializable: weaker levels are kept, too. */
+/** All transactions are serializable, which also satisfies the weaker isolation levels. */
 function parseModes(reader: Reader): void {
   while (!reader.isEnd()) {
     if (reader.takeAll('isolation level')) {
@@ -34,9 +34,7 @@ function parseModes(reader: Reader): void {
   }
 }
 
-/**
- * The name of a user, in single quotes or without. Gives the literal that it is: whoever it names, plans are the same.
- */
+/** Parses a user name, quoted or not, and returns its index as a literal, so that all users share one plan. */
 export function parseActor(reader: Reader): number {
   if (reader.kind === TEXT) reader.input()
   else {
@@ -57,7 +55,7 @@ function parseNamespace(reader: Reader, at: number): StatementSyntax {
   return { kind: 'use namespace', name: reader.namespace(), at }
 }
 
-/** PostgreSQL's name for where tables without a namespace are looked for. */
+/** PostgreSQL's name for the default namespace setting. */
 const SEARCH_PATH = 'search_path'
 
 /** SET name = value, SET name TO value; RESET name is SET name TO DEFAULT. */

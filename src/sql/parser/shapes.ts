@@ -1,7 +1,6 @@
 /**
- * Remembers what was parsed, so that statements which differ in literals only share one tree, and are read once. The
- * key is the text without its literals. Two generations keep what is used: the older one is dropped when the younger is
- * full.
+ * Parse cache: statements that differ only in literals share one syntax tree and are parsed once. The key is the text
+ * without its literals. Two generations approximate LRU: the old one is dropped when the young one is full.
  */
 
 import { limits } from '../../protocol/limits.ts'
@@ -10,18 +9,18 @@ import type { Literal } from './query-syntax.ts'
 import type { ParsedStatement, StatementSyntax } from './syntax.ts'
 import { INTEGER, type Tokens } from './tokens.ts'
 
-/** A statement as it was parsed first, by numbers of tokens: these are the same in every text of its shape. */
+/** A statement as first parsed. It refers to tokens by number, which is the same in every text of this shape. */
 export interface Shape {
   readonly statement: StatementSyntax
   readonly first: number
   readonly last: number
   readonly literals: readonly Literal[]
-  /** Which token each literal is; -1: it is a word, and the same for all. */
+  /** The token of each literal; -1 for a keyword, whose value is the same in every text. */
   readonly literalTokens: readonly number[]
   readonly parameters: number
 }
 
-/** What the key has for a literal, by its kind. Outside of quotes no text can hold these characters. */
+/** The placeholder for each kind of literal in a key. These characters are invalid outside of quotes. */
 const MARKS = ['\x01', '\x02', '\x03', '\x04', '\x05']
 
 export class Shapes {
@@ -54,7 +53,7 @@ export class Shapes {
     return old
   }
 
-  /** Only for texts all of whose literals are values: any other is part of what the statement means. */
+  /** Only for texts whose literal tokens are all inputs. Any other literal is part of the statement's meaning. */
   add(key: string, shapes: readonly Shape[]): void {
     if (this.#young.size >= limits.sqlShapes / 2) {
       this.#old = this.#young
@@ -64,7 +63,7 @@ export class Shapes {
   }
 }
 
-/** The statement of this shape whose values stand in `tokens`; `isFirst`: it was made of them. */
+/** Instantiates a shape with the literals in `tokens`. `isFirst` says that it was parsed from those tokens. */
 export function statementOf(shape: Shape, tokens: Tokens, isFirst: boolean): ParsedStatement {
   const { statement, first, last, parameters } = shape
   const text = tokens.text.slice(tokens.starts[first], tokens.ends[last])

@@ -1,4 +1,4 @@
-/** What stands behind FROM: tables, queries and functions with their aliases, and joins of them. */
+/** Grammar of the FROM clause: tables, subqueries, functions, their aliases, and joins. */
 
 import { parseGroup } from './operands.ts'
 import type { ExpressionSyntax, Name, SourceSyntax } from './query-syntax.ts'

@@ -1,4 +1,4 @@
-/** The grammar of all statements: which one stands next, by its first words. */
+/** Statement grammar: dispatches on the first keywords of a statement. */
 
 import { parseAlterUser, parseCreateUser, parseDropUser } from './accounts.ts'
 import { parseAlterTable } from './alter-table.ts'
@@ -65,7 +65,7 @@ const STATEMENTS: ReadonlyMap<string, Read> = new Map<string, Read>([
 const EXPLAINED = new Set(['select', 'values', 'table', 'with', '(', 'insert', 'update', 'delete'])
 const TABLE_WORDS = ['table', 'user', 'shared', 'stream']
 
-/** The statement that stands next, up to its end. Throws SqlFailure. */
+/** Parses the next statement to its end. Throws SqlFailure. */
 export function parseStatement(reader: Reader): StatementSyntax {
   const isActing = reader.word === 'execute' && reader.peek() === 'as'
   const isKnown = isActing || EXPLAINED.has(reader.word)
@@ -87,7 +87,7 @@ function parseSelect(reader: Reader): StatementSyntax {
   return { kind: 'select', query, at }
 }
 
-/** CREATE USER TABLE makes a table. */
+/** CREATE USER TABLE creates a table, not a user. */
 function isUserNext(reader: Reader): boolean {
   return reader.word === 'user' && reader.peek() !== 'table'
 }

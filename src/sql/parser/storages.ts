@@ -1,4 +1,4 @@
-/** Statements about storages, flushes and jobs, in KalamDB's words. */
+/** Grammar of storage, flush and job statements, in KalamDB's syntax. */
 
 import { parseValue } from './options.ts'
 import type { Name } from './query-syntax.ts'
@@ -12,7 +12,7 @@ function parseId(reader: Reader): Name {
   return reader.kind === TEXT ? { text: reader.quoted(), at } : reader.name('the name of a storage')
 }
 
-/** Behind CREATE and ALTER. */
+/** Called after CREATE or ALTER. */
 export function parseStorage(
   reader: Reader,
   kind: 'create storage' | 'alter storage',
@@ -33,7 +33,7 @@ export function parseStorage(
   return { kind, name, ifNotExists, options, at }
 }
 
-/** Behind DROP. */
+/** Called after DROP. */
 export function parseDropStorage(reader: Reader, at: number): StatementSyntax {
   reader.expect('storage')
   const ifExists = reader.takeAll('if exists')

@@ -1,4 +1,6 @@
-/** SUBSCRIBE TO [ns.]t [WHERE …] [OPTIONS (…)], or a SELECT: what a live query would ask for, which judges it. */
+/**
+ * Grammar of SUBSCRIBE TO [ns.]t [WHERE …] [OPTIONS (…)], or TO a SELECT. The live query validates the SELECT later.
+ */
 
 import { parseOptions } from './options.ts'
 import type { Reader } from './reader.ts'

@@ -1,6 +1,6 @@
 /**
- * What the parser makes of SQL text: one tree for every statement, those included that nothing executes yet, so that
- * they can be refused by name. See query-syntax.ts for `at`, names and literals.
+ * Syntax tree (AST) of statements. It includes unsupported statements, so that errors can name them. See
+ * query-syntax.ts for `at`, names and literals.
  */
 
 import type {
@@ -25,9 +25,9 @@ export interface InsertSyntax extends At {
   readonly kind: 'insert'
   readonly table: QualifiedName
   readonly alias: string
-  /** Empty: all, in their order. */
+  /** Empty means all columns, in table order. */
   readonly columns: readonly Name[]
-  /** default: DEFAULT VALUES. */
+  /** 'default' stands for DEFAULT VALUES. */
   readonly source: QuerySyntax | 'default'
   /** OVERRIDING SYSTEM VALUE */
   readonly isOverriding: boolean
@@ -36,10 +36,10 @@ export interface InsertSyntax extends At {
 }
 
 export interface ConflictSyntax extends At {
-  /** Empty: any. */
+  /** Empty means any conflict, unless `constraint` is named. */
   readonly columns: readonly Name[]
   readonly constraint: string
-  /** Null: DO NOTHING. */
+  /** Null for DO NOTHING. */
   readonly assignments: readonly Assignment[] | null
   readonly where: ExpressionSyntax | null
 }
@@ -63,7 +63,7 @@ export interface DeleteSyntax extends At {
   readonly returning: readonly SelectItem[]
 }
 
-/** An option of a table, namespace or storage: its name in small letters, and its value as text. */
+/** An option of a table, namespace or storage: its name in lower case, and its value as text. */
 export interface OptionSyntax extends At {
   readonly name: string
   readonly value: string
@@ -72,17 +72,17 @@ export interface OptionSyntax extends At {
 export interface ColumnSyntax extends At {
   readonly name: Name
   readonly type: TypeSyntax
-  /** Null: not said. */
+  /** Null if unspecified. */
   readonly isNullable: boolean | null
   readonly default: ExpressionSyntax | null
   readonly isPrimaryKey: boolean
   readonly isUnique: boolean
   /** AUTO_INCREMENT, SERIAL, GENERATED … AS IDENTITY. */
   readonly isGenerated: boolean
-  /** GENERATED ALWAYS: it takes no given values. */
+  /** GENERATED ALWAYS: the column accepts no explicit values. */
   readonly isAlwaysGenerated: boolean
   readonly checks: readonly ConstraintSyntax[]
-  /** REFERENCES …: refused by name. */
+  /** REFERENCES …, which is reported as unsupported. */
   readonly references: QualifiedName | null
 }
 
@@ -95,12 +95,12 @@ export type ConstraintSyntax = At & { readonly name: string } & (
 export interface CreateTableSyntax extends At {
   readonly kind: 'create table'
   readonly table: QualifiedName
-  /** CREATE SHARED TABLE; '' when only the options may say it. */
+  /** The kind in CREATE SHARED TABLE; '' if it is left to the options. */
   readonly tableKind: '' | 'user' | 'shared' | 'stream'
   readonly ifNotExists: boolean
   readonly columns: readonly ColumnSyntax[]
   readonly constraints: readonly ConstraintSyntax[]
-  /** Those of WITH (…) and the older clauses: storage, flush_policy, ttl_seconds, access_level … */
+  /** The options of WITH (…) and of the legacy clauses: storage, flush_policy, ttl_seconds, access_level … */
   readonly options: readonly OptionSyntax[]
 }
 
@@ -118,7 +118,7 @@ export type TableChange = At &
         readonly isNullable: boolean | null
       }
     | { readonly kind: 'nullable'; readonly column: Name; readonly isNullable: boolean }
-    /** Null: DROP DEFAULT. */
+    /** A null value stands for DROP DEFAULT. */
     | { readonly kind: 'default'; readonly column: Name; readonly value: ExpressionSyntax | null }
     | { readonly kind: 'add constraint'; readonly constraint: ConstraintSyntax }
     | { readonly kind: 'drop constraint'; readonly name: Name; readonly ifExists: boolean }
@@ -128,7 +128,7 @@ export type TableChange = At &
 
 export interface UserChange extends At {
   readonly kind: 'password' | 'role' | 'email' | 'restore'
-  /** '' behind RESTORE. */
+  /** '' for RESTORE. */
   readonly value: string
 }
 
@@ -138,7 +138,7 @@ export type StatementSyntax = At &
     | InsertSyntax
     | UpdateSyntax
     | DeleteSyntax
-    /** EXECUTE AS USER 'alice' (…), and … AS USER 'alice'. `user`: the literal that names him. */
+    /** EXECUTE AS USER 'alice' (…), and … AS USER 'alice'. `user` is the index of the name's literal. */
     | {
         readonly kind: 'execute as'
         readonly user: number
@@ -165,7 +165,7 @@ export type StatementSyntax = At &
     | { readonly kind: 'truncate'; readonly tables: readonly QualifiedName[] }
     | {
         readonly kind: 'create index'
-        /** '' = made from the columns' names. */
+        /** If '', the name is derived from the column names. */
         readonly name: string
         readonly table: QualifiedName
         readonly columns: readonly OrderSyntax[]
@@ -197,7 +197,7 @@ export type StatementSyntax = At &
       }
     | { readonly kind: 'set'; readonly name: string; readonly value: string }
     | { readonly kind: 'explain'; readonly statement: StatementSyntax; readonly isAnalyze: boolean }
-    /** [STORAGE] FLUSH TABLE t; table null: of a namespace, or all. `isOld`: without the word STORAGE. */
+    /** [STORAGE] FLUSH TABLE t. A null `table` flushes a namespace or everything. `isOld`: without STORAGE. */
     | {
         readonly kind: 'flush'
         readonly table: QualifiedName | null
@@ -214,7 +214,7 @@ export type StatementSyntax = At &
     | { readonly kind: 'drop storage'; readonly name: Name; readonly ifExists: boolean }
     | { readonly kind: 'kill job'; readonly job: string }
     | { readonly kind: 'kill live'; readonly query: string }
-    /** SUBSCRIBE TO: `sql` is the SELECT that it means. */
+    /** SUBSCRIBE TO: `sql` is the equivalent SELECT. */
     | { readonly kind: 'subscribe'; readonly sql: string; readonly options: readonly OptionSyntax[] }
     | {
         readonly kind: 'create user'
@@ -227,16 +227,16 @@ export type StatementSyntax = At &
         readonly kind: 'drop user'
         readonly name: Name
         readonly ifExists: boolean
-        /** For good. */
+        /** PURGE: the user cannot be restored. */
         readonly isPurged: boolean
       }
-    /** Known and not executed yet: `what` names it, as in 'CREATE VIEW'; the text behind it is not looked at. */
+    /** A recognized but unsupported statement. `what` names it, as in 'CREATE VIEW'; the rest is not parsed. */
     | { readonly kind: 'unsupported'; readonly what: string; readonly hint: string }
   )
 
 /** One statement of a text. */
 export interface ParsedStatement {
-  /** One object for all statements that differ in literals only, while it is remembered. */
+  /** Statements that differ only in literals share this object for as long as it is cached. */
   readonly statement: StatementSyntax
   /** Its own text, without the semicolon. */
   readonly text: string

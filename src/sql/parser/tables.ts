@@ -1,4 +1,4 @@
-/** Statements about tables and their indexes. */
+/** Grammar of table and index statements. */
 
 import { isConstraintNext, parseColumn, parseConstraint } from './columns.ts'
 import { parseOlderClause, parseOptions } from './options.ts'
@@ -15,7 +15,7 @@ import type {
 
 const KINDS = ['user', 'shared', 'stream'] as const
 
-/** Behind CREATE. */
+/** Called after CREATE. */
 export function parseCreateTable(reader: Reader, at: number): CreateTableSyntax {
   const tableKind = KINDS.find((kind) => reader.take(kind)) ?? ''
   reader.expect('table')
@@ -58,7 +58,7 @@ function parseTableOptions(reader: Reader): OptionSyntax[] {
   return options
 }
 
-/** Behind DROP. */
+/** Called after DROP. */
 export function parseDropTable(reader: Reader, at: number): StatementSyntax {
   const tableKind = KINDS.find((kind) => reader.take(kind)) ?? ''
   reader.expect('table')
@@ -90,7 +90,7 @@ export function parseTruncate(reader: Reader): StatementSyntax {
   return { kind: 'truncate', tables, at }
 }
 
-/** Behind CREATE. */
+/** Called after CREATE. */
 export function parseCreateIndex(reader: Reader, at: number): StatementSyntax {
   const isUnique = reader.take('unique')
   reader.expect('index')
@@ -114,7 +114,7 @@ export function parseCreateIndex(reader: Reader, at: number): StatementSyntax {
   return { kind: 'create index', name, table, columns, isUnique, ifNotExists, at }
 }
 
-/** Behind DROP. */
+/** Called after DROP. */
 export function parseDropIndex(reader: Reader, at: number): StatementSyntax {
   reader.expect('index')
   reader.take('concurrently')

@@ -1,13 +1,13 @@
 /**
- * Splits SQL text into tokens as PostgreSQL does. Tokens are numbers in arrays that are used again: a short statement
- * takes no memory here.
+ * SQL lexer: splits text into tokens as PostgreSQL does. Tokens are numbers in reused arrays, so a short statement
+ * allocates nothing here.
  */
 
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../errors/failure.ts'
 
 export const END = 0
-/** Not in quotes: a name or a keyword. */
+/** An unquoted identifier or keyword. */
 export const WORD = 1
 export const QUOTED_NAME = 2
 export const SIGN = 3
@@ -17,13 +17,13 @@ export const INTEGER = 5
 export const NUMBER = 6
 export const TEXT = 7
 export const BYTES = 8
-/** Digits and letters in one, as in the older INTERVAL 300s. */
+/** A number followed directly by letters, as in the legacy INTERVAL 300s. */
 export const MEASURE = 9
 
 const BLANK = 1
 const LETTER = 2
 const DIGIT = 3
-/** Stands alone: ( ) , ; [ ]. */
+/** Single-character tokens: ( ) , ; [ ]. */
 const SINGLE = 4
 const OPERATOR = 5
 
@@ -57,20 +57,20 @@ const NUMBER_FORM = new RegExp(
     '0[xX](?:_?[\\da-fA-F])+',
     '0[oO](?:_?[0-7])+',
     '0[bB](?:_?[01])+',
-    // 1, 1., 1.5, .5, with an exponent; 1..2 is 1 and a sign.
+    // 1, 1., 1.5 or .5, with an optional exponent. In 1..2 the number ends before the dots.
     '(?:\\d(?:_?\\d)*(?:\\.(?!\\.)(?:\\d(?:_?\\d)*)?)?|\\.\\d(?:_?\\d)*)(?:[eE][+-]?\\d(?:_?\\d)*)?',
   ].join('|'),
   'y',
 )
 const DOLLAR_TAG = /\$(?:[A-Za-z_\x80-\uffff][\w\x80-\uffff]*)?\$/y
-/** A trailing + or - belongs to an operator only beside one of these. */
+/** An operator may end in + or - only if it also contains one of these. */
 const BOLD = /[~!@#^&|`?%]/
 const OPERATOR_MAX = 63
 const LOOKALIKES = /[\u00a0\u00ab\u00bb\u2000-\u206f\u3000\ufeff]/
 
 export class Tokens {
   text = ''
-  /** Without the END behind them. */
+  /** The number of tokens, not counting the final END. */
   count = 0
   kinds = new Uint8Array(256)
   starts = new Uint32Array(256)
@@ -78,7 +78,7 @@ export class Tokens {
   /** How many of them are literals: INTEGER to BYTES. */
   literals = 0
 
-  /** Throws SqlFailure; `starts` holds all up to the token that is none, too. */
+  /** Throws SqlFailure. Even then, `starts` is valid up to and including the offending token. */
   read(text: string): void {
     this.text = text
     this.count = 0
@@ -97,7 +97,7 @@ export class Tokens {
 
   /** Semicolons so far. */
   #statements = 0
-  /** A character beyond ASCII has been met in a word. */
+  /** Whether the current word contains a non-ASCII character. */
   #isForeign = false
 
   #begin(at: number): void {
@@ -185,7 +185,7 @@ export class Tokens {
     return at
   }
 
-  /** They nest. */
+  /** Block comments nest. */
   #comment(from: number): number {
     const { text } = this
     let depth = 0
@@ -220,7 +220,7 @@ export class Tokens {
     return this.#add(WORD, end)
   }
 
-  /** Signs that editors and web pages put in place of those of SQL would be letters of a name. */
+  /** Rejects the typographic quotes and spaces that editors and web pages insert, which would lex as letters. */
   #checkForeign(from: number, end: number): void {
     this.#isForeign = false
     const found = LOOKALIKES.exec(this.text.slice(from, end))
@@ -235,7 +235,7 @@ export class Tokens {
     let at = from
     for (;;) {
       const code = text.charCodeAt(at)
-      // NaN at the end of the text fails both.
+      // At the end of the text the code is NaN, which fails both comparisons.
       if (code < 128) {
         const group = classes[code]
         if (group !== LETTER && group !== DIGIT && code !== DOLLAR) return at
@@ -264,7 +264,7 @@ export class Tokens {
     return this.#add(/^\d+$|^0[xob]|^[\d_]+$/i.test(found) ? INTEGER : NUMBER, end)
   }
 
-  /** The end of a text that begins with a quote at `from`, with the pieces that go on behind a new line. */
+  /** The end of the string that starts with a quote at `from`, including continuations on later lines. */
   #quoted(from: number, hasEscapes: boolean): number {
     const { text } = this
     let at = from + 1
@@ -291,7 +291,7 @@ export class Tokens {
     return -1
   }
 
-  /** Where the next piece's quote stands when only blanks with a new line are between; else -1. */
+  /** The offset of the next quote if only whitespace with a newline precedes it; otherwise -1. */
   #continued(from: number): number {
     const { text } = this
     let hasLine = false
@@ -316,7 +316,7 @@ export class Tokens {
     return at
   }
 
-  /** $1, or a text between $tag$ and $tag$. */
+  /** Lexes a parameter such as $1, or a dollar-quoted string. */
   #dollar(from: number): number {
     const { text } = this
     if (this.#isDigit(from + 1)) {

@@ -1,4 +1,4 @@
-/** Names of types as they are written, after a column's name and in casts. */
+/** Grammar of type names, in column definitions and casts. */
 
 import type { TypeSyntax } from './query-syntax.ts'
 import type { Reader } from './reader.ts'
@@ -30,7 +30,7 @@ export function parseType(reader: Reader): TypeSyntax {
   return { name, parameters, isArray: parseArray(reader), at }
 }
 
-/** Names of more than one word. */
+/** Parses the rest of a multi-word type name. */
 function parseRest(reader: Reader, name: string): string {
   if (name === 'double' && reader.take('precision')) return 'double precision'
   if (
@@ -70,7 +70,7 @@ function parseArray(reader: Reader): boolean {
 
 const UNITS = ['year', 'month', 'day', 'hour', 'minute', 'second']
 
-/** DAY, HOURS, DAY TO SECOND; '' when none stands next. */
+/** Parses DAY, HOURS or DAY TO SECOND. Returns '' if no unit follows. */
 export function parseUnit(reader: Reader): string {
   const first = reader.kind === WORD ? reader.word.replace(/s$/, '') : ''
   if (!UNITS.includes(first)) return ''
@@ -83,7 +83,7 @@ export function parseUnit(reader: Reader): string {
   return unit
 }
 
-/** Names of the order that all texts have: that of their bytes. */
+/** Names of the only collation, which is byte order. */
 const COLLATIONS = ['C', 'c', 'POSIX', 'posix', 'ucs_basic', 'default']
 
 /** COLLATE "C" */

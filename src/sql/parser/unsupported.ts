@@ -1,4 +1,4 @@
-/** Statements that are known and not executed: their names, and what serves instead. */
+/** Unsupported statements that the parser recognizes, each with a hint about what to use instead. */
 
 import type { Reader } from './reader.ts'
 import type { StatementSyntax } from './syntax.ts'
@@ -16,7 +16,7 @@ const BACKUPS = 'kvorum backup takes them, and kvorum restore makes a cluster of
 const CURSORS = 'answers are sent as their rows are found'
 const LISTS = 'a CHECK can hold a column to a list of values'
 
-/** What CREATE, ALTER and DROP name here and nothing executes. */
+/** Unsupported object types for CREATE, ALTER and DROP. */
 const OBJECTS: Hints = {
   role: ACCOUNTS,
   group: ACCOUNTS,
@@ -62,7 +62,7 @@ const OBJECTS: Hints = {
   'text search': '',
   transform: '',
 }
-/** Others, by their first words. */
+/** Other statements, by their first words. */
 const STATEMENTS: Hints = {
   'export user data': ACCOUNTS,
   'show export': ACCOUNTS,
@@ -117,7 +117,7 @@ const STATEMENTS: Hints = {
   import: '',
 }
 
-/** The statement that stands next when it is one of these; the text behind its first words is not looked at. */
+/** Recognizes an unsupported statement by its first words, and skips the rest. Returns null for others. */
 export function parseUnsupported(reader: Reader): StatementSyntax | null {
   const { at, word } = reader
   const verb = word === 'create' || word === 'alter' || word === 'drop' ? word : ''
@@ -129,7 +129,7 @@ export function parseUnsupported(reader: Reader): StatementSyntax | null {
   return { kind: 'unsupported', what: `${verb} ${found}`.trim().toUpperCase(), hint: hints[found] ?? '', at }
 }
 
-/** The most of the next words, up to three, that `hints` has. */
+/** The longest sequence of up to three next words that is a key of `hints`. */
 function findWords(reader: Reader, first: number, hints: Hints): string | null {
   for (let length = 3; length > 0; length--) {
     let words = reader.peek(first)

@@ -1,6 +1,6 @@
 /**
- * Which way leads to the rows of a table: its primary key or an index, and how much of it. Ranges only narrow what is
- * read: the whole condition is judged on each row.
+ * Access path selection: a cost-based choice between the primary key and the indexes, and of the ranges to scan. Ranges
+ * only narrow the scan: the whole condition is still evaluated on each row.
  */
 
 import type { Direction } from '../executor/row-order.ts'
@@ -18,41 +18,41 @@ export interface SortKey extends Direction {
 export interface Bound {
   readonly value: Expression
   readonly isIncluded: boolean
-  /** A pattern of LIKE: the bound is of all texts that begin as it does. */
+  /** `value` is a LIKE pattern, and the bound covers all strings with its prefix. */
   readonly isPattern: boolean
 }
 
 export interface Access {
-  /** Null: by the primary key. */
+  /** Null for the primary key. */
   readonly index: IndexDefinition | null
-  /** Of the first columns of the key or index: the values that each may have. */
+  /** The possible values of each leading column of the key or index. */
   readonly points: readonly (readonly Expression[])[]
-  /** Of the column behind those. */
+  /** The bounds on the column after those. */
   readonly low: Bound | null
   readonly high: Bound | null
   readonly isReverse: boolean
-  /** Rows come in the order that the query wants; without ORDER BY by their primary key. */
+  /** Rows arrive in the order that the query requires, which is primary key order without ORDER BY. */
   readonly isOrdered: boolean
-  /** Rows that it leads to, as far as can be guessed. */
+  /** The estimated number of rows in the ranges. */
   readonly rows: number
-  /** Those of the table when it was chosen. */
+  /** The table's row count when the path was chosen. */
   readonly tableRows: number
 }
 
-/** What the query wants beside the rows. */
+/** What the query requires of an access path. */
 export interface Wanted {
-  /** Rows of the table, by its counter. */
+  /** The table's row count, from its counter. */
   readonly tableRows: number
   readonly where: Expression | null
-  /** Empty: by the primary key. Null: in any order. */
+  /** Empty means primary key order, and null means any order. */
   readonly order: readonly SortKey[] | null
-  /** How many rows will be taken in that order; Infinity: all. */
+  /** The number of rows that will be consumed in that order, or Infinity for all. */
   readonly take: number
-  /** Does the pattern of a LIKE begin with a text, wherever the access is used? Without it no pattern counts. */
+  /** Whether a LIKE pattern has a literal prefix in every execution of the plan. If absent, LIKE is not used. */
   readonly hasBeginning?: (pattern: Expression) => boolean
 }
 
-/** Whether a table has about as many rows as when `access` was chosen: else another one may be better. */
+/** Whether the table is still about the size that `access` was chosen for. If not, another path may be better. */
 export function isForSize(access: Access, tableRows: number): boolean {
   const factor = (tableRows + SMALL_TABLE) / (access.tableRows + SMALL_TABLE)
   return factor < SIZE_FACTOR && factor > 1 / SIZE_FACTOR
@@ -65,20 +65,20 @@ interface Constraint {
   high: Bound | null
 }
 
-/** So many places are looked up one by one; beyond it everything between them is read. */
+/** The most point lookups in one path. Beyond this, a range is scanned instead. */
 const POINTS_MAX = 10_000
-/** Below so many rows any way is quick. */
+/** Below this many rows, any access path is fast. */
 const SMALL_TABLE = 100
 const SIZE_FACTOR = 4
-/** Shares of rows that are guessed to match. */
+/** Default selectivities: the estimated fraction of rows that match. */
 const POINT_SHARE = 0.01
 const BETWEEN_SHARE = 0.1
 const BOUND_SHARE = 0.3
-/** A row found by an index costs so many times what one costs that is met on the way through the table. */
+/** The cost of fetching a row through an index, relative to reading one in a table scan. */
 export const LOOKUP_COST = 6
-/** Sorting one more row, in the same measure. */
+/** The cost of sorting one row, in the same unit. */
 const SORT_COST = 2
-/** Where other conditions stand beside the way, so many more rows are read for each that is taken. */
+/** With residual conditions, assume that this many rows are read for each one that matches. */
 const OTHERS_FACTOR = 100
 
 export function chooseAccess(table: TableDefinition, wanted: Wanted): Access {
@@ -95,7 +95,7 @@ export function chooseAccess(table: TableDefinition, wanted: Wanted): Access {
 
 function costOf(access: Access, conditions: number, { take }: Wanted): number {
   const { index, points, low, high, rows, isOrdered } = access
-  // LIKE is one condition for both ends.
+  // A LIKE supplies both bounds, but is one condition.
   const ends = (low === null ? 0 : 1) + (high === null || high.isPattern ? 0 : 1)
   const others = conditions - points.length - ends
   const read = isOrdered ? Math.min(rows, take * (others > 0 ? OTHERS_FACTOR : 1)) : rows
@@ -139,8 +139,8 @@ function productOf(points: readonly (readonly Expression[])[]): number {
 }
 
 /**
- * Whether the rows come in `order` when the way is walked up or down; null: in neither. Columns with one value may
- * stand anywhere in it. Behind the columns of an index its rows go by the primary key, which tells all rows apart.
+ * The scan direction that returns the rows in `order`, or null if neither does. Columns fixed to one value may appear
+ * anywhere in the order. After its own columns, an index is ordered by the primary key, which is unique.
  */
 function directionOf(
   table: TableDefinition,
@@ -151,7 +151,7 @@ function directionOf(
   const columns = [...(index?.columns ?? []), ...table.primaryKey]
   const fixed = new Set(columns.filter((_column, at) => points[at]?.length === 1))
   if (order.length === 0) {
-    // By the primary key: as it is, or when the index holds nothing but equal rows.
+    // An index is in primary key order only if all of its columns are fixed.
     return index === null || index.columns.every((column) => fixed.has(column)) ? 'up' : null
   }
   let at = 0
@@ -161,7 +161,7 @@ function directionOf(
     const { column } = expression
     if (fixed.has(column)) continue
     while (at < columns.length && fixed.has(columns[at] as number)) at++
-    // A key tells all rows apart: what stands behind it does not matter.
+    // The primary key is unique, so later sort keys do not matter.
     if (at === columns.length && table.primaryKey.length > 0) break
     if (columns[at++] !== column) return null
     isDown ??= isDescending
@@ -175,7 +175,7 @@ function isNullable(table: TableDefinition, column: number): boolean {
   return table.columns.some(({ id, isNullable }) => id === column && isNullable)
 }
 
-/** By column: what must hold for each row of the result. */
+/** The constraints that every result row must satisfy, by column. */
 function constraintsOf(
   conditions: readonly Expression[],
   hasBeginning: Wanted['hasBeginning'],
@@ -208,7 +208,7 @@ const MIRRORED = { '=': '=', in: 'in', '<': '>', '<=': '>=', '>': '<', '>=': '<=
 interface ColumnComparison {
   readonly column: number
   readonly operator: RangeOperator | 'like'
-  /** Known before any row is. */
+  /** These values do not depend on the row. */
   readonly values: readonly Expression[]
 }
 
@@ -232,7 +232,7 @@ function columnComparison(condition: Expression): ColumnComparison | null {
   return { column: column.column, operator: isMirrored ? MIRRORED[operator] : operator, values }
 }
 
-/** column LIKE 'abc%': texts are in the order of their bytes, so all that begin so lie together. */
+/** column LIKE 'abc%': strings sort by their bytes, so all those with a prefix are adjacent. */
 function patternComparison(
   condition: Expression,
   hasBeginning: Wanted['hasBeginning'],
@@ -245,7 +245,7 @@ function patternComparison(
     : null
 }
 
-/** a = 1 OR a IN (2, 3) is a list, too. */
+/** Treats a = 1 OR a IN (2, 3) as a single IN list. */
 function alternatives(conditions: readonly Expression[]): ColumnComparison | null {
   const all = conditions.map(columnComparison)
   const column = all[0]?.column ?? -1
@@ -257,7 +257,7 @@ function alternatives(conditions: readonly Expression[]): ColumnComparison | nul
   return { column, operator: 'in', values }
 }
 
-/** Whether a value of `type` has a place among the keys of a column. */
+/** Whether every value of `type` can be encoded exactly as a key of the column. */
 function isExact(type: SqlType, column: SqlType): boolean {
   if (type.kind === 'decimal' && column.kind === 'decimal') return type.scale <= column.scale
   return isSameForm(type.kind, column.kind)

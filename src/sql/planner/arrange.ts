@@ -1,4 +1,4 @@
-/** DISTINCT and ORDER BY: which goes first, and what each looks at. */
+/** Planning of DISTINCT and ORDER BY: which runs first, and on which expressions. */
 
 import { SqlFailure } from '../errors/failure.ts'
 import { isSameExpression } from '../expression/conditions.ts'
@@ -13,11 +13,11 @@ export type Arranged = Pick<SelectPlan, 'items' | 'order' | 'distinct' | 'isSort
 interface Asked {
   readonly items: readonly Expression[]
   readonly order: readonly SortKey[]
-  /** Of DISTINCT ON. */
+  /** The expressions of DISTINCT ON. */
   readonly on: readonly Expression[]
 }
 
-/** Literals that are equal in `inputs` are the same. */
+/** Literals that have equal values in `inputs` count as the same expression. */
 export function arrange({ items, order, on }: Asked, isDistinct: boolean, inputs: Inputs): Arranged {
   const placeIn: PlaceIn = (expressions, expression) =>
     expressions.findIndex((one) => isSameExpression(one, expression, inputs))
@@ -26,7 +26,7 @@ export function arrange({ items, order, on }: Asked, isDistinct: boolean, inputs
   return { items, order, distinct: null, isSortedLast: false }
 }
 
-/** Negative: it is not among them. */
+/** Returns -1 if the expression is not in the list. */
 type PlaceIn = (expressions: readonly Expression[], expression: Expression) => number
 
 function distinctRows(items: readonly Expression[], order: readonly SortKey[], placeIn: PlaceIn): Arranged {
@@ -38,7 +38,7 @@ function distinctRows(items: readonly Expression[], order: readonly SortKey[], p
   return { items, order: places, distinct: items.map((_item, place) => place), isSortedLast: true }
 }
 
-/** The first row of each kind, in the order that ORDER BY gives: it has to begin with what tells them apart. */
+/** DISTINCT ON keeps the first row of each set in ORDER BY order, so ORDER BY must start with its expressions. */
 function distinctOn(
   items: readonly Expression[],
   order: readonly SortKey[],

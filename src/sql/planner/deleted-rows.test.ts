@@ -1,4 +1,4 @@
-/** What conditions on _deleted may cost while a query is planned. */
+/** Tests of the cost limit for evaluating conditions on _deleted during planning. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { Expression } from '../expression/expression.ts'

@@ -1,6 +1,7 @@
 /**
- * Deleted rows are hidden, unless a condition asks for them alone: WHERE _deleted = true. They lie elsewhere than the
- * others, and a query reads one of both: what would need both is refused.
+ * Planning of conditions on _deleted. Deleted rows are hidden unless the condition selects only them: WHERE _deleted =
+ * true. Tombstones are stored apart from live rows and a query reads only one of the two, so a condition that needs
+ * both is refused.
  */
 
 import { SqlFailure } from '../errors/failure.ts'
@@ -20,7 +21,7 @@ export function wantsDeleted(where: Expression, inputs: Inputs): boolean {
     .includes(true)
 }
 
-/** What a condition that names _deleted is for: rows that are deleted, or others. */
+/** Whether a condition on _deleted selects deleted rows rather than live ones. */
 function isOfDeleted(condition: Expression, inputs: Inputs, moment: Moment): boolean {
   if (columnsOf(condition).some((column) => column !== DELETED_COLUMN) || isMoment(condition)) throw both()
   assumeValues(condition, inputs)
@@ -32,7 +33,7 @@ function isOfDeleted(condition: Expression, inputs: Inputs, moment: Moment): boo
   return forDeleted === true
 }
 
-/** Nothing that takes time or ids is evaluated here; what functions do is counted, for plans are made at once. */
+/** No function that reads the time or ids runs here. Calls are charged, because planning cannot yield. */
 function planMoment({ meter }: Inputs): Moment {
   return {
     nowMicros: 0,
@@ -55,7 +56,7 @@ function columnsOf(expression: Expression): readonly number[] {
   return expression.kind === 'call' ? expression.args.flatMap(columnsOf) : []
 }
 
-/** The plan is for these values only. */
+/** Records that the plan is valid only for these values. */
 function assumeValues(expression: Expression, inputs: Inputs): void {
   if (expression.kind === 'value') assume(inputs, expression.index)
   else if (expression.kind === 'call') for (const arg of expression.args) assumeValues(arg, inputs)

@@ -1,4 +1,4 @@
-/** EXPLAIN: a plan as lines for people, the last step first, each above the one that gives it rows. */
+/** EXPLAIN for queries: prints a plan as text, with each operator above the one that feeds it. */
 
 import { must } from '../../lib/assert.ts'
 import type { Expression } from '../expression/expression.ts'
@@ -90,7 +90,7 @@ export function rowsText(count: number): string {
   return count === 1 ? '1 row' : `${count} rows`
 }
 
-/** The conditions that say where to read. */
+/** The conditions that determine the scanned ranges. */
 function accessTexts(table: TableDefinition, access: Access, print: Print): string[] {
   const columns = access.index?.columns ?? table.primaryKey
   const texts = access.points.map((points, at) => {
@@ -103,7 +103,7 @@ function accessTexts(table: TableDefinition, access: Access, print: Print): stri
     access.low === null && access.high === null ? '' : nameOf(table, columns[texts.length] as number)
   const { low, high } = access
   if (low !== null) texts.push(`${name} ${signOf(low, '>')} ${print(low.value)}`)
-  // A pattern that is both ends is told once.
+  // A pattern that supplies both bounds is printed once.
   if (high !== null && high.value !== low?.value)
     texts.push(`${name} ${signOf(high, '<')} ${print(high.value)}`)
   return texts

@@ -1,4 +1,4 @@
-/** GROUP BY and aggregates: what is asked of the rows, said anew of their groups. */
+/** Planning of GROUP BY and aggregates: rewrites expressions over rows into expressions over groups. */
 
 import { SqlFailure } from '../errors/failure.ts'
 import { isSameExpression } from '../expression/conditions.ts'
@@ -8,22 +8,22 @@ import type { Inputs } from '../expression/inputs.ts'
 import type { Aggregate } from '../functions/aggregate.ts'
 import type { Relation } from './relation.ts'
 
-/** Above the ids of all columns: what stands for an aggregate until the groups are known. */
+/** Placeholder column numbers for aggregates until the group keys are final. They exceed all column ids. */
 const FIRST_AGGREGATE = 2 ** 20
 /** Units of the cost meter for comparing two aggregates, without their arguments. */
 const AGGREGATE_COST = 20
 
-/** The aggregates of a query, equal ones once. */
+/** The aggregates of a query, without duplicates. */
 export class Aggregates {
   readonly all: Aggregate[] = []
-  /** Without their values: a plan is used again for others. */
+  /** Omits the input values, because the plan is reused with other ones. */
   readonly #inputs: Pick<Inputs, 'meter'>
 
   constructor({ meter }: Inputs) {
     this.#inputs = { meter }
   }
 
-  /** For scopes: the column that stands for the result. */
+  /** The callback for scopes. It returns a placeholder column for the aggregate's result. */
   readonly collect = (aggregate: Aggregate): Expression => {
     this.#inputs.meter.charge(AGGREGATE_COST * this.all.length)
     let at = this.all.findIndex((known) => isSameAggregate(known, aggregate, this.#inputs))
@@ -45,7 +45,7 @@ function isSameAggregate(a: Aggregate, b: Aggregate, inputs: Partial<Inputs>): b
   )
 }
 
-/** `aggregate` with each of its expressions exchanged. */
+/** Returns `aggregate` with `other` applied to each of its expressions. */
 export function mapAggregate(aggregate: Aggregate, other: (part: Expression) => Expression): Aggregate {
   return {
     ...aggregate,
@@ -55,15 +55,15 @@ export function mapAggregate(aggregate: Aggregate, other: (part: Expression) => 
   }
 }
 
-/** Expressions over rows become such over groups: a group is a row of its keys and, behind them, its aggregates. */
+/** Rewrites expressions over rows into expressions over groups. A group is a row of its keys, then its aggregates. */
 export class Groups {
   readonly #keys: Expression[]
   readonly #relation: Relation
   readonly #inputs: Inputs
-  /** The keys tell the rows of the table apart, so all its columns have one value in a group. */
+  /** The keys include the primary key, so every column of the table has one value per group. */
   readonly #isByRow: boolean
 
-  /** Literals that are equal in `inputs` are the same, as in SELECT a + 1 … GROUP BY a + 1. */
+  /** Literals that are equal in `inputs` match each other, as in SELECT a + 1 … GROUP BY a + 1. */
   constructor(keys: readonly Expression[], relation: Relation, inputs: Inputs) {
     this.#keys = [...keys]
     this.#relation = relation
@@ -74,12 +74,12 @@ export class Groups {
     this.#isByRow = primaryKey.length > 0 && primaryKey.every(hasKey)
   }
 
-  /** Columns that were asked for beside them are among them, where the others decide their values. */
+  /** The keys, plus any referenced columns that are functionally dependent on them. */
   get keys(): readonly Expression[] {
     return this.#keys
   }
 
-  /** Throws SqlFailure for a column that has no one value in a group. */
+  /** Throws SqlFailure for a column that has no single value in a group. */
   over(expression: Expression): Expression {
     return replace(expression, (part) => {
       const key = this.#keys.findIndex((one) => isSameExpression(one, part, this.#inputs))
@@ -90,7 +90,7 @@ export class Groups {
     })
   }
 
-  /** Once all expressions are over groups: aggregates stand behind the last key. */
+  /** Call after all expressions are rewritten. It numbers the aggregates after the last key. */
   settle(expression: Expression): Expression {
     return replace(expression, (part) =>
       part.kind === 'column' && part.column >= FIRST_AGGREGATE

@@ -1,4 +1,4 @@
-/** Names of columns that a select list does not name, as PostgreSQL chooses them. */
+/** Default names of result columns that have no alias, as PostgreSQL chooses them. */
 
 import type { ExpressionSyntax, SelectItem } from '../parser/query-syntax.ts'
 

@@ -1,4 +1,6 @@
-/** What the planner makes of a SELECT: plain data that is kept and executed many times, each time with other inputs. */
+/**
+ * Query plan: the planner's output for a SELECT. It is plain data that is cached and executed with different inputs.
+ */
 
 import type { Expression } from '../expression/expression.ts'
 import type { Aggregate } from '../functions/aggregate.ts'
@@ -9,7 +11,7 @@ import type { Access, SortKey } from './access.ts'
 export interface OutputColumn {
   readonly name: string
   readonly type: SqlType
-  /** Of a table's column as it is. */
+  /** These flags are set only for a plain reference to a table column. */
   readonly isKey: boolean
   readonly isRequired: boolean
   readonly isUnique: boolean
@@ -19,50 +21,48 @@ export type Source =
   /** One row without columns: SELECT without FROM. */
   | { readonly kind: 'none' }
   | { readonly kind: 'values'; readonly rows: readonly (readonly Expression[])[] }
-  /** Computed by the node: system.*, information_schema.* */
+  /** A virtual table that the node computes: system.*, information_schema.* */
   | { readonly kind: 'system'; readonly table: TableDefinition }
   | TableSource
 
 export interface TableSource {
   readonly kind: 'table'
   readonly table: TableDefinition
-  /** Rows that were deleted and are remembered: WHERE _deleted = true. */
+  /** Reads the tombstones of deleted rows: WHERE _deleted = true. */
   readonly isDeleted: boolean
-  /** Nothing is asked but how many rows there are, which the table's counter says. */
+  /** The query needs only the number of rows, which the table's counter provides. */
   readonly isCounted: boolean
   readonly access: Access
 }
 
-/** A group is a row of its keys and, behind them, its aggregates. */
+/** A group is a row of its keys, followed by its aggregates. */
 export interface Grouping {
   readonly keys: readonly Expression[]
   readonly aggregates: readonly Aggregate[]
   readonly having: Expression | null
-  /** MIN or MAX of what the access orders rows by: the first that has a value says it. */
+  /** MIN or MAX of the column that the access path is ordered by: the first non-NULL value is the result. */
   readonly isFirst: boolean
 }
 
-/** `value` expressions stand for what `taken` gives, which is computed once for each execution. */
+/** `value` expressions refer to the results of `hoisted`, which is evaluated once per execution. */
 export interface SelectPlan {
   readonly columns: readonly OutputColumn[]
   readonly source: Source
   readonly where: Expression | null
   readonly grouping: Grouping | null
-  /** Of the source's rows or groups; those behind `columns` are not shown. */
+  /** Expressions over the source rows or groups. Those beyond the length of `columns` are hidden. */
   readonly items: readonly Expression[]
-  /** Null: all rows. Else places of the items that tell rows apart. */
+  /** The indexes of the items that DISTINCT compares, or null without DISTINCT. */
   readonly distinct: readonly number[] | null
-  /**
-   * Of the source's rows or groups; of items, by their places, when `isSortedLast`, as in SELECT DISTINCT … ORDER BY.
-   */
+  /** Over the source rows or groups; or over the items, by index, if `isSortedLast` (SELECT DISTINCT … ORDER BY). */
   readonly order: readonly SortKey[]
   readonly isSortedLast: boolean
-  /** Rows that come as the source's access says are in that order already. */
+  /** The source's access path already returns the rows in this order. */
   readonly isInOrder: boolean
-  /** Null: all. */
+  /** Null means no limit. */
   readonly limit: Expression | null
   readonly offset: Expression | null
   readonly taken: readonly Expression[]
-  /** Some expression makes ids, so there must be some. */
+  /** Some expression generates ids, so the execution needs a source of them. */
   readonly isVolatile: boolean
 }

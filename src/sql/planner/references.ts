@@ -1,6 +1,6 @@
 /**
- * How GROUP BY, ORDER BY and DISTINCT ON may name what the select list has: by its place or by its name. In GROUP BY,
- * and in HAVING, a column of the table goes before a name of the list, elsewhere it is the other way round.
+ * Select list references: GROUP BY, ORDER BY and DISTINCT ON may refer to an item by position or by name. In GROUP BY
+ * and HAVING a table column takes precedence over an output name; elsewhere it is the other way round.
  */
 
 import { SqlFailure } from '../errors/failure.ts'
@@ -32,7 +32,7 @@ export function sortKey(order: OrderSyntax, items: readonly PlannedItem[], scope
   }
 }
 
-/** An expression of ORDER BY or DISTINCT ON. */
+/** Binds an expression of ORDER BY or DISTINCT ON. */
 export function listed(
   syntax: ExpressionSyntax,
   items: readonly PlannedItem[],

@@ -1,4 +1,4 @@
-/** What queries cannot do yet is refused by its name, with what works instead. */
+/** Errors for query features that are not supported yet, each with a hint about what to use instead. */
 
 import { SqlFailure } from '../errors/failure.ts'
 import type { QuerySyntax, SelectSyntax, SourceSyntax } from '../parser/query-syntax.ts'
@@ -9,7 +9,7 @@ const ONE_TABLE = 'a query reads one table: read the others with queries of thei
 
 const TOPICS = 'publish and subscribe on channels, as Redis clients do'
 const LOG = 'every node writes its log to standard error'
-/** Tables of KalamDB's system that are not there, and what serves instead. */
+/** KalamDB system tables that do not exist here, with a hint for each. */
 const ABSENT: ReadonlyMap<string, string> = new Map([
   ['topics', TOPICS],
   ['topic_offsets', TOPICS],
@@ -26,7 +26,7 @@ export function checkedBody(query: QuerySyntax): SelectSyntax | ValuesSyntax {
   throw unsupported(body.operator.toUpperCase(), 'send each SELECT as a statement of its own', body.at)
 }
 
-/** The table in FROM; throws SqlFailure for all else that may stand there. */
+/** Returns the table in FROM, and throws SqlFailure for any other kind of source. */
 export function checkedTable(from: SourceSyntax): Extract<SourceSyntax, { readonly kind: 'table' }> {
   if (from.kind === 'table') {
     const { namespace, name } = from.table

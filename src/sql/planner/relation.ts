@@ -1,4 +1,4 @@
-/** FROM, or VALUES: what a query reads, and the columns that it sees there. */
+/** Relations: the source of a query (FROM or VALUES) and the columns that it exposes. */
 
 import { SqlFailure } from '../errors/failure.ts'
 import { bind } from '../expression/bind.ts'
@@ -22,14 +22,14 @@ import { checkedTable } from './refuse.ts'
 
 export interface PlanContext {
   readonly catalogue: Catalogue
-  /** Where names without one are looked for. */
+  /** The default namespace for unqualified names. */
   readonly namespace: string
   readonly inputs: Inputs
-  /** The counter of a table. */
+  /** Returns the row count of a table. */
   readonly rowsOf: (table: number) => number
 }
 
-/** How a scope takes aggregates; null where there may be none. */
+/** The scope's callback for aggregates; null where they are not allowed. */
 type CollectAggregate = Scope['aggregate']
 
 export interface RelationColumn extends OutputColumn {
@@ -38,13 +38,13 @@ export interface RelationColumn extends OutputColumn {
 
 export interface Relation {
   readonly table: TableDefinition | null
-  /** Of VALUES. */
+  /** The rows of VALUES. */
   readonly rows: readonly (readonly Expression[])[] | null
-  /** What stands before the point in `name.column`; '' when nothing may. */
+  /** The qualifier in `name.column`; '' if none is allowed. */
   readonly name: string
-  /** Whether columns are called as PostgreSQL calls them: of other names than one's own several may be the same. */
+  /** PostgreSQL-compatible column names: generated names may be duplicates. */
   readonly isPlain: boolean
-  /** What `*` stands for. */
+  /** The columns that `*` expands to. */
   readonly columns: readonly RelationColumn[]
   readonly scope: (aggregate: CollectAggregate) => Scope
 }
@@ -72,7 +72,7 @@ function tableRelation(
   return { ...relation, columns: renamed, scope: columnsScope(alias, renamed, inputs) }
 }
 
-/** Is it to be as in PostgreSQL? Of what is in no namespace of its own, that of the request says so. */
+/** Whether PostgreSQL compatibility applies. For system tables, or without a table, the request's namespace decides. */
 export function isPlainOf(
   table: TableDefinition | null,
   { catalogue, namespace }: Pick<PlanContext, 'catalogue' | 'namespace'>,
@@ -81,7 +81,7 @@ export function isPlainOf(
   return catalogue.namespace(isOwn ? table.namespace : namespace)?.isPlain === true
 }
 
-/** Those that a table shows, in the order of their declaration; system columns last. */
+/** The visible columns of a table in declaration order, with system columns last. */
 export function tableColumns(table: TableDefinition, isPlain: boolean): readonly RelationColumn[] {
   const columns = livingColumns(table).map((column) => relationColumn(table, column))
   return isPlain ? columns : [...columns, SEQ, DELETED]
@@ -107,7 +107,7 @@ const DELETED: RelationColumn = {
   ...SYSTEM,
 }
 
-/** VALUES (1, 'a'), (2, 'b'): columns column1, column2, each of the type that holds all of its values. */
+/** VALUES (1, 'a'), (2, 'b') has the columns column1 and column2, each with the common type of its values. */
 export function valuesRelation(
   rows: readonly (readonly ExpressionSyntax[])[],
   context: PlanContext,
@@ -127,7 +127,7 @@ export function valuesRelation(
   return placesRelation(coerced, types, context)
 }
 
-/** Columns by their places. */
+/** A relation whose columns are numbered by position. */
 function placesRelation(
   rows: readonly (readonly Expression[])[] | null,
   types: readonly SqlType[],
@@ -144,7 +144,7 @@ function placesRelation(
   }
 }
 
-/** `of`: what stands before the point in `of.column`; '' when nothing may. */
+/** `of` is the qualifier in `of.column`; '' if none is allowed. */
 function columnsScope(
   of: string,
   columns: readonly RelationColumn[],
@@ -162,7 +162,7 @@ function columnsScope(
   })
 }
 
-/** Rows of VALUES have as many values as the first one. */
+/** Throws unless all rows of VALUES have the same length. */
 export function checkEven(rows: readonly (readonly ExpressionSyntax[])[]): void {
   const uneven = rows.find((row) => row.length !== rows[0]?.length)
   if (uneven !== undefined) throw new SqlFailure('UNEVEN_VALUES', [], uneven[0]?.at)

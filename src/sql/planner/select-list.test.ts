@@ -1,4 +1,4 @@
-/** Names of the select list: how columns are called, and what may ask for them. */
+/** Tests of select list names: how result columns are named, and which clauses may refer to them. */
 
 import assert from 'node:assert/strict'
 import { before, test } from 'node:test'

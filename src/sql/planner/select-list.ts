@@ -1,4 +1,4 @@
-/** The select list, also that of RETURNING: what it shows, and under which names. */
+/** Planning of select lists and RETURNING lists: their expressions and output names. */
 
 import { SqlFailure } from '../errors/failure.ts'
 import { bind } from '../expression/bind.ts'
@@ -14,7 +14,7 @@ import type { Relation, RelationColumn } from './relation.ts'
 export interface PlannedItem {
   readonly shown: OutputColumn
   readonly expression: Expression
-  /** The statement says the name, or the table. */
+  /** The name is an alias or a column name, not a generated one. */
   readonly isNamed: boolean
 }
 
@@ -40,7 +40,7 @@ export function planItems(
   return relation.isPlain ? planned : withOwnNames(planned)
 }
 
-/** KalamDB's clients make objects of rows: the name of what is computed is that of no other column. */
+/** KalamDB's clients turn rows into objects, so a generated name must differ from all other column names. */
 function withOwnNames(items: readonly PlannedItem[]): readonly PlannedItem[] {
   const taken = new Set(items.filter(({ isNamed }) => isNamed).map(({ shown }) => shown.name))
   const numbers = new Map<string, number>()

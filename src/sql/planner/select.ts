@@ -1,6 +1,6 @@
 /**
- * Plans a SELECT or VALUES over one table at most. Names and types are looked up in the catalogue of one moment; what
- * does not depend on rows is taken out and computed once for each execution.
+ * Query planner for SELECT and VALUES over at most one table. Names and types are resolved against one snapshot of the
+ * catalogue. Subexpressions that do not depend on rows are hoisted and computed once per execution.
  */
 
 import { bind, bindCondition } from '../expression/bind.ts'
@@ -42,11 +42,11 @@ export function planSelect(query: QuerySyntax, asked: PlanContext): SelectPlan {
   return new Planner(context, valuesRelation(body.rows, context)).plan(query, all)
 }
 
-/** Everything that is asked of the rows, or of their groups. */
+/** All expressions that are evaluated over the rows or their groups. */
 interface Outputs {
   readonly items: readonly Expression[]
   readonly order: readonly SortKey[]
-  /** Of DISTINCT ON. */
+  /** The expressions of DISTINCT ON. */
   readonly on: readonly Expression[]
   readonly grouping: Grouping | null
 }
@@ -87,7 +87,7 @@ class Planner {
         )
       : asked
     const arranged = arrange(outputs, select.distinct === 'distinct', this.#context.inputs)
-    // What was compared with these is the same for inputs that have the same there.
+    // These expressions were matched by value, so the plan is valid only for inputs with the same values.
     const compared = [
       ...(outputs.grouping?.keys ?? []),
       ...(arranged.distinct === null ? [] : arranged.items),
@@ -124,7 +124,7 @@ class Planner {
     }
   }
 
-  /** Takes out what is computed once, and chooses the way to the rows. */
+  /** Hoists constant subexpressions and chooses the access path. */
   #finish(
     query: QuerySyntax,
     items: readonly PlannedItem[],
@@ -155,7 +155,7 @@ class Planner {
       take: extreme === null ? take : 1,
     }
     const { table } = this.#relation
-    // The counter of a table knows nothing of owners.
+    // The row counter of a table is not kept per owner.
     const isCounted =
       where === null && grouping !== null && countsRows(grouping) && !(table !== null && isOwned(table))
     const source = this.#source(wanted, { isDeleted, isCounted }, fixed)
@@ -203,7 +203,7 @@ class Planner {
     )
   }
 
-  /** How many rows LIMIT and OFFSET want, about: the plan is for so many. */
+  /** The order of magnitude of LIMIT plus OFFSET. The plan is valid only for that magnitude. */
   #guessedRows({ limit, offset }: QuerySyntax): number {
     if (limit === null) return Number.POSITIVE_INFINITY
     const { inputs } = this.#context
@@ -225,7 +225,7 @@ function isList(distinct: SelectSyntax['distinct']): distinct is readonly Expres
   return typeof distinct !== 'string'
 }
 
-/** COUNT(*) of all rows. */
+/** Whether the query computes only COUNT(*) over all rows. */
 function countsRows({ keys, aggregates }: Grouping): boolean {
   return (
     keys.length === 0 &&
@@ -237,7 +237,7 @@ function countsRows({ keys, aggregates }: Grouping): boolean {
   )
 }
 
-/** MIN(x) wants the rows by x, MAX(x) from the greatest down; null: another aggregate. */
+/** The order that puts the result first: ascending for MIN(x), descending for MAX(x); otherwise null. */
 function orderOfExtreme({ keys, aggregates }: Grouping): SortKey | null {
   const [first] = aggregates
   if (first === undefined || aggregates.length > 1 || keys.length > 0 || first.filter !== null) return null

@@ -1,4 +1,4 @@
-/** Changes and deletions are read as they were written. */
+/** Round-trip tests of change records and tombstones. */
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

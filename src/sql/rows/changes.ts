@@ -1,5 +1,5 @@
 /**
- * What a table remembers of its changes: for each key the last one, and which keys were deleted.
+ * Change records and tombstones: a table stores the latest change of each key, and which keys were deleted.
  *
  *   change    flags u8 (1: a deletion) | primary key
  *   deleted   seq u56 | born u56
@@ -18,7 +18,7 @@ const DELETED_SIZE = 14
 
 export interface Change {
   readonly isDeletion: boolean
-  /** As encodeKey() made it. */
+  /** Encoded by encodeKey(). */
   readonly key: ByteString
 }
 
@@ -30,7 +30,7 @@ export function readChange(bytes: Buffer): Change {
   return { isDeletion: bytes[0] === DELETION, key: toByteString(bytes.subarray(1)) }
 }
 
-/** `seq` is that of the deletion, `born` the one at which the key had begun to live. */
+/** `seq` is the seq of the deletion, and `born` the seq at which the key was inserted. */
 export function encodeDeletion(seq: number, born: number): Buffer {
   const bytes = Buffer.allocUnsafe(DELETED_SIZE)
   writeU56(bytes, 0, seq)
@@ -42,13 +42,15 @@ export function readDeletion(bytes: Buffer): { readonly seq: number; readonly bo
   return { seq: readU56(bytes, 0), born: readU56(bytes, 7) }
 }
 
-/** What queries see of a deleted row: its key and seq, NULL elsewhere. One object for any number of them. */
+/**
+ * A tombstone as queries see it: the key and seq, and NULL in all other columns. One object is reused for many rows.
+ */
 export class DeletedRow implements Tuple {
   #table: TableDefinition | null = null
   #key: readonly Value[] = []
   #seq = 0
 
-  /** `place` is the physical key, `bytes` what is stored there. */
+  /** `bytes` is the value stored at `storageKey`. */
   set(table: TableDefinition, place: ByteString, bytes: Buffer): this {
     this.#table = table
     this.#key = decodeKey(keyTypesOf(table), ownPart(place))

@@ -1,4 +1,4 @@
-/** The bytes of keys, rows and values, as they lie on disks and in logs: a change of any is a new format. */
+/** Golden tests of the encodings of keys, rows and values on disk and in the log. Any change is a new format. */
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -15,7 +15,7 @@ import { encodeKey, encodeKeyStart } from './keys.ts'
 import { TablePlaces } from './places.ts'
 import { encodeRow } from './row-codec.ts'
 
-/** Type, value, its bytes in a key with something behind it, its bytes in a program. */
+/** A type, a value, its encoding as a non-final key column, and its encoding in a write plan. */
 const VALUES: readonly (readonly [SqlType, Value, string, string])[] = [
   [{ kind: 'boolean' }, true, '01', '02'],
   [{ kind: 'int' }, -2, '7ffffffffffffffe', '03feffffff'],

@@ -1,4 +1,4 @@
-/** Keys order as their values do, and give them back. */
+/** Tests that encoded keys sort like their values, and decode back to them. */
 
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'

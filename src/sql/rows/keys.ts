@@ -1,5 +1,5 @@
 /**
- * Q3: values as keys, whose bytes order as the values do.
+ * Order-preserving key encoding (Q3): the bytes of keys sort in the same order as their values.
  *
  *   boolean                       a byte
  *   integers, dates, times        8 bytes, big-endian, sign bit flipped: widening a type touches no key
@@ -9,8 +9,8 @@
  *   text json file bytes          as they are, text in UTF-8: 00 becomes 00 ff, the end is 00 01
  *   embedding                     4 bytes for each number, then as bytes
  *
- * The last part of a row's key is neither escaped nor ended. In index rows all are, and a byte stands before each:
- * 01 value, 02 NULL.
+ * The last column of a primary key is neither escaped nor terminated. In index entries all columns are, and a marker
+ * byte precedes each: 01 value, 02 NULL.
  */
 
 import { assert } from '../../lib/assert.ts'
@@ -30,7 +30,7 @@ const NULL = '\x02'
 const HIGH = 2 ** 32
 const SIGN = 0x8000_0000
 
-/** The primary key of a row; no value is NULL. */
+/** Encodes the primary key of a row. No value may be NULL. */
 export function encodeKey(types: readonly SqlType[], values: readonly Value[]): ByteString {
   const last = types.length - 1
   let key = ''
@@ -38,7 +38,7 @@ export function encodeKey(types: readonly SqlType[], values: readonly Value[]): 
   return checkSize(key)
 }
 
-/** What keys begin with whose first parts are `values`; there are more parts. */
+/** The prefix of the keys whose leading columns are `values`. The key must have more columns. */
 export function encodeKeyStart(types: readonly SqlType[], values: readonly Value[]): ByteString {
   return values.map((value, i) => encodePart(types[i] as SqlType, value, false)).join('')
 }
@@ -48,12 +48,12 @@ export function decodeKey(types: readonly SqlType[], key: ByteString): Value[] {
   return types.map((type, i) => reader.part(type, i === types.length - 1))
 }
 
-/** Columns of an index row. */
+/** Encodes the columns of an index entry. */
 export function encodeIndexColumns(types: readonly SqlType[], values: readonly Value[]): ByteString {
   return checkSize(encodeGroup(types, values))
 }
 
-/** Values of any size that are equal exactly when the bytes are, and order as they do, NULLs last. */
+/** Encodes values without a size limit. The bytes preserve equality and order, with NULLs last. */
 export function encodeGroup(types: readonly SqlType[], values: readonly Value[]): ByteString {
   let bytes = ''
   for (let i = 0; i < types.length; i++) {
@@ -63,7 +63,7 @@ export function encodeGroup(types: readonly SqlType[], values: readonly Value[])
   return bytes
 }
 
-/** The columns of an index row, and where they end: the key of the row that it is about stands behind. */
+/** Decodes the columns of an index entry. `end` is where the row's primary key starts. */
 export function decodeIndexColumns(
   types: readonly SqlType[],
   bytes: ByteString,
@@ -109,12 +109,12 @@ function encodePart(type: SqlType, value: Value, isLast: boolean): ByteString {
   }
 }
 
-/** Behind the values of the columns before it: what the keys begin with of all texts that begin with `text`. */
+/** The prefix, after the preceding columns, of the keys of all strings that start with `text`. */
 export function encodeBeginning(text: string, isLast: boolean): ByteString {
   return isLast ? encodeText(text) : escaped(encodeText(text))
 }
 
-/** The same in an index. */
+/** Like encodeTextPrefix(), for an index. */
 export function encodeGroupBeginning(text: string): ByteString {
   return VALUE + escaped(encodeText(text))
 }
@@ -167,7 +167,7 @@ function encodeSingle(value: number): ByteString {
   return bigEndian32(bits >= SIGN ? ~bits >>> 0 : bits + SIGN)
 }
 
-/** A place in a key that moves forward. */
+/** A forward cursor over an encoded key. */
 class KeyReader {
   readonly #key: ByteString
   at: number

@@ -1,4 +1,4 @@
-/** Where each column lies in rows of one schema version of a table. */
+/** Row layout: the position of each column in the rows of one schema version of a table. */
 
 import { must } from '../../lib/assert.ts'
 import type { ColumnDefinition, TableDefinition } from '../schema/definition.ts'
@@ -9,7 +9,7 @@ import { isSameInKeys } from '../types/widening.ts'
 /** format u8, flags u8, schema version u16, seq u56, born u56. */
 export const HEADER_SIZE = 18
 
-/** How a column is found, numbered for the switch that every read goes through. */
+/** How a column is decoded. These are numbers because every read switches on them. */
 export const FORM = {
   boolean: 0,
   integer: 1,
@@ -19,34 +19,34 @@ export const FORM = {
   text: 5,
   bytes: 6,
   embedding: 7,
-  /** In the primary key, and an integer whose place there is always the same. */
+  /** An integer at a fixed offset in the primary key. */
   keyInteger: 8,
   /** In the primary key. */
   key: 9,
-  /** Not in rows of this version: each has the same value. */
+  /** Not stored in rows of this version: every row has the same value. */
   fixed: 10,
-  /** Of another type in rows of this version. */
+  /** Stored with a different type in rows of this version. */
   changed: 11,
 } as const
 
 export interface Slot {
   readonly column: ColumnDefinition
-  /** That of the value in rows of this version. */
+  /** The type of the value in rows of this version. */
   readonly type: SqlType
   readonly form: number
   /**
-   * Of the value itself, or of the u32 that says where a text ends. Of an integer in the key its place there, of other
-   * key columns their number.
+   * The offset of the value, or of the u32 end offset of a variable-length value. For `keyInteger` it is the offset in
+   * the key, and for `key` the index of the key column.
    */
   readonly at: number
   readonly size: number
-  /** Where the u32 stands that says where the text before this one ends; 0: this is the first. */
+  /** The offset of the u32 end offset of the previous variable-length value; 0 for the first one. */
   readonly before: number
   readonly nullAt: number
   readonly nullBit: number
-  /** What every row has there, when the form is `fixed`. */
+  /** The value of every row, if the form is `fixed`. */
   readonly fixed: Value
-  /** When the form is `changed`: the value as it was written, and the types that it became one after the other. */
+  /** If the form is `changed`: the slot as written, and the successive types of the column since then. */
   readonly written: { readonly slot: Slot; readonly types: readonly SqlType[] } | null
 }
 
@@ -55,9 +55,9 @@ export interface Layout {
   readonly keyTypes: readonly SqlType[]
   /** Stored columns, in the order of the table. */
   readonly stored: readonly Slot[]
-  /** By the ids of columns. */
+  /** Indexed by column id. */
   readonly slots: readonly (Slot | undefined)[]
-  /** Where texts begin. */
+  /** The offset of the variable-length data. */
   readonly textsAt: number
 }
 
@@ -83,22 +83,22 @@ const FORMS: Readonly<Record<TypeKind, number>> = {
   embedding: FORM.embedding,
 }
 
-/** Of slots, by form; from texts on a u32. */
+/** Slot sizes by form. Variable-length forms store a u32. */
 const SIZES: readonly number[] = [1, 8, 8, 16, 16, 4, 4, 4]
 
 const ROW_NUMBER: readonly SqlType[] = [{ kind: 'bigint' }]
 
-/** Types of the primary key; a table without one has a number of its own for each row. */
+/** The types of the primary key. A table without one uses a hidden row number. */
 export function keyTypesOf(table: TableDefinition): readonly SqlType[] {
   if (table.primaryKey.length === 0) return ROW_NUMBER
   return table.primaryKey.map((id) => columnOf(table, id).type)
 }
 
 const layouts = new WeakMap<TableDefinition, Map<number, Layout>>()
-/** The columns of all cached layouts of a table: each of its rows may have been written at another version. */
+/** The limit on columns across all cached layouts of a table, whose rows may each have a different version. */
 const CACHED_SLOTS = 50_000
 
-/** That of rows written at `version`, as `table` reads them. */
+/** The layout with which `table` reads rows that were written at `version`. */
 export function layoutOf(table: TableDefinition, version: number): Layout {
   let known = layouts.get(table)
   if (known === undefined) {
@@ -142,7 +142,7 @@ function makeLayout(table: TableDefinition, version: number): Layout {
   return { version, keyTypes: keyTypesOf(table), stored, slots, textsAt: at }
 }
 
-/** For a column that rows of this version do not hold. */
+/** The slot of a column that rows of this version do not store. */
 function absentSlot(column: ColumnDefinition): Slot {
   const nowhere = { at: 0, size: 0, before: 0, nullAt: 0, nullBit: 0 }
   return { column, type: column.type, form: FORM.fixed, ...nowhere, fixed: column.initial, written: null }
@@ -154,13 +154,13 @@ function typesSince(column: ColumnDefinition, version: number): readonly SqlType
   return [...earlier.map(({ type }) => type), column.type]
 }
 
-/** Is a stored value of `written` that of `type`, too? */
+/** Whether a value stored as `written` can be read as `type` without conversion. */
 function isReadAlike(written: SqlType, type: SqlType): boolean {
   return isSameInKeys(written, type) && FORMS[written.kind] === FORMS[type.kind]
 }
 
 function keySlots(table: TableDefinition): readonly Slot[] {
-  /** Where the next column begins in the key; NaN behind the first text. */
+  /** The offset of the next column in the key; NaN after the first variable-length column. */
   let next = 0
   return table.primaryKey.map((id, i) => {
     const column = columnOf(table, id)

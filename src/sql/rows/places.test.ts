@@ -1,4 +1,4 @@
-/** The rows of a table lie beside each other, owner by owner and kind by kind. */
+/** Tests that the storage keys of a table are contiguous, grouped by owner and then by kind. */
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -6,7 +6,7 @@ import { kindAt, kinds, ownerAt, ownPart, seqOfChange, TablePlaces } from './pla
 
 const SHARED = { id: 7, kind: 'shared' } as const
 const OWNED = { id: 7, kind: 'user' } as const
-/** In their order. */
+/** In sort order. */
 const OWNERS = ['a', 'a\0', 'a\0b', 'a\x01', 'ab', 'é', '\u{10ffff}']
 const ALL = [TablePlaces.of(SHARED, ''), ...OWNERS.map((owner) => TablePlaces.of(OWNED, owner))]
 

@@ -1,9 +1,9 @@
 /**
- * Where the rows of a table lie in the store: physical keys.
+ * Storage keys: the layout of a table's records in the store.
  *
  *   table u32 BE | owner | kind u8 | …       owner: a text as in keys.ts; empty in a shared table
  *   10  row        primary key
- *   11  change     seq u56 BE                 one for each key that lives or is remembered as deleted
+ *   11  change     seq u56 BE                 one for each live key and each tombstone
  *   12  facts
  *   13  deleted    primary key
  *   14  file       number u32 BE
@@ -13,7 +13,7 @@
  *   18  due
  *   20  index      index u16 BE, columns, primary key; unique and no column NULL: without the key
  *
- * Whoever wants a place says whose rows he means: what belongs to others cannot be reached by any condition.
+ * Building a key requires naming the owner, so no condition can reach the rows of another owner.
  */
 
 import { assert } from '../../lib/assert.ts'
@@ -41,25 +41,25 @@ const OWNER_END = '\0\x01'
 const OWNER = [{ kind: 'text' }] as const
 const OWNER_AND_REST = [...OWNER, { kind: 'bytes' }] as const
 
-/** Of the number of an index, before the columns of its rows. */
+/** The size of the index number that precedes the columns of an index entry. */
 export const INDEX_SIZE = 2
 
-/** Half-open, of physical keys. */
+/** A half-open range of storage keys. */
 export interface PlaceRange {
   readonly from: ByteString
   readonly to: ByteString
 }
 
-/** The rows of one owner in one table. */
+/** The storage keys of one owner in one table. */
 export class TablePlaces {
-  /** What all of them begin with. */
+  /** The prefix of all of these keys. */
   readonly prefix: ByteString
 
   private constructor(table: number, owner: string) {
     this.prefix = bigEndian32(table) + (owner === '' ? OWNER_END : encodeKeyStart(OWNER, [owner]))
   }
 
-  /** Q12: `owner` is nobody ('') in a table whose rows are everybody's, and somebody in others. */
+  /** Q12: `owner` must be '' for a table without row owners, and non-empty for any other. */
   static of(table: Pick<TableDefinition, 'id' | 'kind'>, owner: string): TablePlaces {
     assert(
       isOwned(table) === (owner !== ''),
@@ -68,27 +68,27 @@ export class TablePlaces {
     return new TablePlaces(table.id, owner)
   }
 
-  /** Where `user` has the rows that he reaches: his own, or everybody's. */
+  /** The keyspace that `user` can access: the user's own rows, or the shared ones. */
   static reachedBy(user: string, table: Pick<TableDefinition, 'id' | 'kind'>): TablePlaces {
     return TablePlaces.of(table, isOwned(table) ? user : '')
   }
 
-  /** For a record of the table that names its owner: the definition may be gone. */
+  /** For a record that names its own owner. The table's definition may no longer exist. */
   static ofRecord(table: number, owner: string): TablePlaces {
     return new TablePlaces(table, owner)
   }
 
-  /** Everything that stands under the owner's name. */
+  /** All keys of the owner. */
   get all(): PlaceRange {
     return { from: this.prefix, to: `${this.prefix.slice(0, -1)}\x02` }
   }
 
-  /** The same with owners whose names are this one and \x01 with more behind it. */
+  /** Like `all`, but includes the owners whose names are this name, then \x01, then anything. */
   get allNamed(): PlaceRange {
     return { from: this.prefix, to: `${this.prefix.slice(0, -OWNER_END.length)}\x02` }
   }
 
-  /** `key` as encodeKey() makes it. */
+  /** `key` must come from encodeKey(). */
   row(key: ByteString): ByteString {
     return this.#begin(kinds.row) + key
   }
@@ -109,18 +109,18 @@ export class TablePlaces {
     return this.#begin(kinds.file) + bigEndian32(number)
   }
 
-  /** What the rows of an index begin with; its columns (encodeIndexColumns()) and the key follow. */
+  /** The prefix of an index's entries. The columns (encodeIndexColumns()) and the primary key follow. */
   index(id: number): ByteString {
     return this.#begin(kinds.index) + bigEndian32(id).slice(-INDEX_SIZE)
   }
 
-  /** Rows of a kind whose own part is at least `from` and below `to`; null: to the end of the kind. */
+  /** The records of a kind whose suffix is in [from, to). A null `to` means the end of the kind. */
   range(kind: RowKind, from: ByteString = '', to: ByteString | null = null): PlaceRange {
     const place = this.#begin(kind)
     return { from: place + from, to: to === null ? this.#begin(kind + 1) : place + to }
   }
 
-  /** The changes behind `afterSeq`, up to and with `upToSeq`. */
+  /** The changes after `afterSeq`, up to and including `upToSeq`. */
   changes(afterSeq: number, upToSeq = Number.MAX_SAFE_INTEGER): PlaceRange {
     return this.range(kinds.change, seqBytes(afterSeq + 1), seqBytes(upToSeq + 1))
   }
@@ -130,7 +130,7 @@ export class TablePlaces {
   }
 }
 
-/** All rows of a table, whoever has them. */
+/** All records of a table, of all owners. */
 export function tableRange(table: number): PlaceRange {
   return { from: bigEndian32(table), to: bigEndian32(table + 1) }
 }
@@ -139,25 +139,25 @@ export function tableAt(place: ByteString): number {
   return readBigEndian32(place, 0)
 }
 
-/** What stands behind the table: who has the row, and where. */
+/** The key without the table id: the owner, kind and suffix. */
 export function placeInTable(place: ByteString): ByteString {
   return place.slice(TABLE_SIZE)
 }
 
-/** The place of which placeInTable() gave `part`. */
+/** The inverse of stripTablePrefix(). */
 export function placeOf(table: number, part: ByteString): ByteString {
   return bigEndian32(table) + part
 }
 
-/** Where the kind's own part begins in the rows of a shared table. */
+/** The offset of the suffix, which follows the kind, in the keys of a shared table. */
 export const SHARED_START = TABLE_SIZE + OWNER_END.length + 1
 
-/** The same in any table. */
+/** The offset of the suffix in a key of any table. */
 export function ownStart(place: ByteString): number {
   return place.indexOf(OWNER_END, TABLE_SIZE) + OWNER_END.length + 1
 }
 
-/** What stands behind the kind: the primary key of rows and deletions. */
+/** The part after the kind. For rows and tombstones it is the primary key. */
 export function ownPart(place: ByteString): ByteString {
   return place.slice(ownStart(place))
 }
@@ -166,24 +166,24 @@ export function kindAt(place: ByteString): number {
   return place.charCodeAt(ownStart(place) - 1)
 }
 
-/** Which index a row belongs to; null: to none. */
+/** The index that a key belongs to, or null if it is not an index entry. */
 export function indexAt(place: ByteString): number | null {
   const start = ownStart(place)
   if (place.charCodeAt(start - 1) !== kinds.index) return null
   return place.charCodeAt(start) * 256 + place.charCodeAt(start + 1)
 }
 
-/** For walks over all rows of a table, whoever has them; '': they are everybody's. */
+/** The owner in a key, for scans across all owners; '' for shared rows. */
 export function ownerAt(place: ByteString): string {
   return ownerIn(placeInTable(place))
 }
 
-/** The same of what placeInTable() gives. */
+/** Like ownerAt(), for the result of stripTablePrefix(). */
 export function ownerIn(part: ByteString): string {
   return decodeKey(OWNER_AND_REST, part)[0] as string
 }
 
-/** 7 bytes that order as seqs do. */
+/** Encodes a seq as 7 order-preserving bytes. */
 function seqBytes(seq: number): ByteString {
   return bigEndian64(seq).slice(1)
 }

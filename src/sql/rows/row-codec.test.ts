@@ -1,4 +1,4 @@
-/** Rows are read as they were written, under every later version of the schema. */
+/** Tests that rows read back as they were written, under every later schema version. */
 
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
@@ -51,7 +51,7 @@ describe('stored rows', () => {
         definition = changed(definition, version + 1)
       }
 
-      /** Of the columns one is dropped, others become wider, and one comes. */
+      /** Drops one column, widens others and adds one. */
       function changed(before: TableDefinition, version: number): TableDefinition {
         const type = pick(random, COLUMN_TYPES)
         const id = before.columns.length + 1

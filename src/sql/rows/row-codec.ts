@@ -1,10 +1,10 @@
 /**
- * Rows of tables as bytes, read in place: a reader decodes the columns that it asks for, nothing else.
+ * Row codec. Rows are read in place: a reader decodes only the columns that it needs.
  *
  *   format u8 = 1 | flags u8 = 0 | schema version u16 | seq u56 | born u56 | NULLs, a bit each | slots | texts
  *
- * All numbers are little-endian. A text's slot says where it ends; it begins where the one before ends. Columns of
- * the primary key are read from the key. `born` is the seq at which the key began to live.
+ * All numbers are little-endian. The slot of a variable-length value holds its end offset; it starts where the previous
+ * one ends. Columns of the primary key are read from the key. `born` is the seq at which the key was inserted.
  */
 
 import { assert } from '../../lib/assert.ts'
@@ -21,14 +21,14 @@ import { ownStart, SHARED_START } from './places.ts'
 
 const FORMAT = 1
 const HIGH = 2 ** 32
-/** Longer texts are written by Node, which takes longer to begin. */
+/** Longer strings use Node's native encoder, which has a higher fixed cost. */
 const SHORT_TEXT = 40
-/** The place where rows are put together; larger ones have one of their own. */
+/** Rows are assembled in a scratch buffer. Larger ones get their own. */
 const SCRATCH_SIZE = 64 * 1024
 
 const scratch = Buffer.allocUnsafeSlow(SCRATCH_SIZE)
 
-/** `values` gives those of the columns that are not in the primary key. */
+/** `values` supplies the columns that are not in the primary key. */
 export function encodeRow(
   table: TableDefinition,
   values: (column: number) => Value,
@@ -74,7 +74,7 @@ function withRoom(row: Buffer, end: number, value: Value): Buffer {
   return larger
 }
 
-/** Gives the place behind what it wrote. */
+/** Returns the offset after the bytes that it wrote. */
 function writeTail(row: Buffer, at: number, value: Value): number {
   if (typeof value === 'string') return writeText(row, at, value)
   if (Buffer.isBuffer(value)) return at + value.copy(row, at)
@@ -147,21 +147,21 @@ export function readU56(bytes: Buffer, at: number): number {
 const SEQ_AT = 4
 const BORN_AT = 11
 
-/** `start`: where the row begins. */
+/** `start` is the offset of the row in the buffer. */
 export function seqOf(row: Buffer, start = 0): number {
   return readU56(row, start + SEQ_AT)
 }
 
-/** The seq at which the row's key began to live. */
+/** The seq at which the row's key was inserted. */
 export function bornOf(row: Buffer): number {
   return readU56(row, BORN_AT)
 }
 
 const NOTHING: Buffer = Buffer.alloc(HEADER_SIZE)
 
-/** A row where it lies: `bytes` hold it from `start` to `end`. */
+/** An encoded row in place: it occupies `bytes` from `start` to `end`. */
 export interface PlacedBytes {
-  /** Physical. */
+  /** The storage key. */
   readonly key: ByteString
   readonly bytes: Buffer
   readonly start: number
@@ -183,18 +183,18 @@ const READ = {
   keyByte: 10,
   layoutColumn: 250,
 } as const
-/** The memory of a string beside its characters, and of a decimal, UUID or buffer. */
+/** The memory overhead of a string, and the memory of a decimal, UUID or buffer. */
 const VALUE_BYTES = 16
 const OBJECT_BYTES = 64
 
-/** One object for any number of rows, one after the other. */
+/** A view of an encoded row. One object is reused for many rows. */
 export class StoredRow implements Tuple {
   #table: TableDefinition | null = null
   #layout: Layout | null = null
   #row = NOWHERE
   #bytes = NOTHING
   #start = 0
-  /** Decoded when a column of it is asked for. */
+  /** Decoded on first access to a key column. */
   #key: readonly Value[] | null = null
 
   readonly #meter: Meter | null
@@ -204,18 +204,18 @@ export class StoredRow implements Tuple {
     this.#meter = meter
   }
 
-  /** `place` is the row's physical key, `bytes` what is stored there. */
+  /** `bytes` is the value stored at `storageKey`. */
   set(table: TableDefinition, place: ByteString, bytes: Buffer): this {
     return this.read(table, { key: place, bytes, start: 0, end: bytes.length })
   }
 
-  /** `row` stays as it is until the next call. */
+  /** `row` must stay unchanged until the next call. */
   read(table: TableDefinition, row: PlacedBytes): this {
     const { bytes, start } = row
     const version = readU16(bytes, start + 2)
     if (this.#table !== table || this.#layout?.version !== version) {
       assert(bytes[start] === FORMAT, () => `A row of format ${bytes[start]}`)
-      // Layouts of older versions may have left their cache.
+      // The layout of an older version may have been evicted from the cache.
       if (version !== table.version) this.#meter?.charge(READ.layoutColumn * table.columns.length)
       this.#table = table
       this.#layout = layoutOf(table, version)
@@ -227,13 +227,13 @@ export class StoredRow implements Tuple {
     return this
   }
 
-  /** The same row for somebody who may keep it long. */
+  /** Returns a copy that the caller may retain. */
   copy(): StoredRow {
     const { key, bytes, start, end } = this.#row
     return new StoredRow(this.#meter).set(this.#table as TableDefinition, key, copyToKeep(bytes, start, end))
   }
 
-  /** What it holds, in bytes. */
+  /** The size of the key and the encoded row, in bytes. */
   get size(): number {
     const { key, start, end } = this.#row
     return key.length + end - start
@@ -247,7 +247,7 @@ export class StoredRow implements Tuple {
     return readU56(this.#bytes, this.#start + BORN_AT)
   }
 
-  /** Of the primary key. */
+  /** The values of the primary key. */
   get key(): readonly Value[] {
     if (this.#key !== null) return this.#key
     const { keyTypes } = this.#layout as Layout
@@ -321,7 +321,7 @@ export class StoredRow implements Tuple {
     this.#meter?.hold(bytes)
   }
 
-  /** Where the primary key begins in the physical one: the owner stands before it. */
+  /** The offset of the primary key in the storage key, after the owner. */
   #keyStart(): number {
     return isOwned(this.#table as TableDefinition) ? ownStart(this.#row.key) : SHARED_START
   }
