@@ -44,7 +44,7 @@ export interface Grouping {
   readonly isFirst: boolean
 }
 
-/** `value` expressions refer to the results of `hoisted`, which is evaluated once per execution. */
+/** `value` expressions refer to the hoisted expressions in `taken`, which are evaluated once per execution. */
 export interface SelectPlan {
   readonly columns: readonly OutputColumn[]
   readonly source: Source

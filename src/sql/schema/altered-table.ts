@@ -1,4 +1,4 @@
-/** The definition that an ALTER TABLE makes of one, and what it says that it did. */
+/** ALTER TABLE: computes the new table definition, and a summary of the changes. */
 
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../errors/failure.ts'
@@ -33,12 +33,12 @@ type Of<Kind extends TableChange['kind']> = Extract<TableChange, { readonly kind
 
 export interface Altered {
   readonly table: TableDefinition
-  /** ADD COLUMN c TEXT */
+  /** A summary for the user, such as ADD COLUMN c TEXT. */
   readonly said: string
   readonly isChanged: boolean
 }
 
-/** All changes of `next`, which is `table` with another version, or none: throws SqlFailure. */
+/** Applies all changes to `next`, which is `table` with a new version, or throws SqlFailure. */
 export function alteredTable(
   table: TableDefinition,
   next: TableDefinition,
@@ -187,7 +187,7 @@ function withType(
   const isKey = table.primaryKey.includes(id)
   const isIndexed = table.indexes.some(({ columns, state }) => state !== 'dropped' && columns.includes(id))
   if (hasRows && !isWidening(from, type)) refuse(SOME_LOST)
-  // Keys of deleted rows are remembered.
+  // A key column is restricted even without rows, because tombstones keep their keys.
   if ((isKey || (isIndexed && hasRows)) && !isSameInKeys(from, type))
     refuse('keys and indexes would order otherwise')
   if (isKey || isIndexed) keyColumn([{ ...column, type }], { text: name, at })
@@ -253,7 +253,7 @@ function withNotNullChecks(before: TableDefinition, after: TableDefinition, maki
   return table
 }
 
-/** No name that a statement can give. */
+/** A name that no statement can specify. */
 function notNullName(column: string): string {
   return `${column} NOT NULL`
 }
@@ -296,7 +296,7 @@ export function withoutIndex(table: TableDefinition, index: IndexDefinition): Ta
   return { ...table, indexes: table.indexes.map((each) => (each === index ? dropped(each) : each)) }
 }
 
-/** Its rows are removed later, and then it. Others may have its name at once. */
+/** The name is free at once. The entries are removed later, and then the definition. */
 function dropped(index: IndexDefinition): IndexDefinition {
   return { ...index, name: '', state: 'dropped', problem: '' }
 }

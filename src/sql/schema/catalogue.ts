@@ -1,4 +1,4 @@
-/** The schema of one moment, and how the next one is made of it. */
+/** Schema catalogue: an immutable snapshot of all definitions, and how a schema change produces the next one. */
 
 import { SharedMap } from '../../lib/shared-map.ts'
 import { limits } from '../../protocol/limits.ts'
@@ -22,7 +22,7 @@ import {
 } from './schema-change.ts'
 import { systemNamespaces } from './system-tables.ts'
 
-/** What a change takes from the state that it is applied to. */
+/** What a schema change needs from the state that it is applied to. */
 export interface Circumstances {
   readonly nowMs: number
   readonly lastSeq: number
@@ -35,34 +35,34 @@ export interface Circumstances {
 
 export interface ChangedSchema {
   readonly schema: Schema
-  /** Ids that no table has any more: their rows go. */
+  /** The ids that no table has any more. Their rows must be removed. */
   readonly left: readonly number[]
-  /** Ids that tables have from now on. */
+  /** The newly assigned table ids. */
   readonly made: readonly number[]
 }
 
 interface Space {
   readonly definition: NamespaceDefinition
-  /** By their names in small letters. */
+  /** Keyed by lower-case name. */
   readonly tables: Tables
 }
 
 type Tables = SharedMap<string, TableDefinition>
 type Versions = readonly TableDefinition[]
 
-/** Of one table, while all definitions take less than so many bytes: DESCRIBE … HISTORY shows them. */
+/** The versions kept per table for DESCRIBE … HISTORY, as long as all definitions stay below HISTORY_BYTES. */
 const VERSIONS_MAX = 100
 const HISTORY_BYTES = limits.sqlSchemaBytes / 2
 
-/** Never changed, only replaced. */
+/** Immutable: a change produces a new Schema. */
 export class Schema implements Catalogue {
   readonly epoch: number
-  /** By their names in small letters. */
+  /** Keyed by lower-case name. */
   readonly #spaces: ReadonlyMap<string, Space>
-  /** By the tables' ids. */
+  /** Keyed by table id. */
   readonly #versions: SharedMap<number, Versions>
   readonly bytes: number
-  /** Once somebody has asked for them. */
+  /** Computed on first use. */
   #tables: readonly TableDefinition[] | null = null
 
   private constructor(
@@ -77,7 +77,7 @@ export class Schema implements Catalogue {
     this.bytes = bytes
   }
 
-  /** As it was saved: `versions` of each table, the one in force last. */
+  /** Restores a saved schema from the versions of each table, with the current one last. */
   static of(epoch: number, namespaces: readonly NamespaceDefinition[], tables: readonly Versions[]): Schema {
     const spaces = new Map<string, Space>()
     for (const definition of namespaces) {
@@ -141,7 +141,7 @@ export class Schema implements Catalogue {
     return this.#spaces.get(keyOf(namespace)) ?? systemNamespaces.get(keyOf(namespace))
   }
 
-  /** What `change` makes of it, or why it makes nothing (Q5). */
+  /** Returns the schema after `change`, or the reason why the change is refused (Q5). */
   changed(change: SchemaChange, circumstances: Circumstances): ChangedSchema | Refusal {
     const spaces = new Map(this.#spaces)
     const versions = new SharedMap(this.#versions)
@@ -193,7 +193,7 @@ export class Schema implements Catalogue {
     return (endsPending ? null : schema.#excess(this)) ?? { schema, left, made }
   }
 
-  /** What is more than before, and more than there may be. */
+  /** The first limit that this schema exceeds while also having grown since `before`. */
   #excess(before: Schema): Refusal | null {
     const sizes = (schema: Schema): Readonly<Record<SchemaLimit, number>> => ({
       sqlNamespaces: schema.#spaces.size,
@@ -205,7 +205,7 @@ export class Schema implements Catalogue {
   }
 }
 
-/** The tables of a namespace, to be changed: copied when they are first asked for. */
+/** Returns an accessor for the mutable tables of a namespace, which are copied on first access. */
 function changeable(spaces: Map<string, Space>): (namespace: string) => Tables | null {
   const copies = new Map<string, Tables>()
   return (namespace) => {
@@ -222,7 +222,7 @@ function changeable(spaces: Map<string, Space>): (namespace: string) => Tables |
   }
 }
 
-/** The definition as it is from now on; null when the table goes. */
+/** The new definition with its id, seqs and times filled in; null if the table is dropped. */
 function placed(
   { id, after, isEmptied }: TableReplacement,
   old: TableDefinition | null,
@@ -250,7 +250,7 @@ function looksSame(a: TableDefinition, b: TableDefinition): boolean {
   })
 }
 
-/** Names match in any case; they are ASCII (names.ts). */
+/** Names are case-insensitive and ASCII (names.ts). */
 function keyOf(name: string): string {
   return name.toLowerCase()
 }

@@ -1,4 +1,4 @@
-/** Columns of tables: how they are found, and how a definition gets one more. */
+/** Column definitions: lookup by name, and construction of a new column. */
 
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../errors/failure.ts'
@@ -14,12 +14,12 @@ import type { ColumnDefinition } from './definition.ts'
 import { checkQuotedName } from './names.ts'
 import { type Given, storedDefault } from './stored.ts'
 
-/** Their values have no order. */
+/** Types whose values have no sort order. */
 const WITHOUT_ORDER: readonly TypeKind[] = ['json', 'file', 'embedding']
-/** Ids are larger than what these hold. */
+/** Types that are too narrow for generated ids. */
 const TOO_SMALL: readonly TypeKind[] = ['smallint', 'int']
 
-/** `others` are those that there are, and were. */
+/** `others` are the table's existing columns, including dropped ones. */
 export function newColumn(
   syntax: ColumnSyntax,
   others: readonly ColumnDefinition[],
@@ -58,7 +58,7 @@ export function newColumn(
   }
 }
 
-/** Dropped columns have no name any more. */
+/** Ignores dropped columns. */
 export function findColumn(columns: readonly ColumnDefinition[], name: string): ColumnDefinition | null {
   const wanted = name.toLowerCase()
   return columns.find((column) => column.droppedIn === 0 && column.name.toLowerCase() === wanted) ?? null
@@ -70,7 +70,7 @@ export function columnNamed(columns: readonly ColumnDefinition[], { text, at }: 
   return column
 }
 
-/** A column of a key or index. */
+/** Finds a column for a key or index, and checks that its type is sortable. */
 export function keyColumn(columns: readonly ColumnDefinition[], name: Name): ColumnDefinition {
   const column = columnNamed(columns, name)
   if (!WITHOUT_ORDER.includes(column.type.kind)) return column
@@ -84,9 +84,9 @@ export function columnType(name: Name, syntax: ColumnSyntax['type']): SqlType {
   throw new SqlFailure('INVALID_COLUMN_TYPE', [name.text, 'INTERVAL', 'a BIGINT holds a duration'], syntax.at)
 }
 
-/** Throws SqlFailure when `value` is longer than its column takes. */
+/** Throws SqlFailure if `value` exceeds the column's maximum length. */
 export function checkTextLength(value: Value, { name, maxLength }: ColumnDefinition): void {
-  // There are no more characters than code units.
+  // A string never has more characters than code units.
   if (maxLength === 0 || typeof value !== 'string' || value.length <= maxLength) return
   const length = lengthOf(value)
   if (length > maxLength) throw new SqlFailure('VALUE_TOO_LONG', [name, `${maxLength}`, `${length}`])

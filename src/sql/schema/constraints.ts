@@ -1,4 +1,4 @@
-/** Indexes and constraints of tables: what they are called, and how a definition gets one more. */
+/** Indexes and constraints: adding them to a table definition, and generating their names. */
 
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../errors/failure.ts'
@@ -10,22 +10,22 @@ import type { Catalogue, CheckDefinition, IndexDefinition, TableDefinition } fro
 import { checkName } from './names.ts'
 import { type Given, storedCheck } from './stored.ts'
 
-/** What a change of a table is made with. */
+/** The context for changing a table definition. */
 export interface Making extends Given {
   readonly catalogue: Catalogue
-  /** Rows that are there must be looked at before the change counts. */
+  /** Existing rows must be validated before the change takes effect. */
   readonly hasRows: boolean
 }
 
 interface IndexSyntax {
-  /** '' = made from the columns' names. */
+  /** If '', the name is derived from the column names. */
   readonly name: string
   readonly columns: readonly Name[]
   readonly isUnique: boolean
   readonly at: number
 }
 
-/** Of a table: what CONSTRAINT, or its absence, makes of it. */
+/** Returns `table` with the constraint added. */
 export function withConstraint(
   table: TableDefinition,
   constraint: ConstraintSyntax,
@@ -111,14 +111,14 @@ function checkNameFor(table: TableDefinition, condition: Expression, at: number)
   return nameFor(table, names, 'check', (wanted) => taken.has(wanted.toLowerCase()))
 }
 
-/** The columns that an expression names. */
+/** The ids of the columns that an expression refers to. */
 export function columnsOf(expression: Expression, found = new Set<number>()): ReadonlySet<number> {
   if (expression.kind === 'column') found.add(expression.column)
   if (expression.kind === 'call') for (const arg of expression.args) columnsOf(arg, found)
   return found
 }
 
-/** Names match in any case. */
+/** Names are case-insensitive. */
 export function findNamed<T extends { readonly name: string }>(items: readonly T[], name: string): T | null {
   const wanted = name.toLowerCase()
   return items.find((item) => item.name.toLowerCase() === wanted) ?? null
@@ -135,7 +135,7 @@ function isIndexName(
   return known !== null && known.table.id !== id
 }
 
-/** As PostgreSQL makes them: table_column_key, then table_column_key1. */
+/** Generates a name as PostgreSQL does: table_column_key, then table_column_key1. */
 function nameFor(
   table: TableDefinition,
   columns: readonly Name[],

@@ -1,4 +1,4 @@
-/** Definitions as bytes: in commands, and in the saved state. */
+/** Definition codec: encodes namespace and table definitions for commands and for the saved state. */
 
 import { assert, must } from '../../lib/assert.ts'
 import { ByteReader } from '../../lib/byte-reader.ts'
@@ -21,7 +21,7 @@ import {
 } from './definition.ts'
 
 const FORMAT = 1
-/** Of tables whose rows have owners: the same, and behind it their kind and what is said of the time of rows. */
+/** For tables whose rows have owners: FORMAT, followed by the table kind and the TTL fields. */
 const OWNED_FORMAT = 2
 /** A table with a pending change: both of its definitions. Used from cluster version 10 on. */
 const PENDING_FORMAT = 3
@@ -29,7 +29,7 @@ const PENDING_FORMAT = 3
 const NULLABLE = 1
 const BOUNDED = 2
 const ALWAYS_GENERATED = 4
-/** Permanent: places in these lists are written. */
+/** Indexes into these lists are stored, so their order must never change. */
 const KINDS: readonly TableDefinition['kind'][] = ['shared', 'user', 'stream']
 const ACCESS_LEVELS: readonly AccessLevel[] = ['public', 'private', 'restricted', 'dba']
 const COMPRESSIONS: readonly Compression[] = ['', 'none', 'snappy', 'zstd', 'lz4', 'gzip', 'brotli']
@@ -60,7 +60,7 @@ export function decodeNamespace(bytes: Buffer): NamespaceDefinition {
   return { name, revision, createdMs, options, isPlain }
 }
 
-/** Of definitions, which are never changed. */
+/** A cache, which is safe because definitions are immutable. */
 const encoded = new WeakMap<TableDefinition, Buffer>()
 
 export function encodeTable(table: TableDefinition): Buffer {
@@ -73,7 +73,7 @@ export function encodeTable(table: TableDefinition): Buffer {
     writer.bytes(encodeTable(withoutPending(table)))
     writer.bytes(encodeTable(table.pending))
   }
-  // As long as it is, not as the writer has grown: it is kept.
+  // The bytes are cached, so copy them out of the writer's oversized buffer.
   const bytes = Buffer.from(writer.finish())
   encoded.set(table, bytes)
   return bytes
@@ -107,7 +107,7 @@ function writeTable(writer: ByteWriter, table: TableDefinition): void {
 }
 
 export function decodeTable(bytes: Buffer): TableDefinition {
-  // Values may be views of it, and are kept.
+  // Copy the bytes, because decoded values may be views of them and are retained.
   const own = Buffer.from(bytes)
   const reader = new ByteReader(own)
   const format = reader.u8()
@@ -116,7 +116,7 @@ export function decodeTable(bytes: Buffer): TableDefinition {
       ? { ...decodeTable(reader.bytes()), pending: decodeTable(reader.bytes()) }
       : readTable(reader, format)
   reader.end()
-  // Each has one format: encoding it again would give the same bytes.
+  // The encoding is canonical: encoding the table again would give the same bytes.
   encoded.set(table, own)
   return table
 }

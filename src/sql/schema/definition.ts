@@ -1,7 +1,7 @@
 /**
- * Definitions of namespaces and tables, replicated by the engine (engine/tables/). They are never changed, only
- * replaced, so whoever holds one has the schema of one moment. A table's definition keeps every column it ever had:
- * rows are read by the schema version that they were written with.
+ * Namespace and table definitions, which the engine replicates (engine/tables/). They are immutable, so holding one
+ * gives a snapshot of the schema. A table definition keeps every column that it ever had, because a row is read by the
+ * schema version that it was written with.
  */
 
 import type { Expression } from '../expression/expression.ts'
@@ -10,52 +10,52 @@ import type { Value } from '../types/value.ts'
 
 export interface NamespaceDefinition {
   readonly name: string
-  /** From 1, one more with each change. */
+  /** Starts at 1, and increases by one with each change. */
   readonly revision: number
   /** Log time. */
   readonly createdMs: number
-  /** As given by ALTER NAMESPACE … SET OPTIONS, in the order of their names. */
+  /** The options of ALTER NAMESPACE … SET OPTIONS, sorted by name. */
   readonly options: Readonly<Record<string, string>>
-  /** Tables need no primary key, and SELECT * shows no system columns. */
+  /** PostgreSQL compatibility: tables need no primary key, and SELECT * shows no system columns. */
   readonly isPlain: boolean
 }
 
-/** An expression of a definition, with the values that it refers to. */
+/** An expression in a definition, with the values that it refers to. */
 export interface StoredExpression {
   readonly expression: Expression
   readonly values: readonly Value[]
 }
 
 export interface ColumnDefinition {
-  /** Permanent, never given to another column of the table; from 1. */
+  /** Starts at 1. It never changes, and is never reused within the table. */
   readonly id: number
   readonly name: string
   readonly type: SqlType
-  /** VARCHAR(n): the longest text that it takes, in characters; 0: any. */
+  /** VARCHAR(n): the maximum length in characters, or 0 for no limit. */
   readonly maxLength: number
-  /** Rows of schema versions below `before` have that type; oldest first, empty when it never changed. */
+  /** Previous types, oldest first: rows with a schema version below `before` have that type. */
   readonly earlier: readonly { readonly type: SqlType; readonly before: number }[]
   readonly isNullable: boolean
-  /** Whoever inserts a row gives none for it. */
+  /** GENERATED ALWAYS: an INSERT may not supply a value. */
   readonly isAlwaysGenerated: boolean
   readonly default: StoredExpression | null
-  /** The schema version that added it. Rows of earlier versions have `initial` there. */
+  /** The schema version that added the column. Rows of earlier versions read as `initial`. */
   readonly addedIn: number
   readonly initial: Value
-  /** 0 while it is there. */
+  /** The schema version that dropped the column, or 0. */
   readonly droppedIn: number
 }
 
 export interface IndexDefinition {
-  /** Permanent within the table; from 1. */
+  /** Starts at 1, and never changes. */
   readonly id: number
   readonly name: string
-  /** Ids of columns. */
+  /** Column ids. */
   readonly columns: readonly number[]
   readonly isUnique: boolean
   /**
-   * filling: writes keep it up, nobody reads it yet. failed: rows are in its way, as `problem` says. dropped: its rows
-   * are to be removed, and it has no name.
+   * filling: the index is being backfilled; writes maintain it, but no query reads it yet. failed: existing rows
+   * violate it, as `problem` describes. dropped: it has no name, and its entries await removal.
    */
   readonly state: 'filling' | 'ready' | 'failed' | 'dropped'
   readonly problem: string
@@ -63,16 +63,16 @@ export interface IndexDefinition {
 
 export interface CheckDefinition {
   readonly name: string
-  /** Columns by their ids. */
+  /** Refers to columns by id. */
   readonly condition: StoredExpression
-  /** checking: writes obey it, older rows may not. failed: some of these do not, as `problem` says. */
+  /** checking: enforced on writes, but older rows are not yet validated. failed: some violate it; see `problem`. */
   readonly state: 'checking' | 'ready' | 'failed'
   readonly problem: string
 }
 
 export type AccessLevel = 'public' | 'private' | 'restricted' | 'dba'
 
-/** What KalamDB's users name for the files of a table; '': nothing. Ours are the same whatever it is. */
+/** KalamDB's compression option for a table's files; '' if unset. It does not affect the files that we write. */
 export type Compression = '' | 'none' | 'snappy' | 'zstd' | 'lz4' | 'gzip' | 'brotli'
 
 export interface TableOptions {
@@ -83,35 +83,35 @@ export interface TableOptions {
   readonly deletedRetentionHours: number
   readonly accessLevel: AccessLevel
   readonly compression: Compression
-  /** Of a stream: rows are there for so long. Else 0. */
+  /** The TTL of the rows of a stream; 0 for other tables. */
   readonly ttlSeconds: number
 }
 
 export type TableKind = 'shared' | 'user' | 'stream'
 
 export interface TableDefinition {
-  /** Of the physical database that holds its rows; never used again. 0 for system tables. */
+  /** The id of the physical database that holds the rows. It is never reused, and is 0 for system tables. */
   readonly id: number
   readonly namespace: string
   readonly name: string
-  /** user, stream: each row belongs to one user, who sees no others. */
+  /** In user and stream tables each row belongs to one user, who sees no other rows. */
   readonly kind: TableKind | 'system'
-  /** Of the schema, as rows and programs name it; from 1, one more with each change. */
+  /** The schema version that rows and write plans refer to. It starts at 1 and increases with each change. */
   readonly version: number
   /** In the order of declaration; dropped ones included. */
   readonly columns: readonly ColumnDefinition[]
-  /** Ids of columns; none: the table has a hidden key of its own, by which rows order as they were inserted. */
+  /** Column ids. If empty, the table has a hidden key that orders rows by insertion. */
   readonly primaryKey: readonly number[]
   readonly indexes: readonly IndexDefinition[]
   readonly checks: readonly CheckDefinition[]
   readonly options: TableOptions
   /**
-   * The last `_seq` when the table was made or emptied: changes up to it are not of these rows. From cluster
-   * version 10, a change of the table's name or columns takes a `_seq` and sets it here, so that live queries can
-   * tell which version a client last saw.
+   * The last `_seq` when the table was created or truncated: changes up to it do not belong to these rows. From cluster
+   * version 10, a change of the table's name or columns takes a `_seq` and sets it here, so that live queries can tell
+   * which version a client last saw.
    */
   readonly floorSeq: number
-  /** Of a stream: rows up to this `_seq` had expired when it was last altered, and no longer TTL brings them back. */
+  /** For streams: rows up to this `_seq` had expired at the last ALTER, and a longer TTL does not revive them. */
   readonly expiredSeq: number
   /** Log time. */
   readonly createdMs: number
@@ -120,7 +120,7 @@ export interface TableDefinition {
   readonly pending?: TableDefinition
 }
 
-/** Column ids that every table has beside its own. */
+/** The ids of the system columns that every table has. */
 export const SEQ_COLUMN = 65_534
 export const DELETED_COLUMN = 65_535
 
@@ -129,25 +129,25 @@ export interface NamedIndex {
   readonly index: IndexDefinition
 }
 
-/** The schema of one moment. Names match in any case. */
+/** A snapshot of the schema. Names are case-insensitive. */
 export interface Catalogue {
-  /** Grows with every change. */
+  /** Increases with every change. */
   readonly epoch: number
   readonly tableCount: number
-  /** What the definitions take, encoded. */
+  /** The encoded size of all definitions. */
   readonly bytes: number
-  /** Without those of the system, whose tables are found all the same. */
+  /** Excludes the system namespaces, although lookups by name find them. */
   readonly namespaces: readonly NamespaceDefinition[]
   namespace(name: string): NamespaceDefinition | null
-  /** All but those of the system, in the order of their namespaces and names. */
+  /** All tables except system tables, sorted by namespace and name. */
   readonly tables: readonly TableDefinition[]
-  /** In the order of their names. */
+  /** Sorted by name. */
   tablesOf(namespace: string): readonly TableDefinition[]
   table(namespace: string, name: string): TableDefinition | null
   tableById(id: number): TableDefinition | null
   /** Index names are unique in a namespace. A pending change reserves those of its new indexes. */
   indexNamed(namespace: string, name: string): NamedIndex | null
-  /** Its definitions by schema version, oldest first, the one in force last; the oldest of very many are forgotten. */
+  /** A table's definitions from oldest to current. A very long history loses its oldest versions. */
   versionsOf(id: number): readonly TableDefinition[]
 }
 
@@ -160,7 +160,7 @@ export function withoutPending(table: TableDefinition): TableDefinition {
   return pending === undefined ? table : current
 }
 
-/** Columns that are there, in the order in which SELECT * has them. */
+/** The columns that are not dropped, in the order of SELECT *. */
 export function livingColumns({ columns }: TableDefinition): readonly ColumnDefinition[] {
   return columns.filter(({ droppedIn }) => droppedIn === 0)
 }

@@ -1,11 +1,11 @@
-/** Definitions in the words that people are shown. */
+/** Formatting of definitions for DESCRIBE, EXPLAIN and the system tables. */
 
 import { printExpression, printName } from '../expression/print.ts'
 import { typeText } from '../types/print.ts'
 import type { SqlType, TypeKind } from '../types/sql-type.ts'
 import type { CheckDefinition, ColumnDefinition, StoredExpression, TableDefinition } from './definition.ts'
 
-/** As SQL that could make it again. */
+/** Prints a stored expression as SQL that would recreate it. */
 function storedText({ expression, values }: StoredExpression, table: TableDefinition): string {
   return printExpression(
     expression,
@@ -14,7 +14,7 @@ function storedText({ expression, values }: StoredExpression, table: TableDefini
   )
 }
 
-/** As it is written in CREATE TABLE. */
+/** The type as it is written in CREATE TABLE. */
 export function columnTypeText({ type, maxLength }: Pick<ColumnDefinition, 'type' | 'maxLength'>): string {
   return maxLength === 0 ? typeText(type) : `VARCHAR(${maxLength})`
 }
@@ -27,7 +27,7 @@ export function checkText({ name, condition }: CheckDefinition, table: TableDefi
   return `${printName(name)} CHECK ${storedText(condition, table)}`
 }
 
-/** Options as a JSON object, under the names that CREATE TABLE has for them. */
+/** The options as a JSON object, under their names in CREATE TABLE. */
 export function optionsText({ kind, options }: TableDefinition): string {
   const kept = {
     FLUSH_POLICY: flushPolicyText(options),
@@ -48,7 +48,7 @@ function flushPolicyText({ flushRows, flushSeconds }: TableDefinition['options']
   return parts.length === 0 ? 'none' : parts.join(',')
 }
 
-/** As PostgreSQL's information_schema names them. */
+/** The type names of PostgreSQL's information_schema. */
 const STANDARD_NAMES: Readonly<Partial<Record<TypeKind, string>>> = {
   int: 'integer',
   float: 'real',

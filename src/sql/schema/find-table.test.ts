@@ -1,4 +1,4 @@
-/** Who names a table that is not there learns where it was looked for, and what would make it. */
+/** Tests of the error for an unknown table: it names the namespace searched, and suggests how to create the table. */
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -6,7 +6,7 @@ import { SqlFailure } from '../errors/failure.ts'
 import type { Catalogue, TableDefinition } from './definition.ts'
 import { findTable } from './find-table.ts'
 
-/** Of one namespace after the other, its tables. */
+/** Builds a catalogue from the table names of each namespace. */
 function catalogueOf(tables: Readonly<Record<string, readonly string[]>>): Catalogue {
   const tablesOf = (namespace: string): readonly TableDefinition[] =>
     (tables[namespace] ?? []).map((name) => ({ name }) as TableDefinition)

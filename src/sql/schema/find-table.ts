@@ -1,4 +1,4 @@
-/** The table that a statement names. */
+/** Table lookup: resolves a table name, with suggestions if it is unknown. */
 
 import { nearestWord } from '../../lib/suggest.ts'
 import { SqlFailure } from '../errors/failure.ts'
@@ -6,12 +6,12 @@ import { printName } from '../expression/print.ts'
 import type { Name, QualifiedName } from '../parser/query-syntax.ts'
 import type { Catalogue, TableDefinition } from './definition.ts'
 
-/** Names that an unknown one is compared with: each takes some microseconds. */
+/** The most names that an unknown name is compared with. Each comparison takes a few microseconds. */
 const COMPARED = 500
 
 /**
- * `namespace`: where names without one are looked for. Throws SqlFailure when there is none, with a statement that
- * would make one with `columns`, if the statement names any.
+ * `namespace` is the default for unqualified names. Throws SqlFailure if there is no such table. If the statement names
+ * `columns`, the hint can be a CREATE TABLE with them.
  */
 export function findTable(
   catalogue: Catalogue,
@@ -29,7 +29,7 @@ export function findTable(
   throw new SqlFailure('TABLE_NOT_FOUND', [wanted, name.name, advice], name.at)
 }
 
-/** The one there with the nearest name, else one of just this name elsewhere; null: none is like it. */
+/** The most similar name in the namespace, or else the same name in another namespace; otherwise null. */
 function nearestTable(catalogue: Catalogue, namespace: string, name: string): string | null {
   const others = catalogue.tablesOf(namespace).slice(0, COMPARED)
   const near = nearestWord(

@@ -1,10 +1,10 @@
-/** Which names namespaces, tables, columns, indexes and constraints may have. */
+/** Name validation for namespaces, tables, columns, indexes and constraints. */
 
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import type { Name } from '../parser/query-syntax.ts'
 
-/** What would be read as something else where a name stands. */
+/** Keywords that would not be parsed as names. */
 const KEYWORDS = new Set(
   `all alter analyze and any array as asc between both by case cast check collate column constraint create cross
    current_date current_time current_timestamp current_user default delete desc distinct drop else end except exists
@@ -20,7 +20,7 @@ const RESERVED_NAMESPACES = new Set(
   ),
 )
 
-/** Throws SqlFailure when `name` is none. */
+/** Throws SqlFailure if `name` is invalid. */
 export function checkName(name: Name): void {
   checkQuotedName(name)
   const { text, at } = name
@@ -28,7 +28,7 @@ export function checkName(name: Name): void {
   throw new SqlFailure('INVALID_NAME', [`Name '${text}' is a reserved SQL keyword and cannot be used`], at)
 }
 
-/** The same where keywords are names, too: in double quotes, as PostgreSQL has it. */
+/** Like checkName(), but allows keywords, which can be written in double quotes as in PostgreSQL. */
 export function checkQuotedName({ text, at }: Name): void {
   const problem = problemOf(text)
   if (problem !== null) throw new SqlFailure('INVALID_NAME', [problem], at)

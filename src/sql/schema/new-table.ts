@@ -1,4 +1,4 @@
-/** The definition that a CREATE TABLE makes. */
+/** CREATE TABLE: builds the table definition. */
 
 import { SqlFailure } from '../errors/failure.ts'
 import type { Name } from '../parser/query-syntax.ts'
@@ -17,8 +17,8 @@ import { checkName, checkQuotedName } from './names.ts'
 import { newTableOptions } from './options.ts'
 
 /**
- * Throws SqlFailure. `id` is that of the table of this name, to be compared with; a new one, 0, gets its id and times
- * where it is applied.
+ * Throws SqlFailure. `id` is that of an existing table of this name, for comparison. A new table passes 0, and gets its
+ * id and times when the command is applied.
  */
 export function newTable(
   statement: CreateTableSyntax,
@@ -75,7 +75,7 @@ export function emptied(table: TableDefinition): TableDefinition {
   return { ...table, indexes: table.indexes.filter(({ state }) => state !== 'dropped') }
 }
 
-/** The same statement would make both. */
+/** Whether the same statement would create both tables. */
 export function isSameTable(a: TableDefinition, b: TableDefinition): boolean {
   const shape = (table: TableDefinition): Buffer =>
     encodeTable({
@@ -91,7 +91,7 @@ export function isSameTable(a: TableDefinition, b: TableDefinition): boolean {
   return shape(a).equals(shape(b))
 }
 
-/** UNIQUE and CHECK behind a column. */
+/** The UNIQUE and CHECK constraints in a column definition. */
 export function ownConstraints({
   name,
   isUnique,
@@ -101,7 +101,7 @@ export function ownConstraints({
   return isUnique ? [{ kind: 'unique', name: '', columns: [name], at }, ...checks] : checks
 }
 
-/** Every definition of one, by its columns. */
+/** The columns of each PRIMARY KEY clause in the statement. */
 function primaryKeys({ columns, constraints }: CreateTableSyntax): readonly (readonly Name[])[] {
   const ofColumns = columns.filter(({ isPrimaryKey }) => isPrimaryKey).map(({ name }) => [name])
   const ofTable = constraints.flatMap((it) => (it.kind === 'primary key' ? [it.columns] : []))

@@ -1,4 +1,4 @@
-/** Options of namespaces and tables, by the names and values that statements give them. */
+/** Namespace and table options: validation of the names and values in statements. */
 
 import { nearestWord } from '../../lib/suggest.ts'
 import { limits } from '../../protocol/limits.ts'
@@ -32,7 +32,7 @@ const FIRST_OPTIONS: TableOptions = {
   ttlSeconds: 0,
 }
 
-/** `known` with those of the statement over them; an empty value takes one away. */
+/** Merges the statement's options into `known`. An empty value removes an option. */
 export function namespaceOptions(
   known: Readonly<Record<string, string>>,
   options: readonly OptionSyntax[],
@@ -42,7 +42,7 @@ export function namespaceOptions(
     if (name === COMPATIBILITY && !['postgresql', 'kalamdb', ''].includes(value.toLowerCase())) {
       throw new SqlFailure('INVALID_OPTION', [`${name} must be 'postgresql' or 'kalamdb'`], at)
     }
-    // Any name is kept for its user's own use, but one that is nearly ours is a slip.
+    // Users may store options under any name, but one that is close to ours is a typo.
     if (name !== COMPATIBILITY && nearestWord(name, [COMPATIBILITY]) !== null) {
       throw new SqlFailure('INVALID_OPTION', [`Unknown option '${name}': did you mean ${COMPATIBILITY}?`], at)
     }
@@ -63,7 +63,7 @@ export function namespaceOptions(
   }
 }
 
-/** What CREATE TABLE says of whose rows they are; '' when it says nothing. Throws SqlFailure. */
+/** The table kind that CREATE TABLE specifies, or '' if it specifies none. Throws SqlFailure. */
 export function wantedKind({ tableKind, options, at }: CreateTableSyntax): TableKind | '' {
   const named = options.find(({ name }) => name === 'type')
   const kind = named?.value.toLowerCase() ?? ''
@@ -81,13 +81,13 @@ function isKind(text: string): text is TableKind {
   return text === 'user' || text === 'shared' || text === 'stream'
 }
 
-/** Of CREATE TABLE; throws SqlFailure. `isPlain` is the namespace's. */
+/** The options of a new table. `isPlain` is the flag of its namespace. Throws SqlFailure. */
 export function newTableOptions(
   { options, at }: CreateTableSyntax,
   kind: TableKind,
   isPlain: boolean,
 ): TableOptions {
-  // Files are for who expects KalamDB's, and a stream has none.
+  // Only KalamDB-compatible tables flush to files by default, and streams never do.
   const first = isPlain || kind === 'stream' ? { ...FIRST_OPTIONS, flushRows: 0 } : FIRST_OPTIONS
   const made = tableOptions(
     kind,
@@ -98,7 +98,7 @@ export function newTableOptions(
   throw new SqlFailure('INVALID_OPTION', ["STREAM tables must specify 'TTL_SECONDS'"], at)
 }
 
-/** `before` with those of the statement in their place. */
+/** Returns `before`, overridden by the statement's options. */
 export function tableOptions(
   kind: TableDefinition['kind'],
   before: TableOptions,

@@ -1,6 +1,5 @@
 /**
- * What a statement makes of the schema, as commands carry it: new definitions, and what must still be there for them to
- * be right (Q5).
+ * Schema changes as commands carry them: the new definitions, and the preconditions under which they are valid (Q5).
  */
 
 import { ByteReader } from '../../lib/byte-reader.ts'
@@ -10,22 +9,22 @@ import { decodeNamespace, decodeTable, encodeNamespace, encodeTable } from './de
 
 export interface NamespaceReplacement {
   readonly name: string
-  /** Its revision; 0 = there is none of that name. */
+  /** The expected revision; 0 if the namespace must not exist. */
   readonly before: number
-  /** Null: it goes, and has no tables by then. */
+  /** Null drops the namespace, which must have no tables by then. */
   readonly after: NamespaceDefinition | null
 }
 
 export interface TableReplacement {
   /** 0 = a new table. */
   readonly id: number
-  /** Its version. */
+  /** The expected schema version. */
   readonly before: number
-  /** Null: it goes. Its id and times are given where it is applied. */
+  /** Null drops the table. The id and times are assigned when the change is applied. */
   readonly after: TableDefinition | null
-  /** Its rows go, all at once: it gets another id. */
+  /** Truncates the table atomically, by giving it a new id. */
   readonly isEmptied: boolean
-  /** It must have no rows. */
+  /** A precondition: the table must have no rows. */
   readonly isEmpty: boolean
 }
 
@@ -36,11 +35,11 @@ export interface SchemaChange {
 
 const NOTHING = Buffer.alloc(0)
 
-/** Limits that a change may meet. The order is permanent: replies tell the place. */
+/** The limits that a change may exceed. The order must never change, because replies carry the index. */
 export const SCHEMA_LIMITS = ['sqlNamespaces', 'sqlTables', 'sqlSchemaBytes'] as const
 export type SchemaLimit = (typeof SCHEMA_LIMITS)[number]
 
-/** Why a change changes nothing. again: what it was made from does not hold any more (Q5). */
+/** Why a change was refused. 'again' means that its preconditions no longer hold (Q5). */
 export type Refusal = 'again' | SchemaLimit
 
 export function encodeSchemaChange({ namespaces, tables }: SchemaChange): Buffer {

@@ -1,11 +1,11 @@
-/** What expressions of definitions may cost while a statement on the schema is planned. */
+/** Tests of the cost limit for evaluating defaults and checks while a DDL statement is planned. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { SqlNode } from '../../testing/queries/sql-node.ts'
 
 test('Q8: what is computed for all defaults and checks of a table is counted together', async () => {
   const node = new SqlNode()
-  // Charged for the slowest input, and quick with this one.
+  // This is charged for the worst case, but runs quickly on this input.
   const costly = "LEFT(RTRIM(REPEAT('a', 1000000)), 1)"
   const create = (name: string, count: number, part: (at: number) => string): Promise<unknown> => {
     const parts = Array.from({ length: count }, (_none, at) => part(at))

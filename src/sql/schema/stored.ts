@@ -1,4 +1,4 @@
-/** Defaults and conditions of checks, as definitions keep them: bound, with what is the same for all rows computed. */
+/** Stored expressions: defaults and CHECK conditions as definitions hold them, bound and with constants folded. */
 
 import { SqlFailure } from '../errors/failure.ts'
 import { bind, bindCondition } from '../expression/bind.ts'
@@ -13,13 +13,13 @@ import type { SqlType } from '../types/sql-type.ts'
 import type { Value } from '../types/value.ts'
 import { SEQ_COLUMN, type StoredExpression, type TableDefinition } from './definition.ts'
 
-/** What a statement on the schema is given. `moment` hears what is computed at once, of which there may not be much. */
+/** The context of a DDL statement. `context` is charged for constant folding, which cannot yield and is limited. */
 export interface Given {
   readonly inputs: Inputs
   readonly moment: Moment
 }
 
-/** Null stands for DEFAULT NULL, which is as good as none. */
+/** Returns null for DEFAULT NULL, which is the same as no default. */
 export function storedDefault(
   syntax: ExpressionSyntax,
   type: SqlType,
@@ -51,7 +51,7 @@ export function storedCheck(
   return keep(bound, given, 'CHECK', syntax.at)
 }
 
-/** What rows that are there already get from a default. */
+/** The value that existing rows get from the default of a new column. */
 export function valueForAll({ expression, values }: StoredExpression, moment: Moment, at: number): Value {
   if (!isVolatile(expression)) return evaluateOnce(expression, { values, moment })
   const hint = 'add the column without a DEFAULT, UPDATE it, then ALTER COLUMN … SET DEFAULT'

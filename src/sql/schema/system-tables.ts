@@ -1,6 +1,6 @@
 /**
- * Tables that the cluster answers from what it knows: their columns. `system` has those of KalamDB, of all its versions
- * at once; `information_schema` is the standard's.
+ * System table definitions: the columns of the virtual tables. `system` has the columns of all KalamDB versions, and
+ * `information_schema` those of the SQL standard.
  */
 
 import { must } from '../../lib/assert.ts'
@@ -8,11 +8,11 @@ import { SharedMap } from '../../lib/shared-map.ts'
 import { namedType } from '../types/named-type.ts'
 import type { ColumnDefinition, NamespaceDefinition, TableDefinition } from './definition.ts'
 
-/** KalamDB has called it both. */
+/** KalamDB has used two names for this table. */
 const LIVE = `live_id, connection_id, subscription_id, namespace_id?, table_name?, user_id, query, options JSON?,
   status, created_at TIMESTAMP, last_update TIMESTAMP?, changes BIGINT, node`
 
-/** Columns in order, TEXT when no type is said; '?': may be NULL. */
+/** The columns in order. The default type is TEXT, and '?' marks a nullable column. */
 const COLUMNS = {
   system: {
     namespaces: 'namespace_id, name, created_at TIMESTAMP, options JSON?, table_count INT',
@@ -72,7 +72,7 @@ export type SystemTableName<N extends SystemNamespaceName> = keyof (typeof COLUM
 
 interface SystemNamespace {
   readonly definition: NamespaceDefinition
-  /** By their names. */
+  /** Keyed by name. */
   readonly tables: SharedMap<string, TableDefinition>
 }
 

@@ -1,6 +1,6 @@
 /**
- * How much role `user` may add to the schema. New columns use up the slots of a table in which others have rows, and
- * their defaults are copied into every row that anyone writes.
+ * Schema quota: how much role `user` may add to the schema. New columns use up the slots of a table in which others
+ * have rows, and their defaults are copied into every row that anyone writes.
  */
 
 import { ByteWriter } from '../../lib/byte-writer.ts'
@@ -21,7 +21,7 @@ export function checkUserTable({ bytes }: Catalogue, table: TableDefinition, at:
   )
 }
 
-/** Throws SqlFailure when the columns that `after` adds exceed the share. */
+/** Throws SqlFailure when the columns that `after` adds exceed the quota. */
 export function checkUserShare(before: TableDefinition, after: TableDefinition, at: number): void {
   const refuse = (what: string, most: number, limit: string): never => {
     throw new SqlFailure('SCHEMA_LIMIT', [`${what} of a table that role user extends`, `${most}`, limit], at)

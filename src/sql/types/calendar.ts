@@ -1,9 +1,9 @@
-/** Days of the calendar as SQL has them: what can be stored, and steps of months. */
+/** Calendar helpers: the supported range of dates, and month arithmetic. */
 
 import { dateOf, daysOf } from '../../lib/calendar.ts'
 import { SqlFailure } from '../errors/failure.ts'
 
-/** What timestamps in microseconds can hold, in whole years. */
+/** The whole years that a timestamp in microseconds can represent. */
 const FIRST_YEAR = -4712
 const LAST_YEAR = 294_246
 const MONTH_DAYS = [31, 28, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31] as const
@@ -13,7 +13,7 @@ function daysInMonth(year: number, month: number): number {
   return month === 2 && isLeap ? 29 : (MONTH_DAYS[month - 1] as number)
 }
 
-/** The same day of another month, or its last. */
+/** Returns the same day of the target month, or its last day if the month is shorter. */
 export function addMonths(days: number, months: number): number {
   const { year, month, day } = dateOf(days)
   const all = year * 12 + month - 1 + months

@@ -1,4 +1,4 @@
-/** Values are read, turned into other types and printed as PostgreSQL does. */
+/** Tests that values are parsed, cast and printed as in PostgreSQL. */
 
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
@@ -18,7 +18,7 @@ function type(name: string): SqlType {
 
 const FILE = `{"id":"1","sub":"f0001","name":"a.png","size":3,"mime":"image/png","sha256":"${'0'.repeat(64)}"}`
 
-/** Type, text, what it prints as, and its cell in JSON. */
+/** A type, an input text, its printed form, and its JSON cell. */
 const READ: readonly (readonly [string, string, string, string])[] = [
   ['boolean', ' Yes ', 'true', 'true'],
   ['boolean', 'f', 'false', 'false'],

@@ -1,4 +1,4 @@
-/** Which types become which, and how their values do. */
+/** Casts: which conversions between types are allowed, and how values are converted. */
 
 import { SqlFailure } from '../errors/failure.ts'
 import { checkDays } from './calendar.ts'
@@ -20,14 +20,14 @@ import type { SqlType, TypeKind } from './sql-type.ts'
 import { checkTimestamp, DAY, joinMicros, readDate, readTime, readTimestamp, splitMicros } from './times.ts'
 import { type Decimal, type Integer, type Interval, shortened, type Value } from './value.ts'
 
-/** implicit: wherever a type is wanted; assignment: into a column as well; explicit: where CAST says so. */
+/** An implicit cast applies anywhere, an assignment cast when storing into a column, an explicit one only in CAST. */
 export type CastHow = 'implicit' | 'assignment' | 'explicit'
 
 const NUMBERS: readonly TypeKind[] = ['smallint', 'int', 'bigint', 'decimal', 'float', 'double']
 const INTEGERS = NUMBERS.slice(0, 3)
 const MOMENTS: readonly TypeKind[] = ['date', 'timestamp', 'datetime']
 
-/** Those that need no more than a place in a column, beside the implicit ones and everything into TEXT. */
+/** Assignment casts by target type, in addition to the implicit ones and every cast to TEXT. */
 const ASSIGNMENTS: Readonly<Partial<Record<TypeKind, readonly TypeKind[]>>> = {
   smallint: NUMBERS,
   int: NUMBERS,
@@ -35,7 +35,7 @@ const ASSIGNMENTS: Readonly<Partial<Record<TypeKind, readonly TypeKind[]>>> = {
   decimal: NUMBERS,
   float: NUMBERS,
   double: NUMBERS,
-  // A whole number means what a cell of the type shows: days, or microseconds.
+  // An integer means what a result cell of the type shows: days, or microseconds.
   date: [...MOMENTS, ...INTEGERS],
   timestamp: [...MOMENTS, ...INTEGERS],
   datetime: [...MOMENTS, ...INTEGERS],
@@ -43,7 +43,7 @@ const ASSIGNMENTS: Readonly<Partial<Record<TypeKind, readonly TypeKind[]>>> = {
   json: ['file'],
 }
 
-/** Those that CAST must say, beside everything from and into texts. */
+/** Explicit casts by target type, in addition to every cast from or to TEXT. */
 const EXPLICIT: Readonly<Partial<Record<TypeKind, readonly TypeKind[]>>> = {
   boolean: [...INTEGERS, 'json'],
   smallint: ['boolean', 'json'],
@@ -70,7 +70,7 @@ function isImplicit(from: TypeKind, to: TypeKind): boolean {
   return moment === -1 ? from === 'time' && to === 'interval' : MOMENTS.indexOf(to) > moment
 }
 
-/** `value` as `to`; isCastable() says for which types there is a way. */
+/** Casts `value` to `to`. isCastable() says which pairs of types are supported. */
 export function castValue(value: Value, from: SqlType, to: SqlType): Value {
   if (value === null) return null
   switch (to.kind) {
@@ -103,7 +103,7 @@ function refused(from: SqlType, to: SqlType): SqlFailure {
   return new SqlFailure('CANNOT_CAST', [typeText(from), typeText(to)])
 }
 
-/** What reading `text` gave, which is null when it is none of the type. */
+/** Returns the result of parsing `text`, or throws if it is null, which means invalid input. */
 function readAs<T>(found: T | null, text: string, to: SqlType): T {
   if (found !== null) return found
   throw new SqlFailure('INVALID_TEXT', [typeText(to), shortened(text)])
@@ -125,7 +125,7 @@ function toInteger(value: Value, from: SqlType, to: SqlType): Integer {
   }
 }
 
-/** Halves go to the even neighbour, as floating-point numbers round. */
+/** Rounds half to even, as floating-point arithmetic does. */
 function integerOfDouble(value: number, kind: IntegerKind): Integer {
   const floor = Math.floor(value)
   const rest = value - floor
@@ -153,7 +153,7 @@ function toDouble(value: Value, from: SqlType, to: SqlType): number {
   throw refused(from, to)
 }
 
-/** Readers of files and of answers take a FLOAT for 32 bits. */
+/** Readers of files and of results treat a FLOAT as 32 bits, so it must fit. */
 function checkFloat(value: number): number {
   if (Number.isFinite(value) && !Number.isFinite(Math.fround(value))) {
     throw new SqlFailure('OUT_OF_RANGE', ['FLOAT'])
@@ -191,7 +191,7 @@ function checkTime(value: Integer, to: SqlType): number {
   throw new SqlFailure('OUT_OF_RANGE', [typeText(to)])
 }
 
-/** Microseconds, as cells show a timestamp. Fewer digits could be meant as a date. */
+/** Microseconds, as result cells show a timestamp. Fewer digits could be meant as a date. */
 const SHOWN_MICROS = /^\s*-?\d{15,18}\s*$/
 
 function momentOfText(text: string, to: SqlType): Integer {
@@ -229,7 +229,7 @@ function toOther(value: Value, from: SqlType, to: SqlType): Value {
 
 const UUID = /^([0-9a-f]{8})-?([0-9a-f]{4})-?([0-9a-f]{4})-?([0-9a-f]{4})-?([0-9a-f]{12})$/i
 
-/** Hyphens and braces may be left out. Null when `text` is none. */
+/** Hyphens and braces are optional. Returns null if `text` is not a UUID. */
 function readUuid(text: string): string | null {
   return (
     UUID.exec(text.replace(/^\{(.*)\}$/, '$1'))
@@ -255,7 +255,7 @@ function readEmbedding(text: string): Float32Array | null {
   return numbers?.every((each) => Number.isFinite(Math.fround(each))) ? Float32Array.from(numbers) : null
 }
 
-/** Of a JSON array of numbers; null for all else. */
+/** Parses a JSON array of numbers, and returns null for anything else. */
 function readNumbers(text: string): readonly number[] | null {
   if (!text.trimStart().startsWith('[') || !isJson(text)) return null
   const items = JSON.parse(text) as readonly unknown[]

@@ -1,4 +1,4 @@
-/** Values are read as they were written. */
+/** Round-trip tests of the value codec. */
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,5 +1,5 @@
 /**
- * Values as bytes, each with its form in front: in programs, definitions and saved states. The forms are permanent.
+ * Value codec for write plans, definitions and saved states. Each value starts with a tag, which must never change.
  *
  *   0 NULL   1 false   2 true   3 i32   4 i64   5 double   6 text   7 bytes
  *   8 decimal: scale u8, i128   9 interval: months i32, days i32, i64   10 embedding: u32, f32 each
@@ -113,7 +113,7 @@ function readInteger(reader: ByteReader): Integer {
   return Number.isSafeInteger(number) ? number : value
 }
 
-/** What `value` takes in memory, about. */
+/** The approximate memory of `value`. */
 export function sizeOfValue(value: Value): number {
   if (typeof value === 'string') return 24 + 2 * value.length
   if (typeof value !== 'object' || value === null) return 8

@@ -1,4 +1,4 @@
-/** Texts are in the order of their bytes. */
+/** Tests that strings sort by their UTF-8 bytes. */
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,10 +1,10 @@
-/** The order of values, the same as that of their encoded keys (Q3). */
+/** Value comparison. The order is the same as that of the encoded keys (Q3). */
 
 import { compareDecimals } from './decimal.ts'
 import { compareIntervals } from './interval.ts'
 import type { Decimal, Interval, Value } from './value.ts'
 
-/** Of two values of one kind, neither NULL; integers and doubles are one kind. Negative when a comes first. */
+/** Compares non-NULL values of one kind; integers and doubles count as one. Negative if `a` sorts first. */
 export function compareValues(a: Value, b: Value): number {
   if (typeof a === 'string') return compareTexts(a, b as string)
   if (typeof a !== 'object') {
@@ -17,7 +17,7 @@ export function compareValues(a: Value, b: Value): number {
   return compareObjects(a, b)
 }
 
-/** Pieces of so many letters are first looked at as a whole, which takes a small part of the time. */
+/** Common prefixes are skipped in chunks of this length, which is much faster than by character. */
 const PIECE = 256
 
 /** By code points, which is the order of UTF-8 bytes. JavaScript's own order differs from U+E000 on. */
@@ -33,7 +33,7 @@ export function compareTexts(a: string, b: string): number {
   return a.length - b.length
 }
 
-/** Halves of characters above U+FFFF stand behind all others. */
+/** Surrogates sort after all other code units. */
 function rankOf(unit: number): number {
   return unit < 0xd800 || unit > 0xdfff ? unit : unit + 0x10000
 }

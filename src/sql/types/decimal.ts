@@ -1,10 +1,10 @@
-/** Exact decimal numbers of up to 38 digits: reading, printing, rounding, comparison. */
+/** Exact decimal numbers of up to 38 digits: parsing, printing, rounding and comparison. */
 
 import { SqlFailure } from '../errors/failure.ts'
 import { type Decimal, LONGEST_SHORT_TEXT } from './value.ts'
 
 export const MAX_PRECISION = 38
-/** Fraction digits that are read; rounding needs none behind the first that is dropped. */
+/** The fraction digits that are parsed. Rounding needs only the first digit that is dropped. */
 const READ_DIGITS = MAX_PRECISION + 1
 
 const POWERS: readonly bigint[] = powers(2 * MAX_PRECISION + 2)
@@ -22,12 +22,12 @@ export function rescale(value: Decimal, scale: number): Decimal {
   return { units: divideRounded(value.units, powerOfTen(value.scale - scale)), scale }
 }
 
-/** a / b as a whole number, halves away from zero; b > 0. */
+/** Divides and rounds to an integer, half away from zero. Requires b > 0. */
 export function divideRounded(a: bigint, b: bigint): bigint {
   return (2n * a + (a < 0n ? -b : b)) / (2n * b)
 }
 
-/** `value`, if DECIMAL(precision, its scale) holds it. */
+/** Returns `value` if it fits DECIMAL(precision, value.scale), and throws otherwise. */
 export function checkPrecision(value: Decimal, precision: number): Decimal {
   const bound = powerOfTen(precision)
   if (value.units < bound && value.units > -bound) return value
@@ -43,7 +43,7 @@ export function compareDecimals(a: Decimal, b: Decimal): number {
 
 const DECIMAL = /^\s*([+-]?)(\d*)(?:\.(\d*))?(?:[eE]([+-]?\d{1,9}))?\s*$/
 
-/** With the scale that it is written with, at most 38. Null when `text` is no number. */
+/** Keeps the scale as written, up to 38. Returns null if `text` is not a number. */
 export function readDecimal(text: string): Decimal | null {
   if (text.length > LONGEST_SHORT_TEXT) return null
   const [all, sign, whole = '', fraction = '', exponent = '0'] = DECIMAL.exec(text) ?? []
@@ -52,7 +52,7 @@ export function readDecimal(text: string): Decimal | null {
   const scale = fraction.length - Number(exponent)
   if (digits === '') return { units: 0n, scale: Math.min(Math.max(scale, 0), MAX_PRECISION) }
   if (digits.length - scale > MAX_PRECISION) throw new SqlFailure('OUT_OF_RANGE', ['numeric'])
-  // What is left out stands behind the digit that rounding looks at.
+  // The dropped digits all come after the one that decides the rounding.
   const kept = digits.slice(0, Math.max(digits.length - scale + READ_DIGITS, 0))
   const units = BigInt(kept === '' ? '0' : kept) * (sign === '-' ? -1n : 1n)
   const exact = scale - (digits.length - kept.length)
@@ -60,7 +60,7 @@ export function readDecimal(text: string): Decimal | null {
   return fitting({ units, scale: exact })
 }
 
-/** Leaves out fraction digits that 38 digits have no room for; beyond that it fails. */
+/** Rounds off fraction digits until the value fits 38 digits. Throws if that is not enough. */
 export function fitting(value: Decimal): Decimal {
   let fitted = value.scale > MAX_PRECISION ? rescale(value, MAX_PRECISION) : value
   while (digitsOf(fitted.units) > MAX_PRECISION) {
@@ -82,17 +82,17 @@ export function decimalText({ units, scale }: Decimal): string {
 export function decimalToDouble(value: Decimal): number {
   const units = Number(value.units)
   const power = EXACT_POWERS[value.scale]
-  // Both exact: the quotient is rounded once.
+  // Both operands are exact, so the quotient is rounded only once.
   if (power !== undefined && Number.isSafeInteger(units)) return units / power
   return Number(decimalText(value))
 }
 
-/** 15 digits, as many as every double keeps. Null for what is no finite number. */
+/** Keeps 15 digits, as many as every double preserves. Returns null for infinity and NaN. */
 export function doubleToDecimal(value: number): Decimal | null {
   return Number.isFinite(value) ? readDecimal(String(Number(value.toPrecision(15)))) : null
 }
 
-/** The exact value of a finite double with so many fraction digits; halves become even. */
+/** Rounds the exact value of a finite double to `scale` fraction digits, half to even. */
 export function roundDouble(value: number, scale: number): Decimal {
   let whole = Math.abs(value)
   let halvings = 0n

@@ -1,4 +1,4 @@
-/** Floating-point numbers as text: the shortest digits that are read back as the same number (Q4). */
+/** Floating-point parsing and printing, with the shortest digits that round-trip (Q4). */
 
 import { SqlFailure } from '../errors/failure.ts'
 import { LONGEST_SHORT_TEXT } from './value.ts'
@@ -14,7 +14,7 @@ const NAMES: ReadonlyMap<string, number> = new Map([
   ['-infinity', -Infinity],
 ])
 
-/** Null when `text` is no number. */
+/** Returns null if `text` is not a number. */
 export function readDouble(text: string): number | null {
   if (text.length > LONGEST_SHORT_TEXT) return null
   if (!NUMBER.test(text)) return NAMES.get(text.trim().toLowerCase()) ?? null
@@ -32,7 +32,7 @@ export function doubleText(value: number): string {
   return value.toExponential().replace(/(?<=e[+-])(?=\d$)/, '0')
 }
 
-/** The shortest digits that a 32-bit float is read from again. */
+/** The shortest digits that round-trip for a 32-bit float. */
 export function singleText(value: number): string {
   for (let digits = 6; digits < 9; digits++) {
     const short = Number(value.toPrecision(digits))

@@ -1,4 +1,4 @@
-/** 64-bit integers are exact, in one form, and never overflow in silence. */
+/** Tests that 64-bit integers are exact, have one representation, and never overflow silently. */
 
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'

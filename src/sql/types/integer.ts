@@ -1,4 +1,4 @@
-/** Exact integers of 64 bits (Q4): one form for each value, and overflow is an error. */
+/** Exact 64-bit integer arithmetic (Q4). Each value has one representation, and overflow is an error. */
 
 import { SqlFailure } from '../errors/failure.ts'
 import { type Integer, LONGEST_SHORT_TEXT } from './value.ts'
@@ -7,14 +7,14 @@ export type IntegerKind = 'smallint' | 'int' | 'bigint'
 
 const GREATEST = 2n ** 63n - 1n
 const LEAST = -(2n ** 63n)
-/** As PostgreSQL's errors name them. */
+/** The type names in PostgreSQL's error messages. */
 export const integerNames: Readonly<Record<IntegerKind, string>> = {
   smallint: 'smallint',
   int: 'integer',
   bigint: 'bigint',
 }
 
-/** The one form of `value`; beyond 64 bits it fails. */
+/** Returns the canonical representation of `value`. Throws if it exceeds 64 bits. */
 export function integerOf(value: bigint): Integer {
   const number = Number(value)
   if (Number.isSafeInteger(number)) return number
@@ -22,7 +22,7 @@ export function integerOf(value: bigint): Integer {
   return value
 }
 
-/** `value`, if the type holds it. */
+/** Returns `value` if it fits the type, and throws otherwise. */
 export function checkRange(value: Integer, kind: IntegerKind): Integer {
   if (kind === 'bigint') return value
   const bound = kind === 'int' ? 0x8000_0000 : 0x8000
@@ -74,7 +74,7 @@ export function remainderOfIntegers(a: Integer, b: Integer): Integer {
 
 const HALF = 1e8
 
-/** Of numbers that are not small, JavaScript makes text as if they were floating-point: in halves it takes a third. */
+/** JavaScript prints large integers as floating-point numbers. Printing two halves takes a third of the time. */
 export function integerText(value: Integer): string {
   if (typeof value === 'bigint' || value === (value | 0)) return String(value)
   const size = Math.abs(value)
@@ -82,7 +82,7 @@ export function integerText(value: Integer): string {
   return `${value < 0 ? '-' : ''}${high === 0 ? size : high + String(size - high * HALF + HALF).slice(1)}`
 }
 
-/** As literals may be written: 0x1F, 0o17, 0b101, 1_000. */
+/** The literal notations: 0x1F, 0o17, 0b101, 1_000. */
 const LITERAL = /^\s*([+-]?)(0x(?:_?[\da-f])+|0o(?:_?[0-7])+|0b(?:_?[01])+|\d+(?:_\d+)+)\s*$/i
 
 function readLiteral(text: string): Integer | null {
@@ -94,7 +94,7 @@ function readLiteral(text: string): Integer | null {
 
 const INTEGER = /^\s*([+-]?)0*(\d{1,20})\s*$/
 
-/** Null when `text` is no whole number; far beyond 64 bits it fails. */
+/** Returns null if `text` is not an integer. Throws if it exceeds 64 bits. */
 export function readInteger(text: string): Integer | null {
   if (text.length > LONGEST_SHORT_TEXT) return null
   const [, sign, digits] = INTEGER.exec(text) ?? []

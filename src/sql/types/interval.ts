@@ -1,11 +1,11 @@
-/** Intervals: months, days and microseconds, each with a sign of its own; read and printed as PostgreSQL does. */
+/** Intervals: months, days and microseconds, each with its own sign. They are parsed and printed as in PostgreSQL. */
 
 import { SqlFailure } from '../errors/failure.ts'
 import { addIntegers, multiplyIntegers } from './integer.ts'
 import { DAY, fractionText, HOUR, MINUTE, readFraction, SECOND, twoDigits } from './times.ts'
 import { type Integer, type Interval, LONGEST_SHORT_TEXT } from './value.ts'
 
-/** What one of a unit is; exactly one of the three is not 0. */
+/** The length of each unit. Exactly one of the three fields is not 0. */
 const UNITS: Readonly<Record<string, Interval>> = {
   microsecond: { months: 0, days: 0, micros: 1 },
   millisecond: { months: 0, days: 0, micros: 1000 },
@@ -39,7 +39,7 @@ const SHORT_NAMES: ReadonlyMap<string, string> = new Map(
   }).flatMap(([unit, names]) => names.split(' ').map((name): [string, string] => [name, unit])),
 )
 
-/** The name of a unit of time in its one form (`secs` is `second`), or null. */
+/** The canonical name of a time unit (`secs` becomes `second`), or null. */
 export function unitOfTime(name: string): string | null {
   const small = name.toLowerCase()
   const known = SHORT_NAMES.get(small) ?? small.replace(/s$/, '')
@@ -53,7 +53,7 @@ const AMOUNT = /\s*([+-]?)(\d*)(?:\.(\d*))?\s*([a-z]*)\s*/iy
 const CLOCK = /\s*([+-]?)(\d{1,9}):(\d{1,2})(?::(\d{1,2})(?:\.(\d*))?)?\s*/y
 const YEARS_AND_MONTHS = /\s*([+-]?)(\d{1,9})-(\d{1,2})(?=\s|$)\s*/y
 
-/** `unit`, when not '', is that of a text that holds a number only. Null when `text` is none. */
+/** `unit`, unless it is '', applies if the text is a bare number. Returns null if `text` is not an interval. */
 export function readInterval(text: string, unit = ''): Interval | null {
   if (text.length > LONGEST_SHORT_TEXT || text.trim() === '') return null
   if (unit !== '' && /^\s*[+-]?[\d.]+\s*$/.test(text)) return readParts(`${text} ${unit}`)
@@ -110,18 +110,18 @@ function readParts(text: string): Interval | null {
   return parts.result()
 }
 
-/** Of a number without one: `5` is seconds, `3 04:05:06` days and a time. */
+/** The unit of a bare number: `5` means seconds, and in `3 04:05:06` the 3 means days. */
 function unitOfRest(rest: string): string | null {
   return rest === '' ? 'second' : /^\d+:/.test(rest) ? 'day' : null
 }
 
-/** Sums up what an interval's text says. */
+/** Accumulates the parts of an interval during parsing. */
 class Parts {
   #months = 0
   #days = 0
   #micros: Integer = 0
 
-  /** Of a fraction a smaller unit takes the rest: 1.5 months are a month and 15 days. */
+  /** A fraction cascades into a smaller unit: 1.5 months are a month and 15 days. */
   add(isNegative: boolean, whole: string, fraction: string, unit: string): void {
     const one = UNITS[unit] as Interval
     const sign = isNegative ? -1 : 1

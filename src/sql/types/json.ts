@@ -1,10 +1,10 @@
-/** JSON values are kept as the text that they came as; here it is checked. */
+/** JSON validation. JSON values are stored as their original text. */
 
 import { isByteValue } from '../../lib/well-formed.ts'
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../errors/failure.ts'
 
-/** Is `text` one JSON value, all of whose texts can be stored? What nests too deeply fails. */
+/** Whether `text` is one JSON value whose strings can all be stored. Throws if it is nested too deeply. */
 export function isJson(text: string): boolean {
   checkDepth(text)
   if (hasHalves(text)) return false
@@ -16,7 +16,7 @@ export function isJson(text: string): boolean {
   }
 }
 
-/** Of a file that was uploaded. */
+/** The members of a reference to an uploaded file. */
 const FILE_MEMBERS: Readonly<Record<string, (value: unknown) => boolean>> = {
   id: isText,
   sub: isText,
@@ -44,7 +44,7 @@ export function isFile(text: string): boolean {
 
 const ESCAPE = /\\(?:u([\da-f]{4})|.)/gi
 
-/** Does an escape say one half of a character, without the other? */
+/** Whether an escape encodes an unpaired surrogate. */
 function hasHalves(text: string): boolean {
   if (!/\\ud[89a-f]/i.test(text)) return false
   return !isByteValue(
@@ -54,7 +54,7 @@ function hasHalves(text: string): boolean {
   )
 }
 
-/** Who walks through a value may do so by recursion. Brackets within strings do not count. */
+/** Limits the depth, so that other code can traverse values recursively. Brackets in strings do not count. */
 function checkDepth(text: string): void {
   const marks = /["[\]{}]/g
   let depth = 0
@@ -67,7 +67,7 @@ function checkDepth(text: string): void {
   }
 }
 
-/** Behind the quote that ends the string whose first quote is at `from`. */
+/** The offset after the closing quote of the string that starts at `from`. */
 export function endOfString(text: string, from: number): number {
   for (let at = from + 1; ; ) {
     const end = text.indexOf('"', at)

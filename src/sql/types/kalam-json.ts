@@ -1,4 +1,4 @@
-/** Types and values as JSON text, as users of KalamDB expect them in answers. */
+/** JSON encoding of types and values in results, in the format that KalamDB's users expect. */
 
 import { decimalText } from './decimal.ts'
 import { integerText } from './integer.ts'
@@ -32,7 +32,7 @@ export function kalamType(type: SqlType): string {
   return type.kind === 'embedding' ? `{"Embedding":${type.dimensions}}` : `"${NAMES[type.kind]}"`
 }
 
-/** What JSON must escape, and halves of characters. */
+/** Characters that JSON must escape, and lone surrogates. */
 const UNUSUAL = /["\\\p{Cc}\p{Surrogate}]/u
 
 export function jsonCell(value: Value, type: SqlType): string {
@@ -73,7 +73,7 @@ export function jsonCell(value: Value, type: SqlType): string {
 
 const [NEWLINE, SPACE, QUOTE, BACKSLASH] = [0x0a, 0x20, 0x22, 0x5c] as const
 
-/** How much longer escapes make a text in JSON, at most. */
+/** An upper bound on the bytes that JSON escapes add to `text`. */
 export function escapeBytes(text: string): number {
   let bytes = 0
   for (let at = 0; at < text.length; at++) {

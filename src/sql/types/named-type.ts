@@ -1,6 +1,4 @@
-/**
- * Types by the names that statements have for them: KalamDB's, with those of PostgreSQL and MySQL that mean the same.
- */
+/** Type name resolution: KalamDB's names, and their synonyms in PostgreSQL and MySQL. */
 
 import { SqlFailure } from '../errors/failure.ts'
 import type { TypeSyntax } from '../parser/query-syntax.ts'
@@ -8,7 +6,7 @@ import { MAX_PRECISION } from './decimal.ts'
 import type { PlainKind, SqlType } from './sql-type.ts'
 
 const DIMENSIONS_MAX = 8_192
-/** Of FLOAT(n): more binary digits than these need a DOUBLE. */
+/** FLOAT(n) with more binary digits than this is a DOUBLE. */
 const FLOAT_DIGITS = 24
 const DECIMAL = { precision: MAX_PRECISION, scale: 10 } as const
 
@@ -16,7 +14,7 @@ const names: Readonly<Partial<Record<PlainKind, string>>> = {
   boolean: 'boolean,bool',
   smallint: 'smallint,int2,tinyint',
   int: 'int,integer,int4,mediumint',
-  // Ids of SERIAL columns are larger than an INT.
+  // The generated ids of SERIAL columns do not fit an INT.
   bigint: 'bigint,int8,serial,serial4,bigserial,serial8,smallserial,serial2',
   float: 'float,real,float4',
   double: 'double,double precision,float8',

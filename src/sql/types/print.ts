@@ -1,4 +1,4 @@
-/** Types and values as text, as PostgreSQL prints them. */
+/** Text output of types and values, as in PostgreSQL. */
 
 import { decimalText } from './decimal.ts'
 import { doubleText, singleText } from './double.ts'
@@ -28,13 +28,13 @@ const NAMES: Readonly<Record<PlainKind, string>> = {
   unknown: 'unknown',
 }
 
-/** As it is written in CREATE TABLE. */
+/** The type as it is written in CREATE TABLE. */
 export function typeText(type: SqlType): string {
   if (type.kind === 'decimal') return `DECIMAL(${type.precision}, ${type.scale})`
   return type.kind === 'embedding' ? `EMBEDDING(${type.dimensions})` : NAMES[type.kind]
 }
 
-/** What a cast to TEXT gives. `value` is not NULL. */
+/** The result of a cast to TEXT. `value` must not be NULL. */
 export function printValue(value: Value, type: SqlType): string {
   switch (type.kind) {
     case 'smallint':

@@ -1,4 +1,4 @@
-/** Integers of 128 bits and UUIDs as the 16 bytes that rows, programs and saved states have. Permanent. */
+/** Codec for 128-bit integers and UUIDs: their 16 bytes in rows, write plans and saved states. It must never change. */
 
 import { type ByteString, fromByteString } from '../../lib/bytes.ts'
 

@@ -1,8 +1,6 @@
-/** The types of SQL values. What a value of each is in memory stands in value.ts. */
+/** SQL types. value.ts describes how their values are represented in memory. */
 
-/**
- * Types without parameters. `unknown` is that of a text literal, a parameter given as text, and NULL: its use decides.
- */
+/** Types without parameters. String literals, string parameters and NULL are `unknown` until their use decides. */
 export type PlainKind =
   | 'boolean'
   | 'smallint'
@@ -31,5 +29,5 @@ export type SqlType =
 
 export type TypeKind = SqlType['kind']
 
-/** Types whose values may be long, and cost the more. */
+/** Variable-length types, whose cost grows with the length of the value. */
 export const LONG_KINDS: ReadonlySet<TypeKind> = new Set(['text', 'json', 'file', 'bytes', 'embedding'])

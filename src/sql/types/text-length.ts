@@ -1,11 +1,11 @@
-/** VARCHAR(n), CHAR(n) and other names of TEXT with a length: what a column may hold, and where CAST cuts. */
+/** Length limits of VARCHAR(n), CHAR(n) and similar types: what a column accepts, and where CAST truncates. */
 
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import type { TypeSyntax } from '../parser/query-syntax.ts'
 import { namedType } from './named-type.ts'
 
-/** In characters; 0: any. CHAR alone is TEXT, not one character. Throws SqlFailure. */
+/** The limit in characters, or 0 for none. A bare CHAR is TEXT, not one character. Throws SqlFailure. */
 export function textLength(syntax: TypeSyntax): number {
   const { name, parameters, at } = syntax
   const [length] = parameters

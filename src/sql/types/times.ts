@@ -1,4 +1,4 @@
-/** Dates, times of the day and timestamps: microseconds since 1970 in UTC, read and printed as text. */
+/** Parsing and printing of dates, times and timestamps. A timestamp is microseconds since 1970 in UTC. */
 
 import { dateOf, daysOf } from '../../lib/calendar.ts'
 import { SqlFailure } from '../errors/failure.ts'
@@ -12,7 +12,7 @@ export const HOUR = 60 * MINUTE
 export const DAY = 24 * HOUR
 
 const DATE = /^\s*(\d{4,6})([-/.])(\d{1,2})\2(\d{1,2})/
-/** Without anything between year, month and day. */
+/** A date without separators. */
 const SHORT_DATE = /^\s*(\d{4})(\d{2})(\d{2})(?=[Tt\s]|$)/
 const TIME = /^(\d{1,2}):(\d{1,2})(?::(\d{1,2})(?:\.(\d*))?)?(?:\s*([ap]m)\b)?/i
 const ZONE = /^\s*(?:(Z|UTC|GMT)|([+-])(\d{1,2})(?::?(\d{2})(?::?(\d{2}))?)?)/i
@@ -24,12 +24,12 @@ interface DateAndTime {
   readonly zoneMicros: number
 }
 
-/** A time behind it is checked, and left out. Null when `text` is none. */
+/** A time after the date is validated and ignored. Returns null if `text` is not a date. */
 export function readDate(text: string): number | null {
   return readDateAndTime(text)?.days ?? null
 }
 
-/** With a zone it is turned into UTC; without one it is taken as UTC. Null when `text` is none. */
+/** Converts to UTC if there is a zone, and otherwise assumes UTC. Returns null if `text` is not a timestamp. */
 export function readTimestamp(text: string): Integer | null {
   const found = readDateAndTime(text)
   return found === null ? null : joinMicros(found.days, found.micros - found.zoneMicros)
@@ -55,7 +55,7 @@ function readDateAndTime(given: string): DateAndTime | null {
   return { days, micros: clock.micros, zoneMicros: zone.micros }
 }
 
-/** Microseconds of the day; date and zone are left out, as PostgreSQL does. Null when `text` is none. */
+/** Returns microseconds since midnight, or null. As in PostgreSQL, a date and a zone are ignored. */
 export function readTime(text: string): number | null {
   const clock = text.length > LONGEST_SHORT_TEXT ? null : takeTime(text.trimStart(), text)
   if (clock === null) return readDateAndTime(text)?.micros ?? null
@@ -64,7 +64,7 @@ export function readTime(text: string): number | null {
 
 interface Clock {
   readonly micros: number
-  /** What stands behind it. */
+  /** The remaining text. */
   readonly rest: string
 }
 
@@ -91,12 +91,12 @@ function takeZone(text: string): { readonly micros: number; readonly rest: strin
   return { micros: sign === '-' ? -micros : micros, rest: text.slice(found.length) }
 }
 
-/** Digits of a second's fraction as microseconds. */
+/** Converts the fraction digits of a second to microseconds. */
 export function readFraction(digits: string): number {
   return Math.round(Number(`0.${digits.slice(0, 9)}0`) * SECOND)
 }
 
-/** Days since 1970 and microseconds of the day together. */
+/** Combines days since 1970 and microseconds since midnight into a timestamp. */
 export function joinMicros(days: number, micros: number): Integer {
   const sum = days * DAY + micros
   return Number.isSafeInteger(sum) ? sum : integerOf(BigInt(days) * BigInt(DAY) + BigInt(micros))
@@ -112,7 +112,7 @@ export function splitMicros(value: Integer): { readonly days: number; readonly m
   return { days: Number((value - micros) / day), micros: Number(micros) }
 }
 
-/** `value`, if it lies in the years that have dates. */
+/** Returns `value` if it lies in the supported years, and throws otherwise. */
 export function checkTimestamp(value: Integer): Integer {
   checkDays(splitMicros(value).days)
   return value
@@ -137,7 +137,7 @@ export function fractionText(micros: number): string {
   return micros === 0 ? '' : `.${String(micros).padStart(6, '0').replace(/0+$/, '')}`
 }
 
-/** `zone` stands behind the time: '+00' for a DATETIME. */
+/** `zone` is appended to the time: '+00' for a DATETIME. */
 export function timestampText(value: Integer, zone: string): string {
   const { days, micros } = splitMicros(value)
   const date = dateText(days)

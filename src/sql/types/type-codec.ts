@@ -1,11 +1,11 @@
-/** Types as bytes, in definitions and programs of the log. */
+/** Type codec, for definitions and for write plans in the log. */
 
 import { must } from '../../lib/assert.ts'
 import type { ByteReader } from '../../lib/byte-reader.ts'
 import type { ByteWriter } from '../../lib/byte-writer.ts'
 import type { SqlType, TypeKind } from './sql-type.ts'
 
-/** Permanent. */
+/** These numbers must never change. */
 const numbers: Readonly<Record<TypeKind, number>> = {
   boolean: 1,
   smallint: 2,

@@ -1,16 +1,16 @@
 /**
- * SQL values in memory, one form for each value, so that equal values are equal on every path.
+ * SQL values in memory. Each value has one representation, so equal values are equal on every code path.
  *
  *   boolean                  true, false
  *   smallint int bigint      Integer
  *   float double             number; float is kept with the precision of a double
  *   decimal                  Decimal, at the scale of its type
  *   text json file           string; json and file as their text
- *   bytes                    Buffer, never changed
+ *   bytes                    Buffer, immutable
  *   timestamp datetime       Integer, microseconds since 1970 in UTC
  *   date; time               number, days since 1970; microseconds of the day
- *   uuid                     string, 36 characters in small letters
- *   embedding                Float32Array, never changed
+ *   uuid                     string, 36 characters in lower case
+ *   embedding                Float32Array, immutable
  *   interval                 Interval
  */
 
@@ -31,10 +31,10 @@ export interface Interval {
 
 export type Value = null | boolean | number | bigint | string | Buffer | Float32Array | Decimal | Interval
 
-/** Longer texts are no number, time, interval or other short value: patterns look at nothing longer. */
+/** The maximum input length for numbers, times, intervals and similar types. No regular expression sees more. */
 export const LONGEST_SHORT_TEXT = 400
 
-/** What messages say of a text. */
+/** Truncates a string for an error message. */
 export function shortened(text: string): string {
   return text.length > LONGEST_SHORT_TEXT ? `${text.slice(0, LONGEST_SHORT_TEXT)}…` : text
 }
@@ -47,8 +47,8 @@ export function extentOf(value: Value): number {
 
 /** A row as expressions see it. */
 export interface Tuple {
-  /** Of a table's row: by the column's id. Of what operators make: by its place, from 0. */
+  /** `column` is a column id for a table row, and a zero-based position for a row that an operator computed. */
   at(column: number): Value
-  /** Is it `text`, in UTF-8 `encoded`? Null: it is NULL. Only where that is quicker than to decode what is there. */
+  /** Whether the column equals `text` (`encoded` in UTF-8); null if it is NULL. Present only if faster than at(). */
   hasText?(column: number, text: string, encoded: Buffer): boolean | null
 }

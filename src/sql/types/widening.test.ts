@@ -1,4 +1,4 @@
-/** A change of type that touches no row loses none of its values. */
+/** Tests that a type change without a table rewrite loses no values. */
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

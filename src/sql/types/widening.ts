@@ -1,4 +1,4 @@
-/** Which changes of a column's type leave its rows as they are: old values are cast as they are read. */
+/** Type widening: the column type changes that need no table rewrite, because old values are cast on read. */
 
 import type { SqlType, TypeKind } from './sql-type.ts'
 
@@ -14,7 +14,7 @@ const WIDER: Readonly<Partial<Record<TypeKind, readonly TypeKind[]>>> = {
   datetime: ['timestamp'],
 }
 
-/** Is every value of `from` one of `to`, with nothing lost? */
+/** Whether every value of `from` converts to `to` without loss. */
 export function isWidening(from: SqlType, to: SqlType): boolean {
   if (from.kind === 'embedding' && to.kind === 'embedding') return from.dimensions === to.dimensions
   if (to.kind === 'decimal') {
@@ -27,7 +27,7 @@ export function isWidening(from: SqlType, to: SqlType): boolean {
   return from.kind === to.kind || to.kind === 'text' || (WIDER[from.kind] ?? []).includes(to.kind)
 }
 
-/** Values of types with one number compare as they are, and have the same bytes in keys (rows/keys.ts). */
+/** Types with the same number compare without a cast, and have the same key encoding (rows/keys.ts). */
 const FORMS: Readonly<Partial<Record<TypeKind, number>>> = {
   smallint: 1,
   int: 1,
@@ -41,12 +41,12 @@ const FORMS: Readonly<Partial<Record<TypeKind, number>>> = {
   file: 4,
 }
 
-/** Do values of both compare as they are? Of decimals only those of one scale do in keys. */
+/** Whether values of both kinds compare without a cast. In keys, decimals must also have the same scale. */
 export function isSameForm(a: TypeKind, b: TypeKind): boolean {
   return a === b || (FORMS[a] !== undefined && FORMS[a] === FORMS[b])
 }
 
-/** May a column of a key or index change so? Its rows are found by the old bytes. */
+/** Whether a key or index column may change from one type to the other. Rows are found by their old key bytes. */
 export function isSameInKeys(from: SqlType, to: SqlType): boolean {
   if (from.kind === 'decimal' && to.kind === 'decimal') return from.scale === to.scale
   return isSameForm(from.kind, to.kind)

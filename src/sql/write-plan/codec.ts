@@ -1,15 +1,15 @@
 /**
- * Programs as the arguments of a command:
+ * Write plan codec: encodes write plans as the arguments of a command.
  *
- *   0           u8 format, u8 1: its changes stay, u32 by what the node that asks knows the rows that it wants,
- *               u64 wall time of NOW() in ms, and the user who acts; 0 = no rows, and the time of the entry. Format 2,
- *               for tables whose rows have owners: behind it who owns those that it reaches
+ *   0           the header: u8 format, u8 1 if the changes are committed, u32 handle by which the gateway node
+ *               collects rows (0: no rows), u64 wall time of NOW() in ms (0: the entry's time), the acting user
+ *               Format 2, for tables whose rows have owners: then the owner of the rows that it accesses
  *               Format 3, from cluster version 10 on: the owner or '', then the results section: the memo, and for
  *               each statement an optional result query
  *   1, 3, 5 …   the template of a statement
  *   2, 4, 6 …   its inputs
  *
- * Equal templates are equal bytes: replicas keep what they make of them.
+ * Equal templates have equal bytes, so replicas can cache their compiled form.
  */
 
 import { assert } from '../../lib/assert.ts'
@@ -28,16 +28,16 @@ const RESULTS_FORMAT = 3
 const KINDS = ['insert', 'update', 'delete', 'select'] as const
 
 export interface ProgramHead {
-  /** Else all of it is executed and leaves nothing behind. */
+  /** If false, all statements are executed and then rolled back. */
   readonly isKept: boolean
-  /** Nobody wants rows: 0. */
+  /** The handle by which the gateway node collects the rows; 0 if it needs none. */
   readonly rowsFor: number
-  /** 0: the stamp of the entry. */
+  /** 0 means the timestamp of the log entry. */
   readonly nowMs: number
   readonly user: string
-  /** '' when it reaches rows of everybody only. */
+  /** '' if only shared rows are accessed. */
   readonly owner: string
-  /** With it the replicas compute the results, and the reply has the form of results-reply.ts. */
+  /** If present, the replicas compute the results, and the reply has the format of results-reply.ts. */
   readonly results?: ResultsSection | undefined
 }
 
@@ -65,7 +65,7 @@ export function encodeHead(head: ProgramHead): Buffer {
   return writer.finish()
 }
 
-/** The two arguments of a statement. Throws SqlFailure. */
+/** Returns the two arguments of a statement. Throws SqlFailure. */
 export function encodeProgram({ template, inputs }: Program): readonly Buffer[] {
   return [encodeTemplate(template), encodeInputs(inputs)]
 }
@@ -88,7 +88,7 @@ function readResults(reader: ByteReader): ResultsSection {
   return { memo: reader.bytes(), queries: reader.list(() => readOptional(reader, () => reader.bytes())) }
 }
 
-/** Plans keep their templates: they are encoded once. */
+/** Cached plans reuse their templates, so each is encoded only once. */
 const encoded = new WeakMap<Template, Buffer>()
 
 function encodeTemplate(template: Template): Buffer {

@@ -1,6 +1,6 @@
 /**
- * EXPLAIN of INSERT, UPDATE and DELETE: what changes, how the rows are found, what is judged of them, and how much of
- * it is done where the program is applied.
+ * EXPLAIN for INSERT, UPDATE and DELETE: what changes, how rows are found, which constraints are checked, and how much
+ * of the work happens when the write plan is applied.
  */
 
 import { printName, printOver } from '../expression/print.ts'
@@ -15,9 +15,9 @@ import { ANY_CONSTRAINT, type Assignment, type ConflictRule, EXCLUDED_COLUMNS } 
 
 export interface Explained {
   readonly plan: WritePlan
-  /** Of one execution. */
+  /** The values of one execution. */
   readonly values: readonly Value[]
-  /** The lines of the query that is computed before; none where there is no such query. */
+  /** The plan of the query that is computed beforehand; empty if there is none. */
   readonly query: readonly string[]
   readonly rowsOf: (table: number) => number
 }
@@ -74,7 +74,7 @@ function conflictNames(table: TableDefinition): (column: number) => string {
     column < EXCLUDED_COLUMNS ? nameOf(table, column) : `excluded.${nameOf(table, column - EXCLUDED_COLUMNS)}`
 }
 
-/** A query for the rows that a statement means, but for what it leads to. */
+/** A query plan for the target rows, without its source and filter. */
 const ROWS: Omit<SelectPlan, 'source' | 'where'> = {
   columns: [],
   grouping: null,
@@ -89,14 +89,14 @@ const ROWS: Omit<SelectPlan, 'source' | 'where'> = {
   isVolatile: false,
 }
 
-/** How the rows are found that there are. */
+/** Describes how the existing rows are found. */
 function rowLines(
   { plan, values, rowsOf }: Explained,
   { table, condition, keys }: Access,
 ): readonly string[] {
   const { template } = plan
   const target = template.kind === 'insert' ? template.source : template.target
-  // Rows that are named by their keys are found by nothing else.
+  // Rows that are specified by primary key are never found through an index.
   const found = keys === null ? table : { ...table, indexes: [] }
   const tableRows = rowsOf(table.id)
   const wanted = { tableRows, where: condition, order: [], take: Number.POSITIVE_INFINITY }
@@ -128,7 +128,7 @@ function arbiterText(table: TableDefinition, { arbiter }: ConflictRule): string 
   return ` with ${index === undefined ? keyText(table) : indexText(table, index)}`
 }
 
-/** Columns that every row of an INSERT gives. */
+/** The columns that every row of an INSERT supplies. */
 function givenColumns({ template }: WritePlan): ReadonlySet<number> {
   const forms = template.kind === 'insert' ? template.forms : []
   const given = forms.map((form) => form.filter(({ value }) => value !== null).map(({ column }) => column))
@@ -146,12 +146,12 @@ function defaultLines(plan: WritePlan): readonly string[] {
   )
 }
 
-/** Columns that get other values; null: all. */
+/** The columns that are assigned; null means all. */
 function touchedColumns({ template }: WritePlan): ReadonlySet<number> | null {
   return template.kind === 'update' ? new Set(template.assignments.map(({ column }) => column)) : null
 }
 
-/** What a row must obey to be stored; for deleted ones nothing. */
+/** The constraints that a written row must satisfy. A DELETE has none. */
 function constraintsOf(plan: WritePlan): readonly string[] {
   const { table, verb } = plan
   if (verb === 'delete') return []
@@ -169,13 +169,13 @@ function constraintsOf(plan: WritePlan): readonly string[] {
   ]
 }
 
-/** Those whose rows change with the table's. */
+/** The indexes that the statement must maintain. */
 function changedIndexes(plan: WritePlan): readonly IndexDefinition[] {
   const { indexes, primaryKey } = plan.table
   const touched = touchedColumns(plan)
   return indexes.filter(({ state, columns }) => {
     if (state !== 'ready' && state !== 'filling') return false
-    // Index rows lead to the key.
+    // Index entries contain the primary key.
     return touched === null || [...columns, ...primaryKey].some((column) => touched.has(column))
   })
 }

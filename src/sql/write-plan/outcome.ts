@@ -1,10 +1,10 @@
 /**
- * What the replica answers to programs. Counts and numbers of errors: the text is made where it is shown (Q1). Replies
- * that say "not so" are errors, so that nobody remembers them as what a request did.
+ * Write outcomes: the replica's replies to write plans. They hold counts and error numbers; the message is formatted
+ * where it is shown (Q1). Retry requests are error replies, so that they are not stored as the result of a request.
  *
- *   $N …             for each statement: changed rows u32, first and last `_seq` that it gave, u64 each
- *   -SQLAGAIN plan   the schema is another one; or search: too much has changed since the rows were searched
- *   -SQLERROR N S [values]   error N of errors/, of statement S; N S R when it is about row R of several
+ *   $N …             for each statement: changed rows u32, first and last `_seq` that it assigned, u64 each
+ *   -SQLAGAIN plan   the schema has changed; or search: too much has changed since the rows were searched
+ *   -SQLERROR N S [values]   error N of errors/, in statement S; N S R if it concerns row R of several
  */
 
 import { must } from '../../lib/assert.ts'
@@ -13,7 +13,7 @@ import { bulkReply, errorReply, isErrorReply } from '../../protocol/reply.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { shortened } from '../types/value.ts'
 
-/** What one statement changed; of none `first` and `last` are 0. */
+/** What one statement changed. If it changed nothing, `first` and `last` are 0. */
 export interface Changed {
   readonly count: number
   readonly first: number
@@ -42,13 +42,13 @@ export function doneReply(statements: readonly Changed[]): Buffer {
   return bulkReply(bytes)
 }
 
-/** So short that it is kept for a retry, which must not be told that the statement was applied (R13). */
+/** The reply is short enough to be stored for a retry, which must not be told that the statement applied (R13). */
 export function failedReply({ form, values, row }: SqlFailure, statement: number): Buffer {
   const numbers = row === -1 ? `${form.number} ${statement}` : `${form.number} ${statement} ${row}`
   return errorReply(`SQLERROR ${numbers} ${JSON.stringify(values.map(shortened))}`)
 }
 
-/** Null: it is no answer of a program, but an error of the cluster. */
+/** Returns null if the reply is a cluster error rather than the outcome of a write plan. */
 export function readOutcome(reply: Buffer): Outcome | null {
   if (!isErrorReply(reply)) return { kind: 'done', statements: readChanged(reply) }
   const text = reply.toString('utf8', 0, reply.length - 2)

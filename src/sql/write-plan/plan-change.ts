@@ -1,4 +1,4 @@
-/** UPDATE and DELETE on one table. */
+/** Planning of single-table UPDATE and DELETE. */
 
 import { SqlFailure } from '../errors/failure.ts'
 import { bind } from '../expression/bind.ts'
@@ -52,7 +52,7 @@ export function planDelete(syntax: DeleteSyntax, context: PlanContext): WritePla
   }
 }
 
-/** `withMoment`: NOW() is that of the origin (Q7). */
+/** If `withStable` is set, NOW() is evaluated on the gateway node (Q7). */
 export function planAssignments(
   table: TableDefinition,
   assignments: readonly AssignmentSyntax[],
@@ -60,7 +60,7 @@ export function planAssignments(
   taken: Expression[],
   withMoment: boolean,
 ): readonly Assignment[] {
-  // Of a column that is set twice the last value counts, as in SQLite.
+  // If a column is assigned twice, the last value wins, as in SQLite.
   const last = new Map<ColumnDefinition, ExpressionSyntax>()
   for (const { column, value } of assignments) {
     for (const found of namedColumns(table, [column])) last.set(found, value)
@@ -74,12 +74,12 @@ export function planAssignments(
   })
 }
 
-/** Throws SqlFailure when a value is given to a column that takes none. */
+/** Throws SqlFailure if the column is GENERATED ALWAYS, and so accepts no explicit value. */
 export function refuseGenerated({ name, isAlwaysGenerated }: ColumnDefinition, at: number): void {
   if (isAlwaysGenerated) throw new SqlFailure('ALWAYS_GENERATED', [name], at)
 }
 
-/** The columns that a statement sets, each once. */
+/** Resolves the columns that a statement assigns, and refuses duplicates. */
 export function namedColumns(table: TableDefinition, names: readonly Name[]): readonly ColumnDefinition[] {
   const found = new Set<ColumnDefinition>()
   for (const { text, at } of names) {

@@ -1,4 +1,4 @@
-/** INSERT: of rows that the statement has with it, or of those that a query on one table gives. */
+/** Planning of INSERT, with rows from VALUES or from a single-table query. */
 
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../errors/failure.ts'
@@ -66,7 +66,7 @@ function columnsOf(table: TableDefinition, { columns }: InsertSyntax): readonly 
   return columns.length === 0 ? livingColumns(table) : namedColumns(table, columns)
 }
 
-/** DEFAULT VALUES is a row that gives nothing. */
+/** DEFAULT VALUES is one row without values. */
 function sourceOf(
   syntax: InsertSyntax,
   columns: readonly ColumnDefinition[],
@@ -88,7 +88,7 @@ function sourceOf(
   return { ...GIVEN_ROWS, forms: forms.forms, rows: forms.rows }
 }
 
-/** Null: they are not written in the statement. */
+/** Returns null unless the query is a plain VALUES list. */
 function rowsOf({
   body,
   order,
@@ -99,15 +99,15 @@ function rowsOf({
   return body.kind === 'values' && isPlain ? body.rows : null
 }
 
-/** A row may have the form of one of so many before it; else it brings its own. */
+/** A row's form is compared with this many recent forms. If none matches, it is added as a new one. */
 const FORMS_COMPARED = 8
 
-/** Rows that differ in their values only have the same form. */
+/** Deduplicates the forms of rows: rows that differ only in their values share one. */
 class Forms {
   readonly #columns: readonly ColumnDefinition[]
   readonly #syntax: InsertSyntax
   readonly #scope: Scope
-  /** What values of one type become in one column. */
+  /** Compiled casts, by column and source type. */
   readonly #casts = new Map<string, Evaluate>()
   readonly forms: (readonly Assignment[])[] = []
   readonly rows: PlannedRow[] = []
@@ -135,7 +135,7 @@ class Forms {
     this.rows.push({ at: row[0]?.at ?? at, form: this.#numberOf(form), values })
   }
 
-  /** `values` gets what the values of the expression are made of. */
+  /** Appends the expression's hoisted parts to `values`. */
   #cell(syntax: ExpressionSyntax, column: ColumnDefinition, values: Evaluate[]): Expression {
     const { type } = column
     const first = values.length
@@ -152,13 +152,13 @@ class Forms {
     return replace(cell, (part) => (part.kind === 'value' ? { ...part, index: part.index + first } : null))
   }
 
-  /** Of a literal or parameter, as most cells are: planned once for each type. Null: of all else. */
+  /** The fast path for a literal or parameter, whose cast is planned once per type. Returns null for other cells. */
   #given(syntax: ExpressionSyntax, column: ColumnDefinition): Evaluate | null {
     const { types, literals } = this.#scope.inputs
     if (syntax.kind !== 'literal' && syntax.kind !== 'parameter') return null
     const index = syntax.kind === 'literal' ? syntax.index : literals + syntax.number - 1
     const type = types[index] as SqlType
-    // Each has digits of its own.
+    // Each decimal has its own precision and scale.
     if (type.kind === 'decimal') return null
     const name = `${column.id} ${type.kind}`
     let cast = this.#casts.get(name)
@@ -178,12 +178,12 @@ class Forms {
   }
 }
 
-/** The value at `index` of what the statement was given, for a column; `at`: where it stands. */
+/** Casts the statement's input `index` for a column. `at` is its source position. */
 function givenValue(cast: Evaluate, index: number, at: number): Evaluate {
   return placedValue((row, { values, moment }) => cast(row, { values: [values[index] as Value], moment }), at)
 }
 
-/** Errors of a cell have its place. */
+/** Gives errors the source position of their cell. */
 function placedValue(evaluate: Evaluate, at: number): Evaluate {
   return (row, frame) => {
     try {
@@ -224,20 +224,20 @@ function planConflict(
   }
 }
 
-/** The primary key, or the unique index, on just these columns or of this name. */
+/** The primary key or unique index that has exactly these columns, or this name. */
 function arbiterOf(table: TableDefinition, columns: readonly number[], constraint: string): number | null {
   const isMeant = (own: readonly number[], name: string): boolean =>
     constraint === ''
       ? own.length === columns.length && own.every((id) => columns.includes(id))
       : name.toLowerCase() === constraint.toLowerCase()
   if (table.primaryKey.length > 0 && isMeant(table.primaryKey, `${table.name}_pkey`)) return PRIMARY_KEY
-  // Before it is filled it does not know of every row that is in the way.
+  // Until its backfill ends, an index can miss a conflicting row.
   const isArbiter = ({ isUnique, state, columns: own, name }: IndexDefinition): boolean =>
     isUnique && state === 'ready' && isMeant(own, name)
   return table.indexes.find(isArbiter)?.id ?? null
 }
 
-/** Beside the row that is there, the one that was to be inserted is `excluded`. */
+/** Adds `excluded`, the row proposed for insertion, to the scope of the existing row. */
 function conflictScope(there: Scope): Scope {
   return {
     inputs: there.inputs,

@@ -1,6 +1,6 @@
 /**
- * INSERT … SELECT. Where the query just takes rows of a table, they are found and copied where the program is applied;
- * all else is computed before, and holds as long as its table has not changed.
+ * Planning of INSERT … SELECT. If the query only filters and projects a table, its rows are found and copied when the
+ * write plan is applied. Any other query is computed beforehand, and is valid only while its table is unchanged.
  */
 
 import { SqlFailure } from '../errors/failure.ts'
@@ -34,7 +34,7 @@ export const GIVEN_ROWS = {
   computed: null,
 } as const
 
-/** `taken` gets what its values are made of. */
+/** Hoisted expressions are appended to `taken`. */
 export function planQuery(
   query: QuerySyntax,
   columns: readonly ColumnDefinition[],
@@ -57,7 +57,7 @@ export function planQuery(
   return { ...GIVEN_ROWS, forms: [items], rows: [], access, target }
 }
 
-/** The table whose rows are taken as they come; null when the query does more. */
+/** The source table if the query only filters and projects it; otherwise null. */
 function copiedTable(plan: SelectPlan): TableDefinition | null {
   const { source, grouping, distinct, order, limit, offset, where } = plan
   if (source.kind !== 'table' || source.isDeleted) return null

@@ -1,4 +1,4 @@
-/** The rows that a statement means: by their keys where the condition says them, else they are searched for. */
+/** Planning of a write's target rows: by primary key if the condition specifies it, otherwise by a search. */
 
 import { SqlFailure } from '../errors/failure.ts'
 import { bindCondition } from '../expression/bind.ts'
@@ -14,11 +14,11 @@ import type { Target } from './program.ts'
 
 export interface PlannedTarget {
   readonly access: Access
-  /** With what is left to be judged where it is applied. */
+  /** Holds the residual condition, which is evaluated when the write plan is applied. */
   readonly target: Target
 }
 
-/** `taken` gets what the condition's values are made of. */
+/** Hoisted parts of the condition are appended to `hoisted`. */
 export function planTarget(
   table: TableDefinition,
   where: ExpressionSyntax | null,
@@ -30,14 +30,14 @@ export function planTarget(
   const named: Expression[] = [...taken]
   const planned = targetOf(table, hoist(bound, named), where.at)
   if (planned.access.keys === null) {
-    // Q7: what is searched for has the time of the search, wherever its condition is judged.
+    // Q7: a search condition uses the time of the search, wherever it is evaluated.
     return targetOf(table, hoist(bound, taken, true), where.at)
   }
   taken.push(...named.slice(taken.length))
   return planned
 }
 
-/** `where` refers to values that are computed before. */
+/** `where` must already be hoisted. */
 export function targetOf(table: TableDefinition, where: Expression | null, at = -1): PlannedTarget {
   const { id, version } = table
   if (where === null) {
@@ -46,7 +46,7 @@ export function targetOf(table: TableDefinition, where: Expression | null, at = 
   if (isVolatile(where)) throw refused('A function that gives something else for each row', at)
   frozen(where, at)
   const keys = keysIn(table, where)
-  // What only names keys is not judged once more.
+  // A condition that only specifies keys need not be evaluated again.
   const isAll = keys !== null && conjunctsOf(where).length === keys.length
   return {
     access: { table, condition: where, keys },
@@ -55,8 +55,8 @@ export function targetOf(table: TableDefinition, where: Expression | null, at = 
 }
 
 /**
- * Q2: what replicas evaluate must give the same on all of them; other functions are computed where the statement is
- * planned. `taken` gets what values are made of.
+ * Q2: what replicas evaluate must be deterministic, so other functions are computed where the statement is planned.
+ * Hoisted expressions are appended to `hoisted`.
  */
 export function programmed(
   bound: Expression,
@@ -76,7 +76,7 @@ function refused(what: string, at: number): SqlFailure {
   return new SqlFailure('NOT_SUPPORTED', [what, 'read the rows first, and name their keys'], at)
 }
 
-/** The values that the condition leaves to each column of the primary key; null when it does not say so of all. */
+/** The possible values of each primary key column, or null unless the condition fixes them all. */
 function keysIn(table: TableDefinition, where: Expression): Access['keys'] {
   const wanted = { where, order: null, take: Number.POSITIVE_INFINITY, tableRows: 1 }
   const { points } = chooseAccess({ ...table, indexes: [] }, wanted)

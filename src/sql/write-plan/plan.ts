@@ -1,6 +1,6 @@
 /**
- * What the planner makes of INSERT, UPDATE and DELETE: plain data that is kept and executed many times, each time with
- * other inputs.
+ * Prepared writes: the planner's output for INSERT, UPDATE and DELETE. It is plain data that is cached and executed
+ * with different inputs.
  */
 
 import { SqlFailure } from '../errors/failure.ts'
@@ -17,17 +17,17 @@ import type { TableDefinition } from '../schema/definition.ts'
 import type { Tuple, Value } from '../types/value.ts'
 import type { Inputs, Template } from './program.ts'
 
-/** How the rows that a statement means are found. */
+/** How the target rows of a statement are found. */
 export interface Access {
   readonly table: TableDefinition
-  /** Over the values of the plan. */
+  /** Refers to the values of the plan. */
   readonly condition: Expression | null
-  /** For each column of the primary key what it may be; null: the table must be searched. */
+  /** The possible values of each primary key column; null if the table must be searched. */
   readonly keys: readonly (readonly Expression[])[] | null
 }
 
 export interface PlannedRow {
-  /** Where it stands in the statement. */
+  /** The source position of the row. */
   readonly at: number
   readonly form: number
   readonly values: readonly Evaluate[]
@@ -35,16 +35,16 @@ export interface PlannedRow {
 
 export interface WritePlan {
   readonly verb: 'insert' | 'update' | 'delete'
-  /** Whose rows change. */
+  /** The table whose rows change. */
   readonly table: TableDefinition
   readonly template: Template
   readonly values: readonly Evaluate[]
   readonly rows: readonly PlannedRow[]
-  /** Null: INSERT … VALUES means no rows that are there. */
+  /** Null for INSERT … VALUES, which targets no existing rows. */
   readonly access: Access | null
-  /** INSERT of what a query gives that has to be computed before; null: of anything else. */
+  /** For an INSERT whose query must be computed beforehand; otherwise null. */
   readonly computed: ComputedRows | null
-  /** Empty: without RETURNING. */
+  /** Empty without RETURNING. */
   readonly returning: readonly PlannedItem[]
 }
 
@@ -52,9 +52,9 @@ type SelectStatement = Extract<StatementSyntax, { readonly kind: 'select' }>
 
 export interface ComputedRows {
   readonly select: SelectStatement
-  /** What a row of the query is for each column that it gives. */
+  /** Converts a row of the query into the value of each target column. */
   readonly columns: readonly Evaluate[]
-  /** Null: it reads none whose rows can change. */
+  /** Null if the query reads no table whose rows can change. */
   readonly table: TableDefinition | null
 }
 
@@ -62,13 +62,13 @@ export const NO_ROW: Tuple = { at: () => null }
 
 export function compileAll(expressions: readonly Expression[], inputs: PlanInputs): readonly Evaluate[] {
   return expressions.map((expression) => {
-    // Each may repeat the conditions that stand before it (hoist.ts).
+    // Each may repeat the conditions that guard it (hoist.ts).
     if (expression.kind === 'call') chargeNodes(inputs, nodesOf(expression))
     return compileOutput(expression)
   })
 }
 
-/** `failure` with the place of the row that it is about; only rows that are written in the statement have numbers. */
+/** Adds the source position of the offending row. Only rows that are written in the statement have numbers. */
 export function failureOfRow(failure: SqlFailure, rows: readonly PlannedRow[]): SqlFailure {
   const { code, values, at, row } = failure
   const place = rows[rows.length === 1 ? 0 : row]?.at ?? -1
@@ -79,7 +79,7 @@ export function evaluateAll(evaluates: readonly Evaluate[], frame: Frame): Value
   return evaluates.map((evaluate) => evaluate(NO_ROW, frame))
 }
 
-/** Every key that the values make, each once and in order; NULL is equal to nothing. */
+/** All distinct keys that the values combine to, in order. NULL matches nothing. */
 export function keysOf({ table, keys }: Access, frame: Frame): Inputs['keys'] {
   let combined: Value[][] = [[]]
   for (const column of keys ?? []) {

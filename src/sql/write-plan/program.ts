@@ -1,49 +1,48 @@
 /**
- * Q1: write programs, what the log holds of statements. A program is a template, equal for statements that differ in
- * their values only, and the inputs of one execution. Columns are named by their ids, tables by theirs.
+ * Write plans (Q1): the form in which the log holds statements. A write plan consists of a template, which is equal for
+ * statements that differ only in their values, and the inputs of one execution. Tables and columns are referred to by
+ * id.
  */
 
 import type { ByteString } from '../../lib/bytes.ts'
 import type { Expression } from '../expression/expression.ts'
 import type { Value } from '../types/value.ts'
 
-/** What a column gets; null: its default. */
+/** The value of a column; null means its default. */
 export interface Assignment {
   readonly column: number
   readonly value: Expression | null
 }
 
-/**
- * Columns of the row that was to be inserted are numbered from here in ON CONFLICT, those of the row there as always.
- */
+/** In ON CONFLICT, the columns of the `excluded` row are offset by this. Those of the existing row are not. */
 export const EXCLUDED_COLUMNS = 65_536
 
-/** `arbiter`: of any constraint, of the primary key, or of the index with this id. */
+/** `arbiter` is one of these two constants, or the id of a unique index. */
 export const ANY_CONSTRAINT = 0xffff
 export const PRIMARY_KEY = 0
 
 export interface ConflictRule {
   readonly arbiter: number
-  /** Null: DO NOTHING. */
+  /** Null for DO NOTHING. */
   readonly assignments: readonly Assignment[] | null
   readonly condition: Expression | null
 }
 
-/** Which rows are meant: those that its inputs name, as far as the condition holds. */
+/** The target rows: those that the inputs list and that satisfy the condition. */
 export interface Target {
   readonly table: number
-  /** Q5: of its schema. Another one at apply means that the statement is to be planned again. */
+  /** Q5: the schema version. If it differs at apply time, the statement must be planned again. */
   readonly version: number
   readonly condition: Expression | null
 }
 
-/** A table that a program was computed from: it must not have changed since. */
+/** A table that a write plan was computed from. It must not have changed since. */
 export type Basis = Omit<Target, 'condition'>
 
 export type Template =
   /**
-   * `forms`: rows that differ in their values only share one; columns that it leaves out take their defaults. With a
-   * `source` there is one form, which sees the columns of each row of it.
+   * Rows that differ only in their values share one of the `forms`, and columns that a form omits take their defaults.
+   * With a `source` there is one form, which is evaluated over each source row.
    */
   | {
       readonly kind: 'insert'
@@ -55,30 +54,30 @@ export type Template =
       readonly basis: Basis | null
     }
   | { readonly kind: 'update'; readonly target: Target; readonly assignments: readonly Assignment[] }
-  /** select: of transactions; gives its rows to the node that asked. */
+  /** A select occurs in transactions, and returns its rows to the gateway node. */
   | { readonly kind: 'delete' | 'select'; readonly target: Target }
 
-/** What the origin knew when it had found the rows of a statement. */
+/** The state in which the gateway node searched for the rows of a statement. */
 export interface Found {
   /** R of Q6: the last `_seq` of the state that was searched. */
   readonly seq: number
-  /** The table's counter of changes at that moment. */
+  /** The table's change counter in that state. */
   readonly changes: number
 }
 
 export interface InsertedRow {
   readonly form: number
-  /** Of the expressions of its form. */
+  /** The values that the expressions of its form refer to. */
   readonly values: readonly Value[]
 }
 
 export interface Inputs {
-  /** Of all expressions but those of `forms`. */
+  /** The values for all expressions except those of `forms`. */
   readonly values: readonly Value[]
   readonly rows: readonly InsertedRow[]
-  /** Primary keys, as rows have them. */
+  /** Encoded primary keys. */
   readonly keys: readonly ByteString[]
-  /** Null: the statement names its rows by their keys, and the condition is judged for each of them. */
+  /** Null if the statement specifies its rows by key. The condition is then evaluated for each of them. */
   readonly found: Found | null
 }
 

@@ -1,4 +1,4 @@
-/** What all statements have in common that change rows: the table, RETURNING, and what is refused. */
+/** Planning steps that all writes share: resolving the table, refusing system tables, and RETURNING. */
 
 import { SqlFailure } from '../errors/failure.ts'
 import { tableScope } from '../expression/scope.ts'
@@ -15,7 +15,7 @@ interface Writing {
   readonly returning: readonly SelectItem[]
 }
 
-/** `columns`: those that the statement names, for whoever has no such table yet. */
+/** `columns` are those that the statement names. They are used in the hint if the table does not exist. */
 export function writableTable(
   verb: WritePlan['verb'],
   name: QualifiedName,
