@@ -1,6 +1,6 @@
 /**
  * Write outcomes: the replica's replies to write plans. They hold counts and error numbers; the message is formatted
- * where it is shown (Q1). Retry requests are error replies, so that they are not stored as the result of a request.
+ * where it is shown (Q1). Refusals are error replies, so that they are not remembered as the effect of a request.
  *
  *   $N …             for each statement: changed rows u32, first and last `_seq` that it assigned, u64 each
  *   -SQLAGAIN plan   the schema has changed; or search: too much has changed since the rows were searched
