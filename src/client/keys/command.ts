@@ -1,4 +1,5 @@
 /** Commands of Redis, for what the client has no method for: hashes, lists, counters, scripts. */
+import { isUnrepeatable } from '../../protocol/unrepeatable.ts'
 import { fromBase64, queryOf, toBase64 } from '../link/bytes.ts'
 import type { Link } from '../link/link.ts'
 import type { ReadOptions } from '../link/settings.ts'
@@ -7,12 +8,9 @@ import { type Key, sentKey } from './key.ts'
 /** A command's name, or one of its arguments. */
 export type Word = Key | number | bigint
 
-/** Run by the node that is asked and not by the cluster, which therefore cannot tell a repeat from a first time. */
-const UNREPEATABLE = /^(s?publish|sort|kvorum|acl|client|config|slowlog|latency)$/i
-
 export async function command<T>(link: Link, words: readonly Word[], options: ReadOptions = {}): Promise<T> {
   const query = queryOf({ once: 'writes', db: link.settings.database, consistency: options.consistency })
-  const kind = UNREPEATABLE.test(String(words[0])) ? 'risky' : 'once'
+  const kind = isUnrepeatable(String(words[0]).toLowerCase()) ? 'risky' : 'once'
   const request = { path: `/v1/command?${query}`, body: JSON.stringify(words.map(wordJson)), kind } as const
   const { type, result } = await link.ask<{ type: string; result: unknown }>(request, options)
   if (type === 'integer' && typeof result === 'string') return BigInt(result) as T

@@ -12,20 +12,8 @@ import { rowsAhead } from '../keyspace/collections/ahead.ts'
 import { decodeDueKey } from '../keyspace/expiry-index.ts'
 import { recordPrefix } from '../keyspace/keys.ts'
 import { programKeys } from '../write-plans/program-keys.ts'
-import { findCommandRow, internalCommands } from './command-table.ts'
+import { findCommandRow, internalCommands, KV_CODES, PROGRAM_CODES } from './command-table.ts'
 import { argumentsAt, commandKeys } from './key-uses.ts'
-
-const KV_CODES: readonly number[] = [
-  internalCommands.kv.code,
-  internalCommands.kvPut.code,
-  internalCommands.kvLeased.code,
-  internalCommands.kvRead.code,
-]
-/** The codes of the commands that carry SQL write plans. */
-export const PROGRAM_CODES: readonly number[] = [
-  internalCommands.changeRows.code,
-  internalCommands.deleteRows.code,
-]
 
 /** The physical keys that `command` reads, as far as they are known without running it. */
 export function declaredKeys(state: DeclaringState, command: DecodedCommand): ByteString[] {

@@ -68,6 +68,12 @@ export const internalCommands = {
   sweep,
 }
 
+const { kv, kvPut, kvLeased, kvRead, changeRows, deleteRows } = internalCommands
+/** The variants of the KV command. They all take the same arguments (protocol/kv.ts). */
+export const KV_CODES: readonly number[] = [kv.code, kvPut.code, kvLeased.code, kvRead.code]
+/** The commands that execute SQL write plans. */
+export const PROGRAM_CODES: readonly number[] = [changeRows.code, deleteRows.code]
+
 /** Every read and write command that clients may send, by lower-case name. */
 export const commandTable: ReadonlyMap<string, CommandRow> = new Map(
   [

@@ -5,7 +5,7 @@
 
 import type { ExecuteDone, ExecuteOptions, Principal } from '../../api/execute.ts'
 import { type Denial, denialText } from '../../engine/accounts/acl/denial.ts'
-import { commandRow, commandTable, internalCommands } from '../../engine/commands/command-table.ts'
+import { commandRow, commandTable, internalCommands, KV_CODES } from '../../engine/commands/command-table.ts'
 import { must } from '../../lib/assert.ts'
 import type { Command, CommandSpec, DecodedCommand } from '../../protocol/commands.ts'
 import { decodeKv, type KvOperation } from '../../protocol/kv.ts'
@@ -33,7 +33,7 @@ const DEL = named('del')
 const NO_VALUE = Buffer.alloc(0)
 const EVERY_KEY: KeyRange = { from: NO_VALUE, to: null }
 const CHANGED = errorCodeReply('ACCOUNT_CHANGED')
-const { kv, kvPut, kvLeased, kvRead, once, exec, execRead, watch } = internalCommands
+const { once, exec, execRead, watch } = internalCommands
 const { grantLease, renewLease, revokeLease, readLease } = internalCommands
 
 /** Null: it may be given. `args` are without the command's name. */
@@ -98,16 +98,13 @@ export function maySee(viewer: Principal, spec: CommandSpec, args: readonly Buff
 }
 
 function* meaningOf({ code, args }: Pick<DecodedCommand, 'code' | 'args'>): Generator<Given> {
+  if (KV_CODES.includes(code)) {
+    const { compares, then, otherwise } = decodeKv(args)
+    for (const { key } of compares) yield { spec: GET, args: [key] }
+    for (const operation of [...then, ...otherwise]) yield* meaningOfKv(operation)
+    return
+  }
   switch (code) {
-    case kv.code:
-    case kvPut.code:
-    case kvLeased.code:
-    case kvRead.code: {
-      const { compares, then, otherwise } = decodeKv(args)
-      for (const { key } of compares) yield { spec: GET, args: [key] }
-      for (const operation of [...then, ...otherwise]) yield* meaningOfKv(operation)
-      return
-    }
     case grantLease.code:
     case renewLease.code:
     case revokeLease.code:

@@ -2,8 +2,12 @@
  * Commands that an operator leaves out of a replay because they crash the applier (R21), and their descriptions. A
  * description names commands, keys and tables. It never contains other arguments, which may be values or passwords.
  */
-import { PROGRAM_CODES } from '../../engine/commands/command-keys.ts'
-import { findCommandRow, internalCommands } from '../../engine/commands/command-table.ts'
+import {
+  findCommandRow,
+  internalCommands,
+  KV_CODES,
+  PROGRAM_CODES,
+} from '../../engine/commands/command-table.ts'
 import { commandKeys } from '../../engine/commands/key-uses.ts'
 import type { Engine } from '../../engine/types.ts'
 import { codedError } from '../../lib/coded-error.ts'
@@ -79,7 +83,7 @@ function describe(command: DecodedCommand, engine: Engine): string {
 }
 
 function describeArguments(name: string, { code, args }: DecodedCommand, engine: Engine): string {
-  const { once, exec, kv, kvPut, kvLeased } = internalCommands
+  const { once, exec } = internalCommands
   if (code === once.code) return describe(decodeOnce(args).command, engine)
   if (code === exec.code)
     return `MULTI (${listed(decodeInner(args), (inner) => describe(inner, engine), '; ')})`
@@ -87,7 +91,7 @@ function describeArguments(name: string, { code, args }: DecodedCommand, engine:
     const templates = args.filter((_, at) => at % 2 === 1)
     return `SQL ${listed(templates, (template) => statementText(template, engine), '; ')}`
   }
-  if (code === kv.code || code === kvPut.code || code === kvLeased.code) {
+  if (KV_CODES.includes(code)) {
     const { then, otherwise } = decodeKv(args)
     return `HTTP write on ${listed([...then, ...otherwise], ({ key }) => keyText(key))}`
   }

@@ -1,7 +1,7 @@
 /** Writes that come while disk space is short (R6): they are refused before they are forwarded, and never logged. */
 
 import type { Result } from '../../api/execute.ts'
-import { commandRow, internalCommands } from '../../engine/commands/command-table.ts'
+import { commandRow, internalCommands, KV_CODES } from '../../engine/commands/command-table.ts'
 import { grows as growsAlone } from '../../engine/commands/growth.ts'
 import type { Command } from '../../protocol/commands.ts'
 import { decodeKv } from '../../protocol/kv.ts'
@@ -29,9 +29,9 @@ export function refusalForSpace(command: Command, space: SpaceState, growthRefus
 }
 
 function repeatOf({ spec, database, args }: Command): Command | null {
-  const { once, onceRefused, kv, kvPut, kvLeased, kvRefused } = internalCommands
+  const { once, onceRefused, kvRefused } = internalCommands
   if (spec.code === once.code) return { spec: onceRefused, database, args }
-  const isKv = [kv, kvPut, kvLeased].some(({ code }) => code === spec.code)
+  const isKv = KV_CODES.includes(spec.code)
   return isKv && decodeKv(args).idempotency !== null ? { spec: kvRefused, database, args } : null
 }
 

@@ -8,6 +8,7 @@ import { errorCodeOf } from '../../../protocol/kv-reply.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { decodeOnceReply } from '../../../protocol/once.ts'
 import { isErrorReply } from '../../../protocol/reply.ts'
+import { isUnrepeatable } from '../../../protocol/unrepeatable.ts'
 import type { LocalCommand } from '../../client.ts'
 import { peerOf } from '../../connection/ends.ts'
 import type { CommandEntry } from '../../registry/commands.ts'
@@ -47,9 +48,6 @@ const ALONE: ReadonlySet<string> = new Set([
   'spublish',
   'time',
 ])
-
-/** Those of them that are not sure to be mere reads. */
-const MAY_CHANGE = /^(?:s?publish|sort|kvorum|acl|config|slowlog|latency|client\|kill)\b/
 
 interface Wanted {
   readonly entry: CommandEntry
@@ -143,7 +141,7 @@ async function runHere(
   { spec, local, stats }: CommandEntry & { local: LocalCommand },
   { database, args }: Command,
 ): Promise<Buffer> {
-  if (call.header('idempotency-key') !== null && !(isForWrites(call) && !MAY_CHANGE.test(spec.name))) {
+  if (call.header('idempotency-key') !== null && !(isForWrites(call) && !isUnrepeatable(spec.name))) {
     throw new ProblemError('BAD_REQUEST', `${spec.name.toUpperCase()} takes no Idempotency-Key`)
   }
   const { door } = call
