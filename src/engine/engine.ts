@@ -27,7 +27,7 @@ import type { WallTime } from './keyspace/wall-time.ts'
 import { errorAtLevel } from './legacy-errors.ts'
 import { ACCOUNTS_LEVEL, COLLECTIONS_LEVEL, CREATIONS_LEVEL, ENGINE_LEVEL, SQL_LEVEL } from './level.ts'
 import { revisionAnew } from './new-beginning.ts'
-import { checkRoomInEntry, execute, isExemptFromMeter, runInner } from './run-command.ts'
+import { checkRoomInEntry, execute, liftMeterIfExempt, runInner } from './run-command.ts'
 import { loadState, saveState } from './saved-state.ts'
 import type { ScriptCallListener } from './scripts/script-work.ts'
 import { KeptRows } from './sessions/kept-rows.ts'
@@ -342,7 +342,7 @@ export class KvEngine implements Engine {
     begin.work = workOf(row.runsCommands, writable)
     const sinceMs = isOwn ? this.#stopwatchMs() : 0
     context.begin(begin)
-    if (isExemptFromMeter(row, command.args)) context.meter.begin(false)
+    liftMeterIfExempt(context, row, command.args)
     let reply: Buffer
     try {
       reply =

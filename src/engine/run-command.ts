@@ -18,8 +18,8 @@ const ENTRY_FULL = errorCodeReply('OVERLOADED', 'too much would be written at on
 const NOT_IN_TRANSACTION = errorReply('ERR command is not possible inside MULTI')
 
 /** A larger DEL reaches the log only if its gateway could not split it, as under an idempotency key. */
-export function isExemptFromMeter(row: CommandRow, args: readonly Buffer[]): boolean {
-  return row.isNeverRefused && args.length <= limits.atomicDeleteKeys
+export function liftMeterIfExempt({ meter }: CommandContext, row: CommandRow, args: readonly Buffer[]): void {
+  if (row.isNeverRefused && args.length <= limits.atomicDeleteKeys) meter.begin(false)
 }
 
 /** Inside a transaction: one of its commands, which may fail without harm to the others. */
@@ -28,8 +28,7 @@ export function runInner(context: CommandContext, command: DecodedCommand): Buff
   // Programs of SQL take effect once under a key, as what clients send does.
   const isClients = row.code > INTERNAL_CODE_MAX || PROGRAM_CODES.includes(row.code)
   if (!isClients) return NOT_IN_TRANSACTION
-  if (context.spec === internalCommands.once && isExemptFromMeter(row, command.args))
-    context.meter.begin(false)
+  if (context.spec === internalCommands.once) liftMeterIfExempt(context, row, command.args)
   context.spec = row
   context.database = command.database
   context.work.legacy?.nextCommand()

@@ -1,8 +1,12 @@
 /**
- * StringMap: a map whose keys may be long strings. V8 hashes a string of more than 16 383 characters by its length
- * alone, so a plain Map of such keys takes quadratic time. This map looks up a long key in chunks.
+ * Maps with long keys. V8 hashes a string of more than HASHED_LENGTH_MAX characters by its length alone, so a plain Map
+ * of such keys takes quadratic time. StringMap looks a long key up in chunks, which is fast but loses the insertion
+ * order. mapKey() is for callers that need that order: it replaces a long key with its digest, which is slow.
  */
-const PIECE = 16_383
+import { toByteString } from './bytes.ts'
+import { sha1Hex } from './sha1.ts'
+
+export const HASHED_LENGTH_MAX = 16_383
 
 export class StringMap<V> {
   readonly #short = new Map<string, V>()
@@ -14,30 +18,30 @@ export class StringMap<V> {
   }
 
   get(key: string): V | undefined {
-    if (key.length <= PIECE) return this.#short.get(key)
-    return this.#long?.get(key.slice(0, PIECE))?.get(key.slice(PIECE))
+    if (key.length <= HASHED_LENGTH_MAX) return this.#short.get(key)
+    return this.#long?.get(key.slice(0, HASHED_LENGTH_MAX))?.get(key.slice(HASHED_LENGTH_MAX))
   }
 
   set(key: string, value: V): void {
-    if (key.length <= PIECE) {
+    if (key.length <= HASHED_LENGTH_MAX) {
       this.#short.set(key, value)
       return
     }
-    const piece = key.slice(0, PIECE)
+    const piece = key.slice(0, HASHED_LENGTH_MAX)
     this.#long ??= new Map()
     const rest = this.#long.get(piece) ?? new StringMap()
     this.#long.set(piece, rest)
-    rest.set(key.slice(PIECE), value)
+    rest.set(key.slice(HASHED_LENGTH_MAX), value)
   }
 
   delete(key: string): void {
-    if (key.length <= PIECE) {
+    if (key.length <= HASHED_LENGTH_MAX) {
       this.#short.delete(key)
       return
     }
-    const piece = key.slice(0, PIECE)
+    const piece = key.slice(0, HASHED_LENGTH_MAX)
     const rest = this.#long?.get(piece)
-    rest?.delete(key.slice(PIECE))
+    rest?.delete(key.slice(HASHED_LENGTH_MAX))
     if (rest?.isEmpty) this.#long?.delete(piece)
   }
 
@@ -51,4 +55,14 @@ export class StringMap<V> {
     yield* this.#short.values()
     for (const rest of this.#long?.values() ?? []) yield* rest.values()
   }
+}
+
+/** Published SHA-1 collisions do not survive a prefix. */
+const PREFIX = Buffer.from('map key')
+
+/** A string that identifies these bytes. It does not preserve their order. */
+export function mapKey(bytes: Buffer): string {
+  if (bytes.length <= HASHED_LENGTH_MAX) return toByteString(bytes)
+  // No byte string contains this first character.
+  return `\u0100${sha1Hex(Buffer.concat([PREFIX, bytes]))}`
 }

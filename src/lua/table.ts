@@ -3,7 +3,7 @@
  * keys in the order in which they were first set: the same on every node. A key that was cleared keeps its place until
  * the table makes room, so that programs may clear fields while they traverse.
  */
-import { HASHED_LENGTH_MAX } from '../lib/map-key.ts'
+import { HASHED_LENGTH_MAX } from '../lib/string-map.ts'
 import type { LuaValue } from './values.ts'
 
 /** Cleared keys are swept once there are more than this, and more than half of all. */

@@ -154,7 +154,7 @@ export class Rows {
     let next = lowerBound(staged, from)
     const found: Row[] = []
     const look = (key: ByteString, value: Buffer | null): void => {
-      this.#work.rows(1)
+      this.#work.legacy?.rows(1)
       if (value !== null) found.push({ key, value })
     }
     const lookAtStaged = (until: ByteString): void => {

@@ -4,7 +4,7 @@
  * time (testing/cost). They decide which commands are refused, so they change only with the cluster version.
  */
 
-import { HASHED_LENGTH_MAX, mapKey } from '../../lib/map-key.ts'
+import { HASHED_LENGTH_MAX, mapKey } from '../../lib/string-map.ts'
 import type { CostMeter } from '../../protocol/cost-meter.ts'
 import { ReplyWriter } from '../../protocol/reply-writer.ts'
 import { LegacyLimits, type WorkKind } from './legacy-limits.ts'
@@ -144,11 +144,6 @@ export class Work {
   /** A writer that charges each buffer that it allocates. It must not be used after the command has ended. */
   replyWriter(bytes: number): ReplyWriter {
     return new ReplyWriter(bytes, this)
-  }
-
-  /** Rows of collections and ranges. */
-  rows(count: number): void {
-    this.legacy?.rows(count)
   }
 
   /** Entries that are visited or looked up. */

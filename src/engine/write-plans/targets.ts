@@ -78,7 +78,7 @@ export class ProgramTables {
   find(target: CompiledTarget, { keys, found }: Inputs, frame: Frame): readonly ReturnedRow[] {
     const rows = this.open(target.table, target.version)
     // Many statements of a transaction may each mean many rows.
-    this.#context.work.rows(keys.length)
+    this.#context.work.legacy?.rows(keys.length)
     const { meter } = rows
     meter.charge(COST.foundRow * keys.length)
     meter.hold(OBJECT_BYTES * keys.length)

@@ -46,14 +46,14 @@ export class CollectionRows {
   }
 
   get(kind: RowKind, number: number): Buffer | null {
-    this.#host.work.rows(1)
+    this.#host.work.legacy?.rows(1)
     return this.#host.rows.get(this.keyOf(kind, number))
   }
 
   /** Reads several rows. All that are not in memory cause a single miss. */
   getAll(kind: RowKind, numbers: readonly number[]): (Buffer | null)[] {
     const { rows, work } = this.#host
-    work.rows(numbers.length)
+    work.legacy?.rows(numbers.length)
     const found: (Buffer | null)[] = []
     rows.needEach(numbers, (number) => found.push(rows.get(this.keyOf(kind, number))))
     return found
@@ -75,7 +75,7 @@ export class CollectionRows {
 
   /** Allocates the number of a new row. */
   takeNumber(): number {
-    this.#host.work.rows(1)
+    this.#host.work.legacy?.rows(1)
     return this.#head.nextRow++
   }
 

@@ -345,7 +345,7 @@ export class Dictionary {
   #addedBucket(number: number): Bucket {
     const known = this.#buckets.get(number)
     if (known !== undefined) return known
-    this.#work.rows(1)
+    this.#work.legacy?.rows(1)
     return this.#keep(number, null)
   }
 

@@ -53,7 +53,7 @@ export class SortPattern {
     if (this.#behind === null) return elements.map(() => null)
     const values: (Buffer | null)[] = []
     let bytes = 0
-    context.work.rows(elements.length)
+    context.work.legacy?.rows(elements.length)
     context.work.charge(elements.length * PRICE.object + this.nameBytes(elements))
     context.rows.needEach(elements, (element) => {
       if (bytes > limits.multipleReplyBytes) return

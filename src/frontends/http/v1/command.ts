@@ -141,7 +141,7 @@ async function runHere(
   { spec, local, stats }: CommandEntry & { local: LocalCommand },
   { database, args }: Command,
 ): Promise<Buffer> {
-  if (call.header('idempotency-key') !== null && !(isForWrites(call) && !isUnrepeatable(spec.name))) {
+  if (call.header('idempotency-key') !== null && (!isForWrites(call) || isUnrepeatable(spec.name))) {
     throw new ProblemError('BAD_REQUEST', `${spec.name.toUpperCase()} takes no Idempotency-Key`)
   }
   const { door } = call

@@ -1,5 +1,5 @@
 /** Reader for untrusted RDB bytes. Corrupt or truncated input throws a DumpError. */
-import { mapKey } from '../../../../lib/map-key.ts'
+import { mapKey } from '../../../../lib/string-map.ts'
 import { limits } from '../../../../protocol/limits.ts'
 import { errorCodeReply, errorReply } from '../../../../protocol/reply.ts'
 import type { Work } from '../../../state/work.ts'
