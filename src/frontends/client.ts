@@ -1,6 +1,6 @@
 /** What a local command is: one that the node answers itself, by a function that sees the client and the door. */
-import { shapeOf } from '../engine/commands/command.ts'
 import { AssertionError } from '../lib/assert.ts'
+import { shapeOf } from '../protocol/commands.ts'
 import type { LocalCommandOf, RemotePartOf } from './command-index.ts'
 import type { Door } from './door.ts'
 

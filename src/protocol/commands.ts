@@ -13,7 +13,19 @@
  */
 import { assert } from '../lib/assert.ts'
 import { copyInto, readU16, readU32, writeU16, writeU32 } from '../lib/bytes.ts'
-import type { KeyOption } from './command-syntax.ts'
+import {
+  arityOf,
+  type KeyOption,
+  keyCountAt,
+  keyOptions,
+  keyPlaces,
+  keyWord,
+  memberPlaces,
+  parseSyntax,
+} from './command-syntax.ts'
+
+/** Logical databases, 0-15. */
+export const DATABASE_COUNT = 16
 
 /** `read` and `write` go through the replica; `local` is answered by the node or connection that got it. */
 export type CommandKind = 'read' | 'write' | 'local'
@@ -73,6 +85,31 @@ export function argumentBytes({ args }: Command): number {
   let bytes = 0
   for (const arg of args) bytes += arg.length
   return bytes
+}
+
+/** The number of words in the name (two for a subcommand). Arity and key positions include them. */
+export function nameWords(name: string): number {
+  return name.includes('|') ? 2 : 1
+}
+
+/** The parts of a specification that are derived from the syntax. */
+export function shapeOf(
+  name: string,
+  syntax: string,
+): Pick<CommandSpec, 'syntax' | 'arity' | 'keys' | 'members' | 'keyCount' | 'keyOptions' | 'keyWord'> {
+  const words = nameWords(name)
+  const args = parseSyntax(syntax)
+  const options = keyOptions(args)
+  const word = keyWord(args)
+  return {
+    syntax,
+    arity: arityOf(words, args),
+    keys: keyPlaces(words, args),
+    members: memberPlaces(words, args),
+    keyCount: keyCountAt(args),
+    ...(options.length === 0 ? {} : { keyOptions: options }),
+    ...(word === null ? {} : { keyWord: word }),
+  }
 }
 
 export interface DecodedCommand {

@@ -1,9 +1,8 @@
 /** Argument helpers shared by commands: option words, and the error texts that Redis clients expect. */
 import { toByteString } from '../../lib/bytes.ts'
-import type { CommandSpec } from '../../protocol/commands.ts'
+import { type CommandSpec, DATABASE_COUNT } from '../../protocol/commands.ts'
 import { limits } from '../../protocol/limits.ts'
 import { errorCodeReply, errorReply } from '../../protocol/reply.ts'
-import { DATABASE_COUNT } from '../keyspace/databases.ts'
 import { parseInteger } from './integers.ts'
 
 /** For options that are unknown, contradict each other, or lack a value. */

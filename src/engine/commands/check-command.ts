@@ -1,5 +1,5 @@
 /** Command validation before execution: the number and sizes of arguments (R20). Frontends call it first. */
-import type { Command, CommandSpec } from '../../protocol/commands.ts'
+import { type Command, type CommandSpec, nameWords } from '../../protocol/commands.ts'
 import { limits } from '../../protocol/limits.ts'
 import { errorCodeReply } from '../../protocol/reply.ts'
 import { wrongArity } from './arguments.ts'
@@ -21,11 +21,6 @@ export function checkCommand({ spec, args }: Command): Buffer | null {
 export function hasArity({ name, arity }: CommandSpec, count: number): boolean {
   const words = count + nameWords(name)
   return arity < 0 ? words >= -arity : words === arity
-}
-
-/** The number of words in the name (two for a subcommand). Arity and key positions include them. */
-export function nameWords(name: string): number {
-  return name.includes('|') ? 2 : 1
 }
 
 function checkKeys({ name, keys: [first, last, step] }: CommandSpec, args: readonly Buffer[]): Buffer | null {

@@ -1,4 +1,4 @@
-/** Key extraction: the user keys that a command names, and the physical keys to prefetch before it runs (R2). */
+/** Declared keys: the physical keys to prefetch before a command runs (R2). */
 import { type ByteString, toByteString } from '../../lib/bytes.ts'
 import type { DecodedCommand } from '../../protocol/commands.ts'
 import { decodeKv } from '../../protocol/kv.ts'

@@ -3,12 +3,12 @@ import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { must } from '../../lib/assert.ts'
 import { toByteString } from '../../lib/bytes.ts'
+import { shapeOf } from '../../protocol/commands.ts'
 import { limits } from '../../protocol/limits.ts'
 import { EngineClient } from '../../testing/engine/engine-client.ts'
 import { KvEngine } from '../engine.ts'
 import { ENGINE_LEVEL, FIRST_LEVEL } from '../level.ts'
 import { checkCommand } from './check-command.ts'
-import { shapeOf } from './command.ts'
 import {
   commandRow,
   commandTable,

@@ -2,20 +2,10 @@
  * Command definition: one description next to the implementation, from which clients, docs and the engine derive all
  * that they know. To add a command, define a row and add it to its folder's list (command-table.ts names the lists).
  */
-import {
-  arityOf,
-  keyCountAt,
-  keyOptions,
-  keyPlaces,
-  keyWord,
-  memberPlaces,
-  parseSyntax,
-} from '../../protocol/command-syntax.ts'
-import type { CommandSpec } from '../../protocol/commands.ts'
+import { type CommandSpec, shapeOf } from '../../protocol/commands.ts'
 import type { WishOf } from '../blocking/wish.ts'
 import type { CommandContext } from '../context.ts'
 import { FIRST_LEVEL } from '../level.ts'
-import { nameWords } from './check-command.ts'
 
 /**
  * Executes one command; the reply is RESP3 bytes (protocol/reply.ts). A reply that is an error changed
@@ -116,26 +106,6 @@ export function internalCommand(
 ): CommandRow {
   const flags = description.does === 'grow' ? ['denyoom'] : []
   return command(code, name, { ...description, group: 'internal', since: '1.0.0', flags, categories: [] })
-}
-
-/** The parts of a specification that are derived from the syntax. */
-export function shapeOf(
-  name: string,
-  syntax: string,
-): Pick<CommandSpec, 'syntax' | 'arity' | 'keys' | 'members' | 'keyCount' | 'keyOptions' | 'keyWord'> {
-  const words = nameWords(name)
-  const args = parseSyntax(syntax)
-  const options = keyOptions(args)
-  const word = keyWord(args)
-  return {
-    syntax,
-    arity: arityOf(words, args),
-    keys: keyPlaces(words, args),
-    members: memberPlaces(words, args),
-    keyCount: keyCountAt(args),
-    ...(options.length === 0 ? {} : { keyOptions: options }),
-    ...(word === null ? {} : { keyWord: word }),
-  }
 }
 
 /** In the order that Redis uses. */

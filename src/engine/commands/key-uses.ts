@@ -1,11 +1,10 @@
 /**
- * Key specifications: how commands use their keys, derived from their rows. COMMAND INFO, COMMAND GETKEYSANDFLAGS and
- * the ACL check all use them.
+ * Key extraction: which keys a command names and how it uses them, derived from its specification. Prefetching, the
+ * ACL check, COMMAND INFO and COMMAND GETKEYSANDFLAGS all rely on it.
  */
 import type { KeyOption, KeyPlaces } from '../../protocol/command-syntax.ts'
-import type { CommandSpec } from '../../protocol/commands.ts'
+import { type CommandSpec, nameWords } from '../../protocol/commands.ts'
 import { optionWord } from './arguments.ts'
-import { nameWords } from './check-command.ts'
 import { parseInteger } from './integers.ts'
 
 /** The keys among `args`, which exclude the command's name. */

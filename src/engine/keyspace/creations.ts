@@ -7,7 +7,7 @@
 import type { ByteReader } from '../../lib/byte-reader.ts'
 import type { ByteWriter } from '../../lib/byte-writer.ts'
 import type { ByteString } from '../../lib/bytes.ts'
-import { DATABASE_COUNT } from './databases.ts'
+import { DATABASE_COUNT } from '../../protocol/commands.ts'
 import { RECORD_PREFIX_SIZE } from './keys.ts'
 
 const BUCKETS = 4_096

@@ -8,10 +8,9 @@ import { assert, must } from '../../lib/assert.ts'
 import type { ByteReader } from '../../lib/byte-reader.ts'
 import type { ByteWriter } from '../../lib/byte-writer.ts'
 import type { ByteString } from '../../lib/bytes.ts'
+import { DATABASE_COUNT } from '../../protocol/commands.ts'
 import { PHYSICAL_DATABASE_MAX, recordPrefix } from './keys.ts'
 
-/** Logical databases, 0-15. */
-export const DATABASE_COUNT = 16
 const UNDO_WIDTH = 4
 
 /** Logical -> physical databases and their counters, with undo. */

@@ -6,7 +6,7 @@
 import type { ByteReader } from '../../lib/byte-reader.ts'
 import type { ByteWriter } from '../../lib/byte-writer.ts'
 import type { ByteString } from '../../lib/bytes.ts'
-import { DATABASE_COUNT } from './databases.ts'
+import { DATABASE_COUNT } from '../../protocol/commands.ts'
 
 /** Deletions remembered, beside one flush or exchange of each database. */
 const CAPACITY = 4_096

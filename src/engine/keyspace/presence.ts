@@ -4,8 +4,8 @@
  * one more try and never a lost update.
  */
 import type { ByteString } from '../../lib/bytes.ts'
+import { DATABASE_COUNT } from '../../protocol/commands.ts'
 import { creationHash, RecentCreations } from './creations.ts'
-import { DATABASE_COUNT } from './databases.ts'
 import { RecentDeletions } from './deletions.ts'
 
 export class Presence {

@@ -2,13 +2,11 @@
 
 import { NOT_AN_INTEGER } from '../../engine/commands/arguments.ts'
 import { parseInteger } from '../../engine/commands/integers.ts'
+import { DATABASE_COUNT } from '../../protocol/commands.ts'
 import { errorReply, OK_REPLY, simpleReply } from '../../protocol/reply.ts'
 import { type Client, localCommand } from '../client.ts'
 import { multiOf } from '../resp/multi.ts'
 import { afterOwnMessages } from './subscribe.ts'
-
-/** Logical databases of a node. */
-export const DATABASES = 16
 
 const RESET_REPLY = simpleReply('RESET')
 
@@ -28,7 +26,7 @@ export const select = localCommand('select', {
 export function parseDatabase(text: Buffer): number | Buffer {
   const database = parseInteger(text)
   if (typeof database !== 'number') return NOT_AN_INTEGER
-  return database >= 0 && database < DATABASES ? database : errorReply('ERR DB index is out of range')
+  return database >= 0 && database < DATABASE_COUNT ? database : errorReply('ERR DB index is out of range')
 }
 
 export const quit = localCommand('quit', {

@@ -1,8 +1,8 @@
 /** Database commands: DBSIZE, FLUSHDB, FLUSHALL and SWAPDB. Each changes state in O(1), with one revision (R11). */
+import { DATABASE_COUNT } from '../../../protocol/commands.ts'
 import { errorReply, integerReply, OK_REPLY } from '../../../protocol/reply.ts'
 import { databaseOf, optionWord, SYNTAX_ERROR } from '../../commands/arguments.ts'
 import { command } from '../../commands/command.ts'
-import { DATABASE_COUNT } from '../../keyspace/databases.ts'
 
 const INVALID_FIRST = errorReply('ERR invalid first DB index')
 const INVALID_SECOND = errorReply('ERR invalid second DB index')

@@ -3,6 +3,7 @@ import { createHash } from 'node:crypto'
 import type { Consistency, Principal } from '../../../api/execute.ts'
 import { ownerOf } from '../../../engine/accounts/account.ts'
 import { kvCommand } from '../../../engine/kv/kv-command.ts'
+import { DATABASE_COUNT } from '../../../protocol/commands.ts'
 import {
   checkKv,
   type KvExpiry,
@@ -18,13 +19,12 @@ import { badRequest, ProblemError } from '../problem.ts'
 import { parseInteger } from './query.ts'
 
 const CONSISTENCIES: readonly Consistency[] = ['linearizable', 'leader', 'stale']
-const DATABASES = 16
 /** Room is left for the number of an attempt, which a patch adds. */
 export const IDEMPOTENCY_KEY_BYTES = limits.idempotencyKeyBytes - 15
 
 /** ?db */
 export function databaseOf({ query }: Pick<Call, 'query'>): number {
-  return query.integer('db', 0, DATABASES - 1, 0)
+  return query.integer('db', 0, DATABASE_COUNT - 1, 0)
 }
 
 /** ?consistency and X-Kvorum-Min-Revision */
