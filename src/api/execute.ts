@@ -247,7 +247,7 @@ export interface Executor {
   closeSession(session: Session): void
   /** Every replica's effects of every command, in log order; the returned function ends it. */
   listen(listener: EffectsListener): () => void
-  /** The classes of notices (engine/effects/notice-classes.ts) that effects shall hold here; none at first. */
+  /** The classes of notices (protocol/notice-classes.ts) that effects shall hold here; none at first. */
   wantNotices(classes: number): void
   /** The value that clients gave a replicated setting, as applied here; null when they never did. */
   setting(name: SettingName): string | null

@@ -7,6 +7,7 @@ import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
 import { must } from '../lib/assert.ts'
 import { limits } from '../protocol/limits.ts'
+import { parseNoticeClasses } from '../protocol/notice-classes.ts'
 import { RespClient } from '../testing/clients/resp-client.ts'
 import { CommandScript } from '../testing/engine/command-script.ts'
 import { EngineClient, type Word } from '../testing/engine/engine-client.ts'
@@ -18,7 +19,6 @@ import { StreamScript } from '../testing/engine/stream-script.ts'
 import { StringScript } from '../testing/engine/string-script.ts'
 import { TypeScript } from '../testing/engine/type-script.ts'
 import { findRedisServer, type RedisServer, skipWithout, startRedisServer } from '../testing/redis-server.ts'
-import { parseNoticeClasses } from './effects/notice-classes.ts'
 
 const COMMANDS = 3_000
 const path = findRedisServer('7.4')

@@ -7,11 +7,11 @@
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
 import { SeededRandom } from '../lib/random.ts'
+import { globMatches } from '../protocol/glob.ts'
 import { assertSameReply, CommandScript } from '../testing/engine/command-script.ts'
 import { EngineClient, type Word } from '../testing/engine/engine-client.ts'
 import { findRedisServer, type RedisServer, skipWithout, startRedisServer } from '../testing/redis-server.ts'
 import { MapStore } from '../testing/storage/map-store.ts'
-import { globMatches } from './commands/glob.ts'
 
 const COMMANDS = 6_000
 const SEEDS = [1, 2, 3]

@@ -1,10 +1,10 @@
 /** What stands between the engine and the code of a command: the refusals that hold for all of them. */
 import { AssertionError } from '../lib/assert.ts'
+import { wrongArity } from '../protocol/arguments.ts'
+import { hasArity } from '../protocol/check-command.ts'
 import type { DecodedCommand } from '../protocol/commands.ts'
 import { limits } from '../protocol/limits.ts'
 import { errorCodeReply, errorReply, isErrorReply } from '../protocol/reply.ts'
-import { wrongArity } from './commands/arguments.ts'
-import { hasArity } from './commands/check-command.ts'
 import type { CommandRow } from './commands/command.ts'
 import { commandRow, INTERNAL_CODE_MAX, internalCommands, PROGRAM_CODES } from './commands/command-table.ts'
 import { addsData, grows, writesRecords } from './commands/growth.ts'

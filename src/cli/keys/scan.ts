@@ -1,7 +1,7 @@
 /** `kvorum scan`: prints keys as their pages come, so that it holds one page however many there are. */
 
 import { type Item, pagesOf } from '../../client/keys/list.ts'
-import { globMatches } from '../../engine/commands/glob.ts'
+import { globMatches } from '../../protocol/glob.ts'
 import { note, print, printBytes } from '../exit.ts'
 import { speaksJson } from '../output/json.ts'
 import { drained } from '../output/lines.ts'

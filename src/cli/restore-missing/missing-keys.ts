@@ -3,7 +3,7 @@
 import type { ListingPage, PinnedSnapshot } from '../../api/listing.ts'
 import type { Argument } from '../../client/connection.ts'
 import type { Reply } from '../../client/reply.ts'
-import { globMatches } from '../../engine/commands/glob.ts'
+import { globMatches } from '../../protocol/glob.ts'
 import type { KvItem } from '../../protocol/kv-reply.ts'
 import { quote } from '../format-reply.ts'
 import type { Counts } from './counts.ts'

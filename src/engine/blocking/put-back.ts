@@ -5,10 +5,10 @@
  */
 import type { ByteString } from '../../lib/bytes.ts'
 import { toByteString } from '../../lib/bytes.ts'
+import { parseDouble } from '../../protocol/doubles.ts'
 import { integerReply } from '../../protocol/reply.ts'
 import { arrayElements, bulkOf } from '../../protocol/reply-elements.ts'
 import { internalCommand } from '../commands/command.ts'
-import { parseDouble } from '../commands/doubles.ts'
 import type { CommandContext } from '../context.ts'
 import { newSortedSet, openSortedSet } from '../keyspace/collections/sorted-set.ts'
 import { ORDERS_LEVEL } from '../level.ts'

@@ -1,10 +1,10 @@
 /** Tests of replicated settings (canonical form, saved state, effects) and keyspace notification classes. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { formatNoticeClasses, noticeClasses, parseNoticeClasses } from '../../protocol/notice-classes.ts'
 import { EngineClient } from '../../testing/engine/engine-client.ts'
 import { levelOf } from '../commands/command-level.ts'
 import { internalCommands } from '../commands/command-table.ts'
-import { formatNoticeClasses, noticeClasses, parseNoticeClasses } from '../effects/notice-classes.ts'
 import { KvEngine } from '../engine.ts'
 import { COLLECTIONS_LEVEL, FIRST_LEVEL } from '../level.ts'
 

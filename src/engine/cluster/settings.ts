@@ -4,8 +4,8 @@
  */
 import type { ByteReader } from '../../lib/byte-reader.ts'
 import type { ByteWriter } from '../../lib/byte-writer.ts'
-import { parseInteger } from '../commands/integers.ts'
-import { formatNoticeClasses, parseNoticeClasses } from '../effects/notice-classes.ts'
+import { parseInteger } from '../../protocol/integers.ts'
+import { formatNoticeClasses, parseNoticeClasses } from '../../protocol/notice-classes.ts'
 
 /** Returns the canonical form of a value, or null if it is invalid. */
 type Canonical = (value: string) => string | null

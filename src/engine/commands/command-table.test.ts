@@ -3,12 +3,13 @@ import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { must } from '../../lib/assert.ts'
 import { toByteString } from '../../lib/bytes.ts'
+import { checkCommand } from '../../protocol/check-command.ts'
+import { commandKeys } from '../../protocol/command-keys.ts'
 import { shapeOf } from '../../protocol/commands.ts'
 import { limits } from '../../protocol/limits.ts'
 import { EngineClient } from '../../testing/engine/engine-client.ts'
 import { KvEngine } from '../engine.ts'
 import { ENGINE_LEVEL, FIRST_LEVEL } from '../level.ts'
-import { checkCommand } from './check-command.ts'
 import {
   commandRow,
   commandTable,
@@ -16,7 +17,6 @@ import {
   INTERNAL_CODE_MAX,
   internalCommands,
 } from './command-table.ts'
-import { commandKeys } from './key-uses.ts'
 
 /**
  * By cluster version. A released version is closed: its binaries know these commands and exit if they find any other in

@@ -1,7 +1,7 @@
 /** Argument parser for LMPOP, ZMPOP and their blocking forms, with Redis' rules. */
+import { optionWord, SYNTAX_ERROR } from '../../protocol/arguments.ts'
+import { parseInteger } from '../../protocol/integers.ts'
 import { errorReply } from '../../protocol/reply.ts'
-import { optionWord, SYNTAX_ERROR } from './arguments.ts'
-import { parseInteger } from './integers.ts'
 
 const NO_KEYS = errorReply('ERR numkeys should be greater than 0')
 const NO_COUNT = errorReply('ERR count should be greater than 0')

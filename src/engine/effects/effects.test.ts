@@ -3,11 +3,11 @@ import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { must } from '../../lib/assert.ts'
 import { SeededRandom } from '../../lib/random.ts'
+import { parseNoticeClasses } from '../../protocol/notice-classes.ts'
 import { EngineClient, type Word } from '../../testing/engine/engine-client.ts'
 import { MapStore } from '../../testing/storage/map-store.ts'
 import { KeyRecord } from '../keyspace/records.ts'
 import type { Effects, KeyChange } from './effects.ts'
-import { parseNoticeClasses } from './notice-classes.ts'
 
 function shown(change: KeyChange): string {
   if ('other' in change) return `${change.sub} ${change.kind} ${change.database} ${change.other}`

@@ -6,8 +6,8 @@
  */
 import { type ByteString, copyToKeep } from '../../lib/bytes.ts'
 import { StringMap } from '../../lib/string-map.ts'
+import { type NoticeClass, noticeClasses } from '../../protocol/notice-classes.ts'
 import type { Unpool } from '../state/unpool.ts'
-import { type NoticeClass, noticeClasses } from './notice-classes.ts'
 
 /**
  * A change of one key. A command yields one change per key, however often it wrote the key, unless a flush or swap of

@@ -2,7 +2,7 @@
  * From the integers that clients send to the log time at which a key expires (R12). Redis keeps expiry times up to 2^63
  * - 1 ms; here they end at 2^53 - 1 ms (in 285 000 years): later ones are refused as invalid.
  */
-import type { Integer } from '../commands/integers.ts'
+import type { Integer } from '../../protocol/integers.ts'
 
 /** Units of the amounts that clients send. */
 export const SECOND_MS = 1000

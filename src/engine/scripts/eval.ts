@@ -3,7 +3,9 @@ import { must } from '../../lib/assert.ts'
 import { grouped } from '../../lib/grouped.ts'
 import { COMPILE_BYTE_COST, TOKEN_BYTES } from '../../lua/compile-statement.ts'
 import { LuaError, LuaExhausted, type LuaFunction } from '../../lua/values.ts'
+import { NOT_AN_INTEGER } from '../../protocol/arguments.ts'
 import { CostLimitExceeded } from '../../protocol/cost-meter.ts'
+import { parseInteger } from '../../protocol/integers.ts'
 import { limits } from '../../protocol/limits.ts'
 import {
   arrayReply,
@@ -13,9 +15,7 @@ import {
   OK_REPLY,
   textReply,
 } from '../../protocol/reply.ts'
-import { NOT_AN_INTEGER } from '../commands/arguments.ts'
 import { command } from '../commands/command.ts'
-import { parseInteger } from '../commands/integers.ts'
 import type { CommandContext } from '../context.ts'
 import { SCRIPTS_LEVEL } from '../level.ts'
 import { CommandAborted } from '../state/abort.ts'

@@ -1,6 +1,6 @@
 /** Numbers of scripts as commands and replies show them: as Redis 7.4 does, and at older levels as 7.0 did. */
 import { general } from '../../lua/numbers.ts'
-import { doubleText as shownDouble } from '../commands/doubles.ts'
+import { doubleText as shownDouble } from '../../protocol/doubles.ts'
 import { ORDERS_LEVEL, SCRIPT_NUMBERS_LEVEL } from '../level.ts'
 
 /** Whole numbers up to this one are written in full. */

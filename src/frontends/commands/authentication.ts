@@ -4,8 +4,8 @@
  */
 
 import type { NodeStatus } from '../../api/execute.ts'
-import { SYNTAX_ERROR } from '../../engine/commands/arguments.ts'
-import { parseInteger } from '../../engine/commands/integers.ts'
+import { SYNTAX_ERROR } from '../../protocol/arguments.ts'
+import { parseInteger } from '../../protocol/integers.ts'
 import {
   EMPTY_ARRAY_REPLY,
   errorCodeReply,

@@ -2,9 +2,9 @@
  * KVORUM BACKUP: the state of one moment, for `kvorum backup` to carry away: its manifest, then its tables piece by
  * piece, as fast as the client takes them and the node can spare.
  */
-import { parseInteger } from '../../engine/commands/integers.ts'
 import { errorCode } from '../../lib/coded-error.ts'
 import { type ErrorCode, errors } from '../../protocol/errors.ts'
+import { parseInteger } from '../../protocol/integers.ts'
 import { limits } from '../../protocol/limits.ts'
 import {
   arrayReply,

@@ -6,9 +6,9 @@
 
 import { isOpen } from '../../engine/blocking/stream-starts.ts'
 import type { Wish, WishOf } from '../../engine/blocking/wish.ts'
-import { checkCommand } from '../../engine/commands/check-command.ts'
 import type { CommandRow } from '../../engine/commands/command.ts'
 import { commandTable, internalCommands } from '../../engine/commands/command-table.ts'
+import { checkCommand } from '../../protocol/check-command.ts'
 import type { Command } from '../../protocol/commands.ts'
 import { limits } from '../../protocol/limits.ts'
 import { errorCodeReply, isErrorReply } from '../../protocol/reply.ts'

@@ -1,7 +1,7 @@
 /** CLIENT KILL: its old form with one address, and its new form with filters that all have to hold. */
 
-import { SYNTAX_ERROR } from '../../engine/commands/arguments.ts'
-import { parseInteger } from '../../engine/commands/integers.ts'
+import { SYNTAX_ERROR } from '../../protocol/arguments.ts'
+import { parseInteger } from '../../protocol/integers.ts'
 import { errorReply, integerReply, OK_REPLY } from '../../protocol/reply.ts'
 import type { Client } from '../client.ts'
 import type { ConnectedClient } from '../connection/client.ts'

@@ -1,7 +1,7 @@
 /** CLIENT LIST and INFO: who is connected to this node, whatever it speaks, one line each, in Redis' words. */
 
-import { SYNTAX_ERROR } from '../../engine/commands/arguments.ts'
-import { parseInteger } from '../../engine/commands/integers.ts'
+import { SYNTAX_ERROR } from '../../protocol/arguments.ts'
+import { parseInteger } from '../../protocol/integers.ts'
 import { arrayReply, bulkReply, errorReply } from '../../protocol/reply.ts'
 import type { Client, ConnectedClient } from '../connection/client.ts'
 import type { Door } from '../door.ts'

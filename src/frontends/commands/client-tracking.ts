@@ -1,8 +1,8 @@
 /** CLIENT TRACKING, CACHING, TRACKINGINFO and GETREDIR: the server's part of a cache in the client. */
 
-import { NOT_AN_INTEGER, SYNTAX_ERROR } from '../../engine/commands/arguments.ts'
-import { parseInteger } from '../../engine/commands/integers.ts'
+import { NOT_AN_INTEGER, SYNTAX_ERROR } from '../../protocol/arguments.ts'
 import type { CostMeter } from '../../protocol/cost-meter.ts'
+import { parseInteger } from '../../protocol/integers.ts'
 import { limits } from '../../protocol/limits.ts'
 import {
   arrayReply,

@@ -1,7 +1,7 @@
 /** CLIENT: the connection's own name, library and modes, and who else is connected. */
 import type { Consistency } from '../../api/execute.ts'
-import { NOT_AN_INTEGER, SYNTAX_ERROR } from '../../engine/commands/arguments.ts'
-import { parseInteger } from '../../engine/commands/integers.ts'
+import { NOT_AN_INTEGER, SYNTAX_ERROR } from '../../protocol/arguments.ts'
+import { parseInteger } from '../../protocol/integers.ts'
 import {
   bulkReply,
   errorReply,

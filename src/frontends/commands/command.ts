@@ -1,12 +1,12 @@
 /** COMMAND: the table of commands as clients read it, made from the same rows that execute. */
 
-import { SYNTAX_ERROR } from '../../engine/commands/arguments.ts'
-import { hasArity } from '../../engine/commands/check-command.ts'
-import { globMatches } from '../../engine/commands/glob.ts'
-import { hasKeys, type KeySpec, keySpecs, keysWithFlags } from '../../engine/commands/key-uses.ts'
+import { SYNTAX_ERROR } from '../../protocol/arguments.ts'
+import { hasArity } from '../../protocol/check-command.ts'
+import { hasKeys, type KeySpec, keySpecs, keysWithFlags } from '../../protocol/command-keys.ts'
 import { type Argument, parseSyntax } from '../../protocol/command-syntax.ts'
 import type { CommandSpec } from '../../protocol/commands.ts'
 import type { CostMeter } from '../../protocol/cost-meter.ts'
+import { globMatches } from '../../protocol/glob.ts'
 import {
   arrayReply,
   bulkReply,

@@ -4,8 +4,8 @@
  */
 import { isFirstSetting } from '../../engine/cluster/settings.ts'
 import { internalCommands } from '../../engine/commands/command-table.ts'
-import { globMatches } from '../../engine/commands/glob.ts'
 import type { Command } from '../../protocol/commands.ts'
+import { globMatches } from '../../protocol/glob.ts'
 import { errorReply, isErrorReply, mapReply, OK_REPLY, textReply } from '../../protocol/reply.ts'
 import { type Client, localCommand } from '../client.ts'
 import type { Door } from '../door.ts'

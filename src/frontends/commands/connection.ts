@@ -1,8 +1,8 @@
 /** SELECT, QUIT, RESET: the state of the connection itself. */
 
-import { NOT_AN_INTEGER } from '../../engine/commands/arguments.ts'
-import { parseInteger } from '../../engine/commands/integers.ts'
+import { NOT_AN_INTEGER } from '../../protocol/arguments.ts'
 import { DATABASE_COUNT } from '../../protocol/commands.ts'
+import { parseInteger } from '../../protocol/integers.ts'
 import { errorReply, OK_REPLY, simpleReply } from '../../protocol/reply.ts'
 import { type Client, localCommand } from '../client.ts'
 import { multiOf } from '../resp/multi.ts'

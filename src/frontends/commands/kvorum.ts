@@ -4,7 +4,7 @@
  * is done.
  */
 import { type AdminRequest, isJoin, type JoinRequest, type NodeStatus } from '../../api/execute.ts'
-import { parseInteger } from '../../engine/commands/integers.ts'
+import { parseInteger } from '../../protocol/integers.ts'
 import { type Learning, learningIn } from '../../protocol/membership-answers.ts'
 import {
   arrayReply,

@@ -1,8 +1,8 @@
 /** LOLWUT: a maze of slashes, another one each time, and the version. */
 import { randomBytes } from 'node:crypto'
-import { NOT_AN_INTEGER } from '../../engine/commands/arguments.ts'
-import { parseInteger } from '../../engine/commands/integers.ts'
 import { must } from '../../lib/assert.ts'
+import { NOT_AN_INTEGER } from '../../protocol/arguments.ts'
+import { parseInteger } from '../../protocol/integers.ts'
 import { verbatimReply } from '../../protocol/reply.ts'
 import { localCommand } from '../client.ts'
 import { REDIS_VERSION } from '../version.ts'

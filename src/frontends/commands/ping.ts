@@ -1,6 +1,6 @@
 /** PING, ECHO, TIME: no state at all. */
 
-import { wrongArity } from '../../engine/commands/arguments.ts'
+import { wrongArity } from '../../protocol/arguments.ts'
 import { arrayReply, bulkReply, PONG_REPLY, textReply } from '../../protocol/reply.ts'
 import { localCommand } from '../client.ts'
 

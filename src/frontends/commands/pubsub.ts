@@ -1,8 +1,8 @@
 /** PUBLISH and SPUBLISH as clients see them, and PUBSUB: who is subscribed on this node. */
 import { commandTable } from '../../engine/commands/command-table.ts'
-import { globMatches } from '../../engine/commands/glob.ts'
 import { must } from '../../lib/assert.ts'
 import { toByteString } from '../../lib/bytes.ts'
+import { globMatches } from '../../protocol/glob.ts'
 import { arrayReply, bulkReply, integerReply, isErrorReply, simpleReply } from '../../protocol/reply.ts'
 import { type LocalCommand, localCommand, type RemotePart } from '../client.ts'
 import type { Audiences } from '../live/pubsub/subscriptions.ts'

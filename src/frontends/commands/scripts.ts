@@ -6,11 +6,11 @@
  * subscribed here, are executed as they are. While somebody uses MONITOR, what follows a script waits for it, so that
  * its commands are shown in their place.
  */
-import { checkCommand } from '../../engine/commands/check-command.ts'
 import { commandTable, internalCommands } from '../../engine/commands/command-table.ts'
 import { mayUseReceivers } from '../../engine/scripts/compiled.ts'
 import { transactionCommand } from '../../engine/transactions/transaction-command.ts'
 import { must } from '../../lib/assert.ts'
+import { checkCommand } from '../../protocol/check-command.ts'
 import type { Command } from '../../protocol/commands.ts'
 import { encodeReceivers, parseChannelKey, wantedChannels } from '../../protocol/receivers.ts'
 import { errorCodeReply } from '../../protocol/reply.ts'

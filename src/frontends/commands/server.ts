@@ -1,6 +1,6 @@
 /** ROLE, STATUS, SHUTDOWN, LASTSAVE and MODULE: what the node says of itself, truthfully. */
 import type { NodeStatus } from '../../api/execute.ts'
-import { SYNTAX_ERROR } from '../../engine/commands/arguments.ts'
+import { SYNTAX_ERROR } from '../../protocol/arguments.ts'
 import {
   arrayReply,
   EMPTY_ARRAY_REPLY,

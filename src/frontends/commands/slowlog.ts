@@ -1,7 +1,7 @@
 /** SLOWLOG: the commands of this node whose execution took long. */
 import type { Principal } from '../../api/execute.ts'
-import { parseInteger } from '../../engine/commands/integers.ts'
 import { nameWords } from '../../protocol/commands.ts'
+import { parseInteger } from '../../protocol/integers.ts'
 import { arrayReply, bulkReply, errorReply, integerReply, OK_REPLY, textReply } from '../../protocol/reply.ts'
 import { localCommand } from '../client.ts'
 import { maySee } from '../gate/judge.ts'

@@ -2,10 +2,10 @@
  * SORT: what stores nothing is a read, and goes as SORT_RO. Within a transaction it is one of the writes, as Redis has
  * it.
  */
-import { checkCommand } from '../../engine/commands/check-command.ts'
 import { commandTable } from '../../engine/commands/command-table.ts'
-import { commandKeys } from '../../engine/commands/key-uses.ts'
 import { must } from '../../lib/assert.ts'
+import { checkCommand } from '../../protocol/check-command.ts'
+import { commandKeys } from '../../protocol/command-keys.ts'
 import { type LocalCommand, localCommand } from '../client.ts'
 
 const spec = must(commandTable.get('sort'), 'SORT')

@@ -4,9 +4,9 @@
  * commands within a transaction run when it has succeeded, in their order, and take their places among the replies.
  */
 
-import { checkCommand } from '../../engine/commands/check-command.ts'
 import { transactionCommand, watchCommand } from '../../engine/transactions/transaction-command.ts'
 import { assert, must } from '../../lib/assert.ts'
+import { checkCommand } from '../../protocol/check-command.ts'
 import type { Command } from '../../protocol/commands.ts'
 import { limits } from '../../protocol/limits.ts'
 import {

@@ -3,8 +3,8 @@
  * disks of a majority already, so they seldom wait; while they do, the connection's next commands wait, as in Redis.
  */
 
-import { NOT_AN_INTEGER } from '../../engine/commands/arguments.ts'
-import { parseInteger } from '../../engine/commands/integers.ts'
+import { NOT_AN_INTEGER } from '../../protocol/arguments.ts'
+import { parseInteger } from '../../protocol/integers.ts'
 import { arrayReply, errorReply, integerReply } from '../../protocol/reply.ts'
 import { type Answer, type Client, type LocalCommand, localCommand } from '../client.ts'
 import type { Door } from '../door.ts'

@@ -5,8 +5,8 @@
  */
 import type { Socket } from 'node:net'
 import type { Consistency, Principal, Session } from '../../api/execute.ts'
-import { wrongArity } from '../../engine/commands/arguments.ts'
-import { checkCommand } from '../../engine/commands/check-command.ts'
+import { wrongArity } from '../../protocol/arguments.ts'
+import { checkCommand } from '../../protocol/check-command.ts'
 import { type Command, nameWords } from '../../protocol/commands.ts'
 import { limits } from '../../protocol/limits.ts'
 import { errorReply, QUEUED_REPLY } from '../../protocol/reply.ts'

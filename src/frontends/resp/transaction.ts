@@ -2,7 +2,7 @@
  * MULTI at the connection: the commands queued so far. Nothing of it is known to the cluster before EXEC,
  * which is one command there.
  */
-import { checkCommand } from '../../engine/commands/check-command.ts'
+import { checkCommand } from '../../protocol/check-command.ts'
 import type { CommandSpec } from '../../protocol/commands.ts'
 import { limits } from '../../protocol/limits.ts'
 import { errorCodeReply, errorReply } from '../../protocol/reply.ts'

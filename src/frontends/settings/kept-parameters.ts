@@ -4,7 +4,7 @@
  * answers alike. The others are kept and shown, and change nothing: no reply depends on them, here as there.
  */
 import { type LimitSetting, USUAL_LIMITS } from '../../engine/cluster/settings.ts'
-import { parseInteger } from '../../engine/commands/integers.ts'
+import { parseInteger } from '../../protocol/integers.ts'
 import { parseBytes } from '../connection/output-limits.ts'
 import type { Door } from '../door.ts'
 import type { ConfigParameter } from './config-parameter.ts'

@@ -8,9 +8,9 @@ import {
   KV_CODES,
   PROGRAM_CODES,
 } from '../../engine/commands/command-table.ts'
-import { commandKeys } from '../../engine/commands/key-uses.ts'
 import type { Engine } from '../../engine/types.ts'
 import { codedError } from '../../lib/coded-error.ts'
+import { commandKeys } from '../../protocol/command-keys.ts'
 import type { DecodedCommand } from '../../protocol/commands.ts'
 import { type Entry, EntryKind } from '../../protocol/entry.ts'
 import { decodeKv } from '../../protocol/kv.ts'

@@ -3,7 +3,6 @@
  * sequence of one session, missed keys fetched and the command run again. Replies come back as latin1 text,
  * ready to compare.
  */
-import { checkCommand } from '../../engine/commands/check-command.ts'
 import { commandTable, internalCommands } from '../../engine/commands/command-table.ts'
 import { KvEngine } from '../../engine/engine.ts'
 import { CollectionIds } from '../../engine/keyspace/collections/collection-ids.ts'
@@ -16,6 +15,7 @@ import type { Row } from '../../engine/state/store.ts'
 import { transactionCommand, watchCommand } from '../../engine/transactions/transaction-command.ts'
 import { must } from '../../lib/assert.ts'
 import { toByteString } from '../../lib/bytes.ts'
+import { checkCommand } from '../../protocol/check-command.ts'
 import type { Command, DecodedCommand } from '../../protocol/commands.ts'
 import { errorReply } from '../../protocol/reply.ts'
 import type { WatchedKey } from '../../protocol/transaction.ts'

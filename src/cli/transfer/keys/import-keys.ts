@@ -1,5 +1,5 @@
 /** Keys from any source on their way in: which of them are wanted, under which names, and whether they may be. */
-import { globMatches } from '../../../engine/commands/glob.ts'
+import { globMatches } from '../../../protocol/glob.ts'
 import { converted, type Records, shown } from '../bad-input.ts'
 import { openCsv } from '../files/csv.ts'
 import type { Input } from '../files/input.ts'

@@ -1,6 +1,6 @@
 /** The entries of each type of collection as JSON. Bytes that are no text are {"base64": …}. */
-import { parseDouble } from '../../../engine/commands/doubles.ts'
 import { isJsonObject, type Json, readJson, writeJson } from '../../../lib/exact-json.ts'
+import { parseDouble } from '../../../protocol/doubles.ts'
 import type { Entry } from '../../restore-missing/large-forms.ts'
 import { BadInput, shown } from '../bad-input.ts'
 import { wholeText } from '../files/json-lines.ts'

@@ -1,7 +1,7 @@
 /** The keys of a cluster on their way out: strings as a listing has them, collections as they are a moment later. */
 import type { Reply } from '../../../client/reply.ts'
-import { globMatches } from '../../../engine/commands/glob.ts'
 import { decodeDump } from '../../../engine/values/any/rdb/dump-form.ts'
+import { globMatches } from '../../../protocol/glob.ts'
 import type { ExportOptions } from '../options.ts'
 import { amount } from '../summary.ts'
 import type { Task } from '../task.ts'

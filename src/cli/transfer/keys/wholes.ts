@@ -1,8 +1,8 @@
 /** Between the entries of a collection and the engine's form of it, which DUMP and RESTORE are made of. */
-import { doubleText, parseDouble } from '../../../engine/commands/doubles.ts'
 import type { Whole } from '../../../engine/values/any/whole.ts'
 import { packFields, unpackFields } from '../../../engine/values/stream/entries.ts'
 import { FIRST_ID, idText, parseId } from '../../../engine/values/stream/ids.ts'
+import { doubleText, parseDouble } from '../../../protocol/doubles.ts'
 import type { Entry } from '../../restore-missing/large-forms.ts'
 import type { CollectionType, PartRecord, StreamFacts } from './key-record.ts'
 

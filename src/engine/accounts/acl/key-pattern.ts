@@ -1,6 +1,6 @@
 /** ACL key pattern ('~pattern', '%R~pattern', '%W~pattern'): the keys that a selector may read or write. */
 import { type ByteString, fromByteString } from '../../../lib/bytes.ts'
-import { globMatches, type MatchMeter } from '../../commands/glob.ts'
+import { globMatches, type MatchMeter } from '../../../protocol/glob.ts'
 
 export class KeyPattern {
   readonly pattern: ByteString

@@ -5,8 +5,8 @@
  */
 import type { ByteString } from '../../../lib/bytes.ts'
 import type { CommandSpec } from '../../../protocol/commands.ts'
+import type { MatchMeter } from '../../../protocol/glob.ts'
 import { limits } from '../../../protocol/limits.ts'
-import type { MatchMeter } from '../../commands/glob.ts'
 import type { FindKind } from './command-rules.ts'
 import type { Denial } from './denial.ts'
 import { Selector } from './selector.ts'

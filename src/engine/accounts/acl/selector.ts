@@ -3,9 +3,9 @@
  * words of ACL SETUSER. Its text, in Redis' order, parses back into the same selector.
  */
 import { type ByteString, fromByteString, toByteString } from '../../../lib/bytes.ts'
+import { keysWithFlags } from '../../../protocol/command-keys.ts'
 import type { CommandSpec } from '../../../protocol/commands.ts'
-import { globMatches, type MatchMeter } from '../../commands/glob.ts'
-import { keysWithFlags } from '../../commands/key-uses.ts'
+import { globMatches, type MatchMeter } from '../../../protocol/glob.ts'
 import { CommandRules, type FindKind, SYNTAX } from './command-rules.ts'
 import type { Denial } from './denial.ts'
 import { KeyPattern } from './key-pattern.ts'

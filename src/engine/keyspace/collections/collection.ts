@@ -3,9 +3,9 @@
  * changes to the record. An empty collection is deleted, unless it is a stream.
  */
 import { assert, must } from '../../../lib/assert.ts'
-import { WRONG_TYPE } from '../../commands/arguments.ts'
+import { WRONG_TYPE } from '../../../protocol/arguments.ts'
+import type { NoticeClass } from '../../../protocol/notice-classes.ts'
 import type { CommandContext } from '../../context.ts'
-import type { NoticeClass } from '../../effects/notice-classes.ts'
 import type { Work } from '../../state/work.ts'
 import { type KeyRecord, RecordType } from '../records.ts'
 import { CollectionRows } from './collection-rows.ts'

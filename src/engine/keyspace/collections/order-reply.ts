@@ -3,9 +3,9 @@
  * own rows are filled in once they have been read.
  */
 import { must } from '../../../lib/assert.ts'
+import { REPLY_TOO_LARGE } from '../../../protocol/arguments.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { type Allocations, ReplyWriter } from '../../../protocol/reply-writer.ts'
-import { REPLY_TOO_LARGE } from '../../commands/arguments.ts'
 import { readText, rowOfText } from './entries.ts'
 import type { OrderForm } from './order-form.ts'
 

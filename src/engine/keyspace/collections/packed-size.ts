@@ -3,7 +3,7 @@
  * tells follows from their sum (C5). A listpack has PACKED_FRAME_SIZE bytes more.
  */
 import { readVarint, varintSize } from '../../../lib/varint.ts'
-import { type Integer, parseInteger } from '../../commands/integers.ts'
+import { type Integer, parseInteger } from '../../../protocol/integers.ts'
 
 /** In front of all elements and behind them. */
 export const PACKED_FRAME_SIZE = 7

@@ -3,10 +3,10 @@
  * which to go on (dictionary.ts), a plain number that every node takes.
  */
 import { toByteString } from '../../../lib/bytes.ts'
+import { NOT_AN_INTEGER, optionWord, SYNTAX_ERROR } from '../../../protocol/arguments.ts'
+import { parseInteger } from '../../../protocol/integers.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { arrayReply, EMPTY_ARRAY_REPLY, errorReply, textReply } from '../../../protocol/reply.ts'
-import { NOT_AN_INTEGER, optionWord, SYNTAX_ERROR } from '../../commands/arguments.ts'
-import { parseInteger } from '../../commands/integers.ts'
 
 /** Of a collection that is not there. */
 export const NO_PAGE = arrayReply([textReply('0'), EMPTY_ARRAY_REPLY])

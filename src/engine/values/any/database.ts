@@ -1,7 +1,7 @@
 /** Database commands: DBSIZE, FLUSHDB, FLUSHALL and SWAPDB. Each changes state in O(1), with one revision (R11). */
+import { databaseOf, optionWord, SYNTAX_ERROR } from '../../../protocol/arguments.ts'
 import { DATABASE_COUNT } from '../../../protocol/commands.ts'
 import { errorReply, integerReply, OK_REPLY } from '../../../protocol/reply.ts'
-import { databaseOf, optionWord, SYNTAX_ERROR } from '../../commands/arguments.ts'
 import { command } from '../../commands/command.ts'
 
 const INVALID_FIRST = errorReply('ERR invalid first DB index')

@@ -1,10 +1,10 @@
 /** DUMP and RESTORE: serialization of a key's value in a format that is compatible with Redis. */
 import { grouped } from '../../../lib/grouped.ts'
+import { invalidExpireTime, NOT_AN_INTEGER, optionWord, SYNTAX_ERROR } from '../../../protocol/arguments.ts'
+import { parseInteger } from '../../../protocol/integers.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { bulkReply, errorCodeReply, errorReply, NULL_REPLY, OK_REPLY } from '../../../protocol/reply.ts'
-import { invalidExpireTime, NOT_AN_INTEGER, optionWord, SYNTAX_ERROR } from '../../commands/arguments.ts'
 import { type CommandRow, command } from '../../commands/command.ts'
-import { parseInteger } from '../../commands/integers.ts'
 import type { CommandContext } from '../../context.ts'
 import { decodeHead, hasOrder } from '../../keyspace/collections/head.ts'
 import { anyExpiry, MILLISECOND_MS } from '../../keyspace/expiry-time.ts'

@@ -1,8 +1,8 @@
 /** EXPIRE, PEXPIRE, EXPIREAT and PEXPIREAT: set a key's TTL, optionally under a condition. */
+import { invalidExpireTime, NOT_AN_INTEGER, optionWord } from '../../../protocol/arguments.ts'
+import { parseInteger } from '../../../protocol/integers.ts'
 import { errorReply, integerReply } from '../../../protocol/reply.ts'
-import { invalidExpireTime, NOT_AN_INTEGER, optionWord } from '../../commands/arguments.ts'
 import { command } from '../../commands/command.ts'
-import { parseInteger } from '../../commands/integers.ts'
 import type { CommandContext } from '../../context.ts'
 import { anyExpiry, MILLISECOND_MS, SECOND_MS } from '../../keyspace/expiry-time.ts'
 

@@ -1,8 +1,8 @@
 /** MEMORY USAGE: reports the size of a key in the store, rather than in process memory. */
+import { NOT_AN_INTEGER, optionWord, SYNTAX_ERROR } from '../../../protocol/arguments.ts'
+import { parseInteger } from '../../../protocol/integers.ts'
 import { integerReply, NULL_REPLY } from '../../../protocol/reply.ts'
-import { NOT_AN_INTEGER, optionWord, SYNTAX_ERROR } from '../../commands/arguments.ts'
 import { type CommandRow, command } from '../../commands/command.ts'
-import { parseInteger } from '../../commands/integers.ts'
 import type { CommandContext } from '../../context.ts'
 import { decodeHead } from '../../keyspace/collections/head.ts'
 import { expiryRowKey } from '../../keyspace/expiry-index.ts'

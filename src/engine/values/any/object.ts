@@ -2,6 +2,7 @@
  * The OBJECT subcommands. They report the representation that Redis would use for the same value, as far as the value
  * determines it. Values are never shared, and reads are not tracked.
  */
+import { parseInteger } from '../../../protocol/integers.ts'
 import {
   arrayReply,
   bulkReply,
@@ -11,7 +12,6 @@ import {
   simpleReply,
 } from '../../../protocol/reply.ts'
 import { type CommandRow, command } from '../../commands/command.ts'
-import { parseInteger } from '../../commands/integers.ts'
 import type { CommandContext } from '../../context.ts'
 import { encodingName } from '../../keyspace/collections/head.ts'
 import { RecordType } from '../../keyspace/records.ts'

@@ -1,6 +1,6 @@
 /** RENAME, RENAMENX, COPY and MOVE: give a key's value and TTL to another key or database. */
+import { databaseOf, optionWord, SYNTAX_ERROR } from '../../../protocol/arguments.ts'
 import { errorCodeReply, errorReply, integerReply, OK_REPLY } from '../../../protocol/reply.ts'
-import { databaseOf, optionWord, SYNTAX_ERROR } from '../../commands/arguments.ts'
 import { type CommandRow, command } from '../../commands/command.ts'
 import type { CommandContext } from '../../context.ts'
 import { giveRowsTo } from '../../keyspace/collections/collection.ts'

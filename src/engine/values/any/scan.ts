@@ -5,10 +5,10 @@
  * once.
  */
 import { type ByteString, fromByteString, readU32, toByteString, writeU32 } from '../../../lib/bytes.ts'
+import { globMatches } from '../../../protocol/glob.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { arrayReply, bulkReply, NULL_REPLY, textReply } from '../../../protocol/reply.ts'
 import { type CommandRow, command } from '../../commands/command.ts'
-import { globMatches } from '../../commands/glob.ts'
 import type { CommandContext } from '../../context.ts'
 import { INVALID_CURSOR, type Paging, parsePaging } from '../../keyspace/collections/paging.ts'
 import { recordRange, userKeyOf } from '../../keyspace/keys.ts'

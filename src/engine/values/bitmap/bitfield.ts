@@ -1,8 +1,8 @@
 /** BITFIELD and BITFIELD_RO: several reads and writes of integers inside one string, in one step. */
+import { NOT_AN_INTEGER, optionWord, SYNTAX_ERROR } from '../../../protocol/arguments.ts'
+import { parseInteger } from '../../../protocol/integers.ts'
 import { arrayReply, errorReply, integerReply, NULL_REPLY } from '../../../protocol/reply.ts'
-import { NOT_AN_INTEGER, optionWord, SYNTAX_ERROR } from '../../commands/arguments.ts'
 import { command } from '../../commands/command.ts'
-import { parseInteger } from '../../commands/integers.ts'
 import {
   bytesOf,
   grown,

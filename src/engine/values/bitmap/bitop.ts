@@ -1,6 +1,6 @@
 /** BITOP: AND, OR, XOR and NOT of whole strings. Shorter strings are padded with zeros to the longest. */
+import { optionWord, SYNTAX_ERROR } from '../../../protocol/arguments.ts'
 import { errorReply, integerReply } from '../../../protocol/reply.ts'
-import { optionWord, SYNTAX_ERROR } from '../../commands/arguments.ts'
 import { command } from '../../commands/command.ts'
 import type { CommandContext } from '../../context.ts'
 import { RecordType } from '../../keyspace/records.ts'

@@ -2,8 +2,8 @@
  * Bit operations on strings. Bit 0 is the highest bit of the first byte. Offsets are safe for 32-bit arithmetic,
  * because strings are limited to 16 MiB (R20).
  */
+import { parseInteger } from '../../../protocol/integers.ts'
 import { errorReply } from '../../../protocol/reply.ts'
-import { parseInteger } from '../../commands/integers.ts'
 import { STRING_BYTES_MAX } from '../string/strings.ts'
 
 /** The error for an offset that is not an integer, is negative, or exceeds the maximum string length. */

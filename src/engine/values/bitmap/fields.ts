@@ -2,7 +2,7 @@
  * Bit fields: integers of any width inside a string, with reads, writes and overflow handling. Values are BigInts,
  * because widths go up to 64 bits.
  */
-import { parseInteger } from '../../commands/integers.ts'
+import { parseInteger } from '../../../protocol/integers.ts'
 
 /** An integer that is `bits` wide (1-64, unsigned up to 63) and starts at bit `offset`, highest bit first. */
 export interface Field {

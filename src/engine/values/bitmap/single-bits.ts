@@ -1,8 +1,8 @@
 /** SETBIT, GETBIT, BITCOUNT and BITPOS: set, read, count and find individual bits of a string. */
+import { NOT_AN_INTEGER, optionWord, SYNTAX_ERROR } from '../../../protocol/arguments.ts'
+import { type Integer, parseInteger } from '../../../protocol/integers.ts'
 import { errorReply, integerReply } from '../../../protocol/reply.ts'
-import { NOT_AN_INTEGER, optionWord, SYNTAX_ERROR } from '../../commands/arguments.ts'
 import { command } from '../../commands/command.ts'
-import { type Integer, parseInteger } from '../../commands/integers.ts'
 import {
   bytesOf,
   grown,

@@ -1,8 +1,8 @@
 /** GEOADD, GEOPOS, GEODIST and GEOHASH: commands on a sorted set whose scores encode geographic points. */
+import { optionWord, SYNTAX_ERROR } from '../../../protocol/arguments.ts'
+import { doubleText } from '../../../protocol/doubles.ts'
 import { arrayReply, NULL_ARRAY_REPLY, NULL_REPLY, textReply } from '../../../protocol/reply.ts'
-import { optionWord, SYNTAX_ERROR } from '../../commands/arguments.ts'
 import { command } from '../../commands/command.ts'
-import { doubleText } from '../../commands/doubles.ts'
 import type { CommandContext } from '../../context.ts'
 import { openSortedSet } from '../../keyspace/collections/sorted-set.ts'
 import { ORDERS_LEVEL } from '../../level.ts'

@@ -1,8 +1,8 @@
 /** Argument parser for GEOSEARCH and related commands. It reports the same errors as Redis, in the same order. */
+import { NOT_AN_INTEGER, optionWord, SYNTAX_ERROR } from '../../../protocol/arguments.ts'
+import { parseDouble } from '../../../protocol/doubles.ts'
+import { parseInteger } from '../../../protocol/integers.ts'
 import { errorReply } from '../../../protocol/reply.ts'
-import { NOT_AN_INTEGER, optionWord, SYNTAX_ERROR } from '../../commands/arguments.ts'
-import { parseDouble } from '../../commands/doubles.ts'
-import { parseInteger } from '../../commands/integers.ts'
 import type { SortedSet } from '../../keyspace/collections/sorted-set.ts'
 import { type Place, placeOfScore } from './cells.ts'
 import type { Shape } from './shapes.ts'

@@ -1,7 +1,7 @@
 /** GEOSEARCH, GEOSEARCHSTORE and the older GEORADIUS commands: find the members within a circle or a box. */
+import { REPLY_TOO_LARGE, refuseLongNames } from '../../../protocol/arguments.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { arrayReply, bulkReply, EMPTY_ARRAY_REPLY, integerReply } from '../../../protocol/reply.ts'
-import { REPLY_TOO_LARGE, refuseLongNames } from '../../commands/arguments.ts'
 import { command } from '../../commands/command.ts'
 import type { CommandContext } from '../../context.ts'
 import { openSortedSet, type SortedSet } from '../../keyspace/collections/sorted-set.ts'

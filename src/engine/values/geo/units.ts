@@ -1,8 +1,8 @@
 /** Parsing and formatting for the geospatial commands: units, coordinates and distances. */
 import { splitExponent } from '../../../lib/mathematics.ts'
+import { optionWord } from '../../../protocol/arguments.ts'
+import { parseDouble } from '../../../protocol/doubles.ts'
 import { arrayReply, errorReply, textReply } from '../../../protocol/reply.ts'
-import { optionWord } from '../../commands/arguments.ts'
-import { parseDouble } from '../../commands/doubles.ts'
 import { NOT_A_FLOAT } from '../string/increment-float.ts'
 import { formatLongDouble } from '../string/long-double.ts'
 import { LATITUDE_MAX, LONGITUDE_MAX, type Place } from './cells.ts'

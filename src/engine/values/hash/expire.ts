@@ -1,8 +1,8 @@
 /** HEXPIRE, HPEXPIRE, HEXPIREAT, HPEXPIREAT and HPERSIST: set or remove the TTLs of hash fields. */
+import { invalidExpireTime, NOT_AN_INTEGER, optionWord } from '../../../protocol/arguments.ts'
+import { parseInteger } from '../../../protocol/integers.ts'
 import { errorReply } from '../../../protocol/reply.ts'
-import { invalidExpireTime, NOT_AN_INTEGER, optionWord } from '../../commands/arguments.ts'
 import { command } from '../../commands/command.ts'
-import { parseInteger } from '../../commands/integers.ts'
 import type { CommandContext } from '../../context.ts'
 import { Encoding } from '../../keyspace/collections/head.ts'
 import { MILLISECOND_MS, SECOND_MS } from '../../keyspace/expiry-time.ts'

@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { limits } from '../../../protocol/limits.ts'
+import { parseNoticeClasses } from '../../../protocol/notice-classes.ts'
 import { EngineClient } from '../../../testing/engine/engine-client.ts'
 import { type ScriptStep, script } from '../../../testing/engine/engine-script.ts'
 import { asSent } from '../../../testing/engine/sent-reply.ts'
-import { parseNoticeClasses } from '../../effects/notice-classes.ts'
 
 const LONG = 'x'.repeat(300)
 const WRONG_TYPE = '-WRONGTYPE Operation against a key holding the wrong kind of value'

@@ -1,8 +1,8 @@
 /** HINCRBY and HINCRBYFLOAT: arithmetic on hash fields. The field keeps its TTL. */
+import { NOT_AN_INTEGER, OVERFLOW, refuseLongNames } from '../../../protocol/arguments.ts'
+import { addIntegers, parseInteger } from '../../../protocol/integers.ts'
 import { bulkReply, errorReply, integerReply } from '../../../protocol/reply.ts'
-import { NOT_AN_INTEGER, OVERFLOW, refuseLongNames } from '../../commands/arguments.ts'
 import { command } from '../../commands/command.ts'
-import { addIntegers, parseInteger } from '../../commands/integers.ts'
 import type { CommandContext } from '../../context.ts'
 import { COLLECTIONS_LEVEL } from '../../level.ts'
 import { NOT_A_FLOAT, NOT_FINITE, parseOperand } from '../string/increment-float.ts'

@@ -1,7 +1,7 @@
 /** The `FIELDS numfields field...` argument of the field TTL commands, which reply with one integer per field. */
+import { optionWord } from '../../../protocol/arguments.ts'
+import { parseInteger } from '../../../protocol/integers.ts'
 import { arrayReply, errorReply, integerReply } from '../../../protocol/reply.ts'
-import { optionWord } from '../../commands/arguments.ts'
-import { parseInteger } from '../../commands/integers.ts'
 
 const NO_FIELDS = errorReply('ERR Mandatory argument FIELDS is missing or not at the right position')
 const NOT_POSITIVE = errorReply('ERR Number of fields must be a positive integer')

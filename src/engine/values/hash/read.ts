@@ -1,9 +1,9 @@
 /** HGET, HMGET, HEXISTS, HLEN and HSTRLEN: single fields of a hash. */
 import { must } from '../../../lib/assert.ts'
+import { REPLY_TOO_LARGE } from '../../../protocol/arguments.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { bulkReply, integerReply, NULL_REPLY } from '../../../protocol/reply.ts'
 import { FRAME_BYTES } from '../../../protocol/reply-writer.ts'
-import { REPLY_TOO_LARGE } from '../../commands/arguments.ts'
 import { command } from '../../commands/command.ts'
 import type { CommandContext } from '../../context.ts'
 import type { FieldRest } from '../../keyspace/collections/entries.ts'

@@ -1,10 +1,10 @@
 /** HGETALL, HKEYS, HVALS and HSCAN: read all fields of a hash, at once or in pages. */
+import { REPLY_TOO_LARGE } from '../../../protocol/arguments.ts'
+import { globMatches } from '../../../protocol/glob.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { EMPTY_ARRAY_REPLY, mapReply } from '../../../protocol/reply.ts'
 import { FRAME_BYTES } from '../../../protocol/reply-writer.ts'
-import { REPLY_TOO_LARGE } from '../../commands/arguments.ts'
 import { command } from '../../commands/command.ts'
-import { globMatches } from '../../commands/glob.ts'
 import type { CommandContext } from '../../context.ts'
 import type { EntryPlace } from '../../keyspace/collections/entries.ts'
 import { type Telling, unlessLong } from '../../keyspace/collections/long-read.ts'

@@ -1,6 +1,6 @@
 /** HSET, HMSET, HSETNX and HDEL, and the helper with which other commands store field values. */
+import { refuseLongNames, wrongArity } from '../../../protocol/arguments.ts'
 import { integerReply, OK_REPLY } from '../../../protocol/reply.ts'
-import { refuseLongNames, wrongArity } from '../../commands/arguments.ts'
 import { command } from '../../commands/command.ts'
 import type { CommandContext } from '../../context.ts'
 import type { Collection } from '../../keyspace/collections/collection.ts'

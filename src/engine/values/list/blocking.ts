@@ -2,12 +2,12 @@
  * BLPOP, BRPOP, BLMOVE, BRPOPLPUSH and BLMPOP. The engine never blocks: it pops an element or replies null at once, as
  * in MULTI and scripts. The client's node does the waiting (C14).
  */
+import { REPLY_TOO_LARGE, SYNTAX_ERROR } from '../../../protocol/arguments.ts'
 import { arrayReply, bulkReply, NULL_ARRAY_REPLY, NULL_REPLY } from '../../../protocol/reply.ts'
+import { parseTimeout } from '../../../protocol/timeouts.ts'
 import type { TakenFrom, Wish, WishOf } from '../../blocking/wish.ts'
-import { REPLY_TOO_LARGE, SYNTAX_ERROR } from '../../commands/arguments.ts'
 import { command } from '../../commands/command.ts'
 import { parseEnd, parseMultiplePop } from '../../commands/multiple-pop.ts'
-import { parseTimeout } from '../../commands/timeouts.ts'
 import type { CommandContext } from '../../context.ts'
 import { RecordType } from '../../keyspace/records.ts'
 import { ORDERS_LEVEL } from '../../level.ts'

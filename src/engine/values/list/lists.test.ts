@@ -3,10 +3,10 @@ import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { must } from '../../../lib/assert.ts'
 import { limits } from '../../../protocol/limits.ts'
+import { parseNoticeClasses } from '../../../protocol/notice-classes.ts'
 import { EngineClient, type Word } from '../../../testing/engine/engine-client.ts'
 import { judgeCollections } from '../../../testing/engine/stored-collections.ts'
 import { internalCommands } from '../../commands/command-table.ts'
-import { parseNoticeClasses } from '../../effects/notice-classes.ts'
 import { LEASES_LEVEL } from '../../level.ts'
 
 function encodingOf(client: EngineClient, key: string): string {

@@ -1,7 +1,7 @@
 /** LMOVE and RPOPLPUSH: move an element to another list, or to an end of the same list. */
 import { must } from '../../../lib/assert.ts'
+import { SYNTAX_ERROR } from '../../../protocol/arguments.ts'
 import { bulkReply, NULL_REPLY } from '../../../protocol/reply.ts'
-import { SYNTAX_ERROR } from '../../commands/arguments.ts'
 import { command } from '../../commands/command.ts'
 import { parseEnd } from '../../commands/multiple-pop.ts'
 import type { CommandContext } from '../../context.ts'

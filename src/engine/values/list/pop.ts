@@ -1,4 +1,6 @@
 /** LPOP, RPOP and LMPOP: remove elements from one end of a list. */
+import { REPLY_TOO_LARGE, wrongArity } from '../../../protocol/arguments.ts'
+import { parseInteger } from '../../../protocol/integers.ts'
 import {
   arrayReply,
   bulkReply,
@@ -7,9 +9,7 @@ import {
   NULL_ARRAY_REPLY,
   NULL_REPLY,
 } from '../../../protocol/reply.ts'
-import { REPLY_TOO_LARGE, wrongArity } from '../../commands/arguments.ts'
 import { command } from '../../commands/command.ts'
-import { parseInteger } from '../../commands/integers.ts'
 import { membersReply } from '../../commands/members-reply.ts'
 import { type MultiplePop, parseMultiplePop } from '../../commands/multiple-pop.ts'
 import type { CommandContext } from '../../context.ts'

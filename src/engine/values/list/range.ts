@@ -1,5 +1,5 @@
 /** Index ranges of LRANGE and LTRIM. Both ends are inclusive, and negative indexes count from the tail. */
-import { parseInteger } from '../../commands/integers.ts'
+import { parseInteger } from '../../../protocol/integers.ts'
 
 /** The part of a list that a range covers. */
 export interface Part {

@@ -1,4 +1,6 @@
 /** LLEN, LRANGE, LINDEX and LPOS: the read commands on lists. */
+import { NOT_AN_INTEGER, optionWord, SYNTAX_ERROR } from '../../../protocol/arguments.ts'
+import { parseInteger } from '../../../protocol/integers.ts'
 import {
   arrayReply,
   bulkReply,
@@ -7,9 +9,7 @@ import {
   integerReply,
   NULL_REPLY,
 } from '../../../protocol/reply.ts'
-import { NOT_AN_INTEGER, optionWord, SYNTAX_ERROR } from '../../commands/arguments.ts'
 import { command } from '../../commands/command.ts'
-import { parseInteger } from '../../commands/integers.ts'
 import type { CommandContext } from '../../context.ts'
 import type { Collection } from '../../keyspace/collections/collection.ts'
 import { nameIn, textOf } from '../../keyspace/collections/entries.ts'

@@ -1,8 +1,8 @@
 /** LREM and LTRIM, and the helper with which other commands remove elements. */
+import { NOT_AN_INTEGER } from '../../../protocol/arguments.ts'
+import { type Integer, parseInteger } from '../../../protocol/integers.ts'
 import { integerReply, OK_REPLY } from '../../../protocol/reply.ts'
-import { NOT_AN_INTEGER } from '../../commands/arguments.ts'
 import { command } from '../../commands/command.ts'
-import { type Integer, parseInteger } from '../../commands/integers.ts'
 import type { CommandContext } from '../../context.ts'
 import type { Collection } from '../../keyspace/collections/collection.ts'
 import { COUNT_MIN, COUNT_OUT_OF_RANGE } from '../../keyspace/collections/sampling.ts'

@@ -1,8 +1,8 @@
 /** LSET and LINSERT: replace an element, or insert one next to a pivot. */
+import { NOT_AN_INTEGER, optionWord, SYNTAX_ERROR } from '../../../protocol/arguments.ts'
+import { parseInteger } from '../../../protocol/integers.ts'
 import { errorReply, integerReply, OK_REPLY } from '../../../protocol/reply.ts'
-import { NOT_AN_INTEGER, optionWord, SYNTAX_ERROR } from '../../commands/arguments.ts'
 import { command } from '../../commands/command.ts'
-import { parseInteger } from '../../commands/integers.ts'
 import type { CommandContext } from '../../context.ts'
 import { longText } from '../../keyspace/collections/entries.ts'
 import { ORDERS_LEVEL } from '../../level.ts'

@@ -1,6 +1,6 @@
 /** SADD, SREM and SMOVE. */
+import { refuseLongNames } from '../../../protocol/arguments.ts'
 import { integerReply } from '../../../protocol/reply.ts'
-import { refuseLongNames } from '../../commands/arguments.ts'
 import { command } from '../../commands/command.ts'
 import type { CommandContext } from '../../context.ts'
 import { Collection } from '../../keyspace/collections/collection.ts'

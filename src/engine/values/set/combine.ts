@@ -1,10 +1,10 @@
 /** Set algebra: SINTER, SINTERCARD, SUNION, SDIFF and their STORE variants. */
 
+import { optionWord, REPLY_TOO_LARGE, SYNTAX_ERROR } from '../../../protocol/arguments.ts'
+import { parseInteger } from '../../../protocol/integers.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { errorReply, integerReply, setReply } from '../../../protocol/reply.ts'
-import { optionWord, REPLY_TOO_LARGE, SYNTAX_ERROR } from '../../commands/arguments.ts'
 import { command } from '../../commands/command.ts'
-import { parseInteger } from '../../commands/integers.ts'
 import { membersReply } from '../../commands/members-reply.ts'
 import type { CommandContext } from '../../context.ts'
 import type { Collection } from '../../keyspace/collections/collection.ts'

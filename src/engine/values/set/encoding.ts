@@ -1,7 +1,7 @@
 /**
  * The encoding that OBJECT ENCODING reports for a set. It follows Redis' rules and never reverts to a smaller one (C5).
  */
-import { parseInteger } from '../../commands/integers.ts'
+import { parseInteger } from '../../../protocol/integers.ts'
 import type { CommandContext } from '../../context.ts'
 import { Encoding } from '../../keyspace/collections/head.ts'
 

@@ -1,7 +1,7 @@
 /** Set member operations: opening a set, reading in Redis' order, adding, removing and bulk loading. */
+import { REPLY_TOO_LARGE } from '../../../protocol/arguments.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { FRAME_BYTES } from '../../../protocol/reply-writer.ts'
-import { REPLY_TOO_LARGE } from '../../commands/arguments.ts'
 import type { CommandContext } from '../../context.ts'
 import { Collection, openCollection } from '../../keyspace/collections/collection.ts'
 import type { Dictionary } from '../../keyspace/collections/dictionary.ts'

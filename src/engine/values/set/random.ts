@@ -1,4 +1,6 @@
 /** SPOP and SRANDMEMBER: pick random members. */
+import { NOT_AN_INTEGER, SYNTAX_ERROR } from '../../../protocol/arguments.ts'
+import { parseInteger } from '../../../protocol/integers.ts'
 import {
   bulkReply,
   EMPTY_ARRAY_REPLY,
@@ -7,9 +9,7 @@ import {
   NULL_REPLY,
   setReply,
 } from '../../../protocol/reply.ts'
-import { NOT_AN_INTEGER, SYNTAX_ERROR } from '../../commands/arguments.ts'
 import { command } from '../../commands/command.ts'
-import { parseInteger } from '../../commands/integers.ts'
 import { membersReply } from '../../commands/members-reply.ts'
 import type { CommandContext } from '../../context.ts'
 import type { Collection } from '../../keyspace/collections/collection.ts'

@@ -1,9 +1,9 @@
 /** SCARD, SISMEMBER, SMISMEMBER, SMEMBERS and SSCAN: the read commands on sets. */
 
+import { globMatches } from '../../../protocol/glob.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { arrayReply, integerReply, setReply, textReply } from '../../../protocol/reply.ts'
 import { command } from '../../commands/command.ts'
-import { globMatches } from '../../commands/glob.ts'
 import { membersReply } from '../../commands/members-reply.ts'
 import type { CommandContext } from '../../context.ts'
 import type { Collection } from '../../keyspace/collections/collection.ts'

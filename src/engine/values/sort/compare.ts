@@ -1,5 +1,5 @@
 /** The comparison rules of SORT: numeric or bytewise, by the elements themselves or by their weights. */
-import { parseDouble } from '../../commands/doubles.ts'
+import { parseDouble } from '../../../protocol/doubles.ts'
 import { PRICE, type Work } from '../../state/work.ts'
 
 /** An element and its sort key. */

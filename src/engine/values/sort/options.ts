@@ -1,7 +1,7 @@
 /** Option parser for SORT, following Redis' rules. */
+import { NOT_AN_INTEGER, optionWord, SYNTAX_ERROR } from '../../../protocol/arguments.ts'
+import { type Integer, parseInteger } from '../../../protocol/integers.ts'
 import { errorReply } from '../../../protocol/reply.ts'
-import { NOT_AN_INTEGER, optionWord, SYNTAX_ERROR } from '../../commands/arguments.ts'
-import { type Integer, parseInteger } from '../../commands/integers.ts'
 import { SortPattern } from './pattern.ts'
 
 export interface SortOptions {

@@ -2,10 +2,10 @@
  * SORT and SORT_RO: sort the elements of a list, set or sorted set, and optionally look up other keys by pattern. Those
  * keys are discovered at run time. Each pattern costs one miss, however many elements there are (R2).
  */
+import { REPLY_TOO_LARGE, refuseLongNames, WRONG_TYPE } from '../../../protocol/arguments.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { errorCodeReply, errorReply, integerReply, NULL_REPLY } from '../../../protocol/reply.ts'
 import { FRAME_BYTES } from '../../../protocol/reply-writer.ts'
-import { REPLY_TOO_LARGE, refuseLongNames, WRONG_TYPE } from '../../commands/arguments.ts'
 import { type CommandRow, command } from '../../commands/command.ts'
 import type { CommandContext } from '../../context.ts'
 import type { Collection } from '../../keyspace/collections/collection.ts'

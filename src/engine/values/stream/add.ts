@@ -1,6 +1,6 @@
 /** XADD: appends an entry to a stream. */
+import { wrongArity } from '../../../protocol/arguments.ts'
 import { errorReply, NULL_REPLY, textReply } from '../../../protocol/reply.ts'
-import { wrongArity } from '../../commands/arguments.ts'
 import { command } from '../../commands/command.ts'
 import type { CommandContext } from '../../context.ts'
 import { Collection } from '../../keyspace/collections/collection.ts'

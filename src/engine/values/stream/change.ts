@@ -1,8 +1,8 @@
 /** XDEL and XSETID: delete stream entries and set a stream's metadata. */
+import { NOT_AN_INTEGER, optionWord, SYNTAX_ERROR } from '../../../protocol/arguments.ts'
+import { parseInteger } from '../../../protocol/integers.ts'
 import { errorReply, integerReply, OK_REPLY } from '../../../protocol/reply.ts'
-import { NOT_AN_INTEGER, optionWord, SYNTAX_ERROR } from '../../commands/arguments.ts'
 import { command } from '../../commands/command.ts'
-import { parseInteger } from '../../commands/integers.ts'
 import type { CommandContext } from '../../context.ts'
 import { ORDERS_LEVEL } from '../../level.ts'
 import { openStream, outerId, rankOf } from './entries.ts'

@@ -1,4 +1,6 @@
 /** XINFO STREAM and XINFO HELP: report a stream's metadata. */
+import { NOT_AN_INTEGER, optionWord } from '../../../protocol/arguments.ts'
+import { parseInteger } from '../../../protocol/integers.ts'
 import {
   arrayReply,
   EMPTY_ARRAY_REPLY,
@@ -8,9 +10,7 @@ import {
   simpleReply,
   textReply,
 } from '../../../protocol/reply.ts'
-import { NOT_AN_INTEGER, optionWord } from '../../commands/arguments.ts'
 import { command } from '../../commands/command.ts'
-import { parseInteger } from '../../commands/integers.ts'
 import type { CommandContext } from '../../context.ts'
 import type { Collection } from '../../keyspace/collections/collection.ts'
 import { ORDERS_LEVEL } from '../../level.ts'

@@ -1,8 +1,8 @@
 /** XREAD: reads the entries that follow a given id in one or more streams. */
+import { REPLY_TOO_LARGE } from '../../../protocol/arguments.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { bulkReply, errorCodeReply, isErrorReply, NULL_ARRAY_REPLY } from '../../../protocol/reply.ts'
 import type { Wish } from '../../blocking/wish.ts'
-import { REPLY_TOO_LARGE } from '../../commands/arguments.ts'
 import { command } from '../../commands/command.ts'
 import type { CommandContext } from '../../context.ts'
 import type { Collection } from '../../keyspace/collections/collection.ts'

@@ -1,6 +1,6 @@
 /** The expiry options of SET and GETEX: EX, PX, EXAT and PXAT with their amounts. */
-import { invalidExpireTime, NOT_AN_INTEGER } from '../../commands/arguments.ts'
-import { parseInteger } from '../../commands/integers.ts'
+import { invalidExpireTime, NOT_AN_INTEGER } from '../../../protocol/arguments.ts'
+import { parseInteger } from '../../../protocol/integers.ts'
 import type { CommandContext } from '../../context.ts'
 import { MILLISECOND_MS, positiveExpiry, SECOND_MS } from '../../keyspace/expiry-time.ts'
 

@@ -1,6 +1,6 @@
 /** GETDEL and GETEX: read a string, then delete its key or change its TTL. */
+import { optionWord, SYNTAX_ERROR } from '../../../protocol/arguments.ts'
 import { bulkReply, NULL_REPLY } from '../../../protocol/reply.ts'
-import { optionWord, SYNTAX_ERROR } from '../../commands/arguments.ts'
 import { command } from '../../commands/command.ts'
 import type { CommandContext } from '../../context.ts'
 import { type KeyRecord, RecordType } from '../../keyspace/records.ts'

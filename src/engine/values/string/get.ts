@@ -1,6 +1,6 @@
 /** GET: the value of a string. */
+import { WRONG_TYPE } from '../../../protocol/arguments.ts'
 import { bulkReply, NULL_REPLY } from '../../../protocol/reply.ts'
-import { WRONG_TYPE } from '../../commands/arguments.ts'
 import { command } from '../../commands/command.ts'
 import { RecordType } from '../../keyspace/records.ts'
 

@@ -1,8 +1,8 @@
 /** INCR, INCRBY, DECR and DECRBY: treat a string as a signed 64-bit counter. The key keeps its TTL. */
+import { NOT_AN_INTEGER, OVERFLOW, WRONG_TYPE } from '../../../protocol/arguments.ts'
+import { addIntegers, type Integer, negateInteger, parseInteger } from '../../../protocol/integers.ts'
 import { errorReply, integerReply } from '../../../protocol/reply.ts'
-import { NOT_AN_INTEGER, OVERFLOW, WRONG_TYPE } from '../../commands/arguments.ts'
 import { command } from '../../commands/command.ts'
-import { addIntegers, type Integer, negateInteger, parseInteger } from '../../commands/integers.ts'
 import type { CommandContext } from '../../context.ts'
 import { RecordType } from '../../keyspace/records.ts'
 import { replaceString } from './strings.ts'

@@ -1,4 +1,6 @@
 /** LCS: the longest common subsequence of two strings. */
+import { NOT_AN_INTEGER, optionWord, SYNTAX_ERROR } from '../../../protocol/arguments.ts'
+import { parseInteger } from '../../../protocol/integers.ts'
 import { limits } from '../../../protocol/limits.ts'
 import {
   arrayReply,
@@ -8,9 +10,7 @@ import {
   mapReply,
   textReply,
 } from '../../../protocol/reply.ts'
-import { NOT_AN_INTEGER, optionWord, SYNTAX_ERROR } from '../../commands/arguments.ts'
 import { command } from '../../commands/command.ts'
-import { parseInteger } from '../../commands/integers.ts'
 import { bytesOf, readString } from './strings.ts'
 
 const FIRST_OPTION = 2

@@ -1,7 +1,7 @@
 /** MGET, MSET and MSETNX: several strings in one step. */
+import { REPLY_TOO_LARGE, wrongArity } from '../../../protocol/arguments.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { integerReply, NULL_REPLY, OK_REPLY } from '../../../protocol/reply.ts'
-import { REPLY_TOO_LARGE, wrongArity } from '../../commands/arguments.ts'
 import { command } from '../../commands/command.ts'
 import type { CommandContext } from '../../context.ts'
 import { RecordType } from '../../keyspace/records.ts'

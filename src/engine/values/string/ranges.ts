@@ -1,8 +1,8 @@
 /** APPEND, STRLEN, GETRANGE, SUBSTR and SETRANGE: parts of a string. */
+import { NOT_AN_INTEGER, WRONG_TYPE } from '../../../protocol/arguments.ts'
+import { parseInteger } from '../../../protocol/integers.ts'
 import { bulkReply, errorReply, integerReply } from '../../../protocol/reply.ts'
-import { NOT_AN_INTEGER, WRONG_TYPE } from '../../commands/arguments.ts'
 import { type CommandRow, command } from '../../commands/command.ts'
-import { parseInteger } from '../../commands/integers.ts'
 import type { CommandContext } from '../../context.ts'
 import { RecordType } from '../../keyspace/records.ts'
 import {

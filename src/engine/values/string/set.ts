@@ -1,6 +1,6 @@
 /** SET: stores a string, optionally with a condition or a TTL, and can return the old value. */
+import { optionWord, SYNTAX_ERROR, WRONG_TYPE } from '../../../protocol/arguments.ts'
 import { NULL_REPLY, OK_REPLY } from '../../../protocol/reply.ts'
-import { optionWord, SYNTAX_ERROR, WRONG_TYPE } from '../../commands/arguments.ts'
 import { command } from '../../commands/command.ts'
 import type { CommandContext } from '../../context.ts'
 import { type KeyHeader, RecordType } from '../../keyspace/records.ts'

@@ -2,10 +2,10 @@
  * Helpers shared by the string commands: type-checked reads, replacement that keeps the TTL, the length limit, and
  * range resolution.
  */
+import { WRONG_TYPE } from '../../../protocol/arguments.ts'
+import type { Integer } from '../../../protocol/integers.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { errorReply } from '../../../protocol/reply.ts'
-import { WRONG_TYPE } from '../../commands/arguments.ts'
-import type { Integer } from '../../commands/integers.ts'
 import type { CommandContext } from '../../context.ts'
 import { type KeyRecord, RecordType } from '../../keyspace/records.ts'
 

@@ -1,8 +1,8 @@
 /** ZADD and ZINCRBY: add members or update their scores. */
+import { optionWord, refuseLongNames, SYNTAX_ERROR } from '../../../protocol/arguments.ts'
+import { doubleReply, parseDouble } from '../../../protocol/doubles.ts'
 import { errorReply, integerReply, NULL_REPLY } from '../../../protocol/reply.ts'
-import { optionWord, refuseLongNames, SYNTAX_ERROR } from '../../commands/arguments.ts'
 import { command } from '../../commands/command.ts'
-import { doubleReply, parseDouble } from '../../commands/doubles.ts'
 import type { CommandContext } from '../../context.ts'
 import { newSortedSet, openSortedSet, type SortedSet } from '../../keyspace/collections/sorted-set.ts'
 import { ORDERS_LEVEL } from '../../level.ts'

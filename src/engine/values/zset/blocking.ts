@@ -2,11 +2,11 @@
  * BZPOPMIN, BZPOPMAX and BZMPOP. The engine never blocks: it pops a member or replies null at once, as in MULTI and
  * scripts. The client's node does the waiting (C14).
  */
+import { doubleReply } from '../../../protocol/doubles.ts'
 import { arrayReply, bulkReply, NULL_ARRAY_REPLY } from '../../../protocol/reply.ts'
+import { parseTimeout } from '../../../protocol/timeouts.ts'
 import type { Wish, WishOf } from '../../blocking/wish.ts'
 import { command } from '../../commands/command.ts'
-import { doubleReply } from '../../commands/doubles.ts'
-import { parseTimeout } from '../../commands/timeouts.ts'
 import type { CommandContext } from '../../context.ts'
 import { openSortedSet } from '../../keyspace/collections/sorted-set.ts'
 import { RecordType } from '../../keyspace/records.ts'

@@ -1,9 +1,9 @@
 /** Helpers for sorted set members with their scores: reading, sorting, reply encoding and bulk loading. */
+import { REPLY_TOO_LARGE } from '../../../protocol/arguments.ts'
+import { doubleText } from '../../../protocol/doubles.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { bulkReply } from '../../../protocol/reply.ts'
 import { FRAME_BYTES } from '../../../protocol/reply-writer.ts'
-import { REPLY_TOO_LARGE } from '../../commands/arguments.ts'
-import { doubleText } from '../../commands/doubles.ts'
 import type { CommandContext } from '../../context.ts'
 import { nameIn, scoreOf } from '../../keyspace/collections/entries.ts'
 import type { Encoding } from '../../keyspace/collections/head.ts'

@@ -1,4 +1,7 @@
 /** ZPOPMIN, ZPOPMAX and ZMPOP: remove and return the members with the lowest or highest scores. */
+import { REPLY_TOO_LARGE, SYNTAX_ERROR } from '../../../protocol/arguments.ts'
+import { doubleReply } from '../../../protocol/doubles.ts'
+import { type Integer, parseInteger } from '../../../protocol/integers.ts'
 import { limits } from '../../../protocol/limits.ts'
 import {
   arrayReply,
@@ -7,10 +10,7 @@ import {
   errorReply,
   NULL_ARRAY_REPLY,
 } from '../../../protocol/reply.ts'
-import { REPLY_TOO_LARGE, SYNTAX_ERROR } from '../../commands/arguments.ts'
 import { command } from '../../commands/command.ts'
-import { doubleReply } from '../../commands/doubles.ts'
-import { type Integer, parseInteger } from '../../commands/integers.ts'
 import { type MultiplePop, parseMultiplePop as parsePop } from '../../commands/multiple-pop.ts'
 import type { CommandContext } from '../../context.ts'
 import { openSortedSet, type SortedSet } from '../../keyspace/collections/sorted-set.ts'

@@ -1,9 +1,9 @@
 /** ZRANDMEMBER: picks random members, identically on every node. */
+import { NOT_AN_INTEGER, optionWord, REPLY_TOO_LARGE, SYNTAX_ERROR } from '../../../protocol/arguments.ts'
+import { parseInteger } from '../../../protocol/integers.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { bulkReply, EMPTY_ARRAY_REPLY, errorReply, NULL_REPLY } from '../../../protocol/reply.ts'
-import { NOT_AN_INTEGER, optionWord, REPLY_TOO_LARGE, SYNTAX_ERROR } from '../../commands/arguments.ts'
 import { command } from '../../commands/command.ts'
-import { parseInteger } from '../../commands/integers.ts'
 import type { CommandContext } from '../../context.ts'
 import { type EntryPlace, scoreOf } from '../../keyspace/collections/entries.ts'
 import {

@@ -1,8 +1,8 @@
 /** ZRANGE, ZRANGESTORE and the older range commands that ZRANGE's options replace. */
+import { NOT_AN_INTEGER, optionWord, SYNTAX_ERROR } from '../../../protocol/arguments.ts'
+import { type Integer, parseInteger } from '../../../protocol/integers.ts'
 import { EMPTY_ARRAY_REPLY, errorReply, integerReply } from '../../../protocol/reply.ts'
-import { NOT_AN_INTEGER, optionWord, SYNTAX_ERROR } from '../../commands/arguments.ts'
 import { command } from '../../commands/command.ts'
-import { type Integer, parseInteger } from '../../commands/integers.ts'
 import type { CommandContext } from '../../context.ts'
 import { openSortedSet, type SortedSet } from '../../keyspace/collections/sorted-set.ts'
 import { ORDERS_LEVEL } from '../../level.ts'

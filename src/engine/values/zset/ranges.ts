@@ -1,8 +1,8 @@
 /** Range bounds of sorted set commands: parses ranges by score, member bytes or rank, and resolves them to ranks. */
+import { NOT_AN_INTEGER } from '../../../protocol/arguments.ts'
+import { parseBound } from '../../../protocol/doubles.ts'
+import { type Integer, parseInteger } from '../../../protocol/integers.ts'
 import { errorReply } from '../../../protocol/reply.ts'
-import { NOT_AN_INTEGER } from '../../commands/arguments.ts'
-import { parseBound } from '../../commands/doubles.ts'
-import { type Integer, parseInteger } from '../../commands/integers.ts'
 import type { SortedSet } from '../../keyspace/collections/sorted-set.ts'
 import { PRICE } from '../../state/work.ts'
 import { membersOf, type Ranks, type Scored } from './members.ts'

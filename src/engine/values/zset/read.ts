@@ -1,8 +1,8 @@
 /** ZCARD, ZSCORE, ZMSCORE, ZRANK, ZREVRANK, ZCOUNT and ZLEXCOUNT: scores, ranks and counts. */
+import { optionWord, SYNTAX_ERROR, wrongArity } from '../../../protocol/arguments.ts'
+import { doubleReply } from '../../../protocol/doubles.ts'
 import { arrayReply, integerReply, NULL_ARRAY_REPLY, NULL_REPLY } from '../../../protocol/reply.ts'
-import { optionWord, SYNTAX_ERROR, wrongArity } from '../../commands/arguments.ts'
 import { command } from '../../commands/command.ts'
-import { doubleReply } from '../../commands/doubles.ts'
 import type { CommandContext } from '../../context.ts'
 import { openSortedSet, type SortedSet } from '../../keyspace/collections/sorted-set.ts'
 import { ORDERS_LEVEL } from '../../level.ts'

@@ -1,11 +1,11 @@
 /** ZSCAN: members with their scores, in pages. */
 import { general } from '../../../lua/numbers.ts'
+import { doubleText } from '../../../protocol/doubles.ts'
+import { globMatches } from '../../../protocol/glob.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { arrayReply, textReply } from '../../../protocol/reply.ts'
 import { FRAME_BYTES } from '../../../protocol/reply-writer.ts'
 import { command } from '../../commands/command.ts'
-import { doubleText } from '../../commands/doubles.ts'
-import { globMatches } from '../../commands/glob.ts'
 import type { CommandContext } from '../../context.ts'
 import { scoreOf } from '../../keyspace/collections/entries.ts'
 import { Encoding } from '../../keyspace/collections/head.ts'

@@ -1,7 +1,7 @@
 /** The inputs of ZUNION and similar commands: sorted sets, or plain sets, whose members have the score 1. */
+import { WRONG_TYPE } from '../../../protocol/arguments.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { errorCodeReply } from '../../../protocol/reply.ts'
-import { WRONG_TYPE } from '../../commands/arguments.ts'
 import type { CommandContext } from '../../context.ts'
 import { Collection } from '../../keyspace/collections/collection.ts'
 import { openSortedSet, type SortedSet } from '../../keyspace/collections/sorted-set.ts'

@@ -1,7 +1,7 @@
 /** ACL: who clients are and what they may do. */
 import { randomBytes } from 'node:crypto'
-import { NOT_AN_INTEGER } from '../../../engine/commands/arguments.ts'
-import { parseInteger } from '../../../engine/commands/integers.ts'
+import { NOT_AN_INTEGER } from '../../../protocol/arguments.ts'
+import { parseInteger } from '../../../protocol/integers.ts'
 import { arrayReply, errorReply, textReply } from '../../../protocol/reply.ts'
 import { localCommand } from '../../client.ts'
 import type { Door } from '../../door.ts'

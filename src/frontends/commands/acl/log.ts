@@ -1,5 +1,5 @@
 /** ACL LOG: what was refused at this node. */
-import { parseInteger } from '../../../engine/commands/integers.ts'
+import { parseInteger } from '../../../protocol/integers.ts'
 import {
   arrayReply,
   bulkReply,

@@ -7,9 +7,9 @@ import { type Account, isAtLeast, newAccount } from '../../../engine/accounts/ac
 import { dryRunText } from '../../../engine/accounts/acl/denial.ts'
 import { AclRules, ALL_RIGHTS } from '../../../engine/accounts/acl/rules.ts'
 import { encodeNote } from '../../../engine/accounts/audit.ts'
-import { wrongArity } from '../../../engine/commands/arguments.ts'
-import { hasArity } from '../../../engine/commands/check-command.ts'
 import { toByteString } from '../../../lib/bytes.ts'
+import { wrongArity } from '../../../protocol/arguments.ts'
+import { hasArity } from '../../../protocol/check-command.ts'
 import type { ErrorCode } from '../../../protocol/errors.ts'
 import { limits } from '../../../protocol/limits.ts'
 import {

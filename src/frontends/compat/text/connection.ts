@@ -4,7 +4,7 @@
  */
 import type { Socket } from 'node:net'
 import type { NodeStatus, Principal, Session } from '../../../api/execute.ts'
-import { checkCommand } from '../../../engine/commands/check-command.ts'
+import { checkCommand } from '../../../protocol/check-command.ts'
 import type { ErrorCode } from '../../../protocol/errors.ts'
 import { limits } from '../../../protocol/limits.ts'
 import type { ConnectedClient, Speech } from '../../connection/client.ts'

@@ -3,8 +3,8 @@
  * messages of one command share a budget, in equal parts for each pattern: an expensive pattern cannot use up the part
  * of another.
  */
-import { globMatches } from '../../../engine/commands/glob.ts'
 import { CostLimitExceeded, CostMeter } from '../../../protocol/cost-meter.ts'
+import { globMatches } from '../../../protocol/glob.ts'
 
 /** About one second, in the units of the cost meter. */
 const BUDGET = 1_000_000_000

@@ -6,9 +6,9 @@
  */
 import type { EffectsListener, Executor, Session } from '../../../api/execute.ts'
 import type { Effects, Message, Notice } from '../../../engine/effects/effects.ts'
-import { noticeClasses, parseNoticeClasses } from '../../../engine/effects/notice-classes.ts'
 import { toByteString } from '../../../lib/bytes.ts'
 import { limits } from '../../../protocol/limits.ts'
+import { noticeClasses, parseNoticeClasses } from '../../../protocol/notice-classes.ts'
 import { channelKey } from '../../../protocol/receivers.ts'
 import type { Client } from '../../connection/client.ts'
 import type { Log } from '../../settings/config.ts'

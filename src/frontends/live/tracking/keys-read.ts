@@ -3,8 +3,8 @@
  * transaction reads and then changes itself is outdated with its own reply.
  */
 import { commandRow, internalCommands } from '../../../engine/commands/command-table.ts'
-import { commandKeys } from '../../../engine/commands/key-uses.ts'
 import { toByteString } from '../../../lib/bytes.ts'
+import { commandKeys } from '../../../protocol/command-keys.ts'
 import type { Command } from '../../../protocol/commands.ts'
 import { decodeInner } from '../../../protocol/transaction.ts'
 

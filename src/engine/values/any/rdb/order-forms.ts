@@ -3,7 +3,7 @@
  * any order.
  */
 import type { ByteWriter } from '../../../../lib/byte-writer.ts'
-import { parseDouble } from '../../../commands/doubles.ts'
+import { parseDouble } from '../../../../protocol/doubles.ts'
 import type { Scored } from '../../zset/members.ts'
 import { readListpack, readZiplist } from './listpack.ts'
 import { checkCount, checkNames, DumpError, type RdbReader } from './rdb-reader.ts'

@@ -7,7 +7,7 @@
  *   10000000 u32 BE     length                10000001 u64 BE, only for times
  */
 import type { ByteWriter } from '../../../../lib/byte-writer.ts'
-import { parseInteger } from '../../../commands/integers.ts'
+import { parseInteger } from '../../../../protocol/integers.ts'
 import { STRING_BYTES_MAX } from '../../string/strings.ts'
 import { decompress } from './lzf.ts'
 import { DumpError, type RdbReader } from './rdb-reader.ts'

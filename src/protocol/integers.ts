@@ -3,7 +3,7 @@
  * and a bigint only beyond that.
  */
 
-import { toByteString } from '../../lib/bytes.ts'
+import { toByteString } from '../lib/bytes.ts'
 
 /** A signed 64-bit integer; a bigint only where a number would not be exact. */
 export type Integer = number | bigint

@@ -2,9 +2,10 @@
  * Key extraction: which keys a command names and how it uses them, derived from its specification. Prefetching, the
  * ACL check, COMMAND INFO and COMMAND GETKEYSANDFLAGS all rely on it.
  */
-import type { KeyOption, KeyPlaces } from '../../protocol/command-syntax.ts'
-import { type CommandSpec, nameWords } from '../../protocol/commands.ts'
+
 import { optionWord } from './arguments.ts'
+import type { KeyOption, KeyPlaces } from './command-syntax.ts'
+import { type CommandSpec, nameWords } from './commands.ts'
 import { parseInteger } from './integers.ts'
 
 /** The keys among `args`, which exclude the command's name. */

@@ -4,7 +4,7 @@
  * but an empty pattern matches an empty text.
  */
 
-import type { CostMeter } from '../../protocol/cost-meter.ts'
+import type { CostMeter } from './cost-meter.ts'
 
 const STAR = 0x2a
 const QUESTION = 0x3f

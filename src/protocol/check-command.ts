@@ -1,8 +1,9 @@
 /** Command validation before execution: the number and sizes of arguments (R20). Frontends call it first. */
-import { type Command, type CommandSpec, nameWords } from '../../protocol/commands.ts'
-import { limits } from '../../protocol/limits.ts'
-import { errorCodeReply } from '../../protocol/reply.ts'
+
 import { wrongArity } from './arguments.ts'
+import { type Command, type CommandSpec, nameWords } from './commands.ts'
+import { limits } from './limits.ts'
+import { errorCodeReply } from './reply.ts'
 
 /** An error reply, or null if the command may be executed. Works for any CommandSpec, including local commands. */
 export function checkCommand({ spec, args }: Command): Buffer | null {

@@ -1,5 +1,6 @@
 /** Declared keys: the physical keys to prefetch before a command runs (R2). */
 import { type ByteString, toByteString } from '../../lib/bytes.ts'
+import { argumentsAt, commandKeys } from '../../protocol/command-keys.ts'
 import type { DecodedCommand } from '../../protocol/commands.ts'
 import { decodeKv } from '../../protocol/kv.ts'
 import { decodeOnce } from '../../protocol/once.ts'
@@ -13,7 +14,6 @@ import { decodeDueKey } from '../keyspace/expiry-index.ts'
 import { recordPrefix } from '../keyspace/keys.ts'
 import { programKeys } from '../write-plans/program-keys.ts'
 import { findCommandRow, internalCommands, KV_CODES, PROGRAM_CODES } from './command-table.ts'
-import { argumentsAt, commandKeys } from './key-uses.ts'
 
 /** The physical keys that `command` reads, as far as they are known without running it. */
 export function declaredKeys(state: DeclaringState, command: DecodedCommand): ByteString[] {

@@ -1,9 +1,9 @@
 /** Argument helpers shared by commands: option words, and the error texts that Redis clients expect. */
-import { toByteString } from '../../lib/bytes.ts'
-import { type CommandSpec, DATABASE_COUNT } from '../../protocol/commands.ts'
-import { limits } from '../../protocol/limits.ts'
-import { errorCodeReply, errorReply } from '../../protocol/reply.ts'
+import { toByteString } from '../lib/bytes.ts'
+import { type CommandSpec, DATABASE_COUNT } from './commands.ts'
 import { parseInteger } from './integers.ts'
+import { limits } from './limits.ts'
+import { errorCodeReply, errorReply } from './reply.ts'
 
 /** For options that are unknown, contradict each other, or lack a value. */
 export const SYNTAX_ERROR = errorReply('ERR syntax error')

@@ -1,6 +1,6 @@
 /** Parsing and formatting of doubles as in Redis, for sorted set scores and arithmetic on them. */
-import { toByteString } from '../../lib/bytes.ts'
-import { grisuDigits } from '../../lib/grisu.ts'
+import { toByteString } from '../lib/bytes.ts'
+import { grisuDigits } from '../lib/grisu.ts'
 
 /** Whole numbers up to this one are written in full. */
 const WHOLE_MAX = 2 ** 62

@@ -1,6 +1,7 @@
 /** Parser for the timeouts of blocking commands, with Redis' rules. */
-import { errorReply } from '../../protocol/reply.ts'
+
 import { parseDouble } from './doubles.ts'
+import { errorReply } from './reply.ts'
 
 const NOT_A_FLOAT = errorReply('ERR timeout is not a float or out of range')
 const NEGATIVE = errorReply('ERR timeout is negative')
