@@ -18,8 +18,6 @@ import type { Tally } from './state/tally.ts'
 import type { Tables } from './tables/tables.ts'
 import type { ReturnedRows } from './write-plans/returned-rows.ts'
 
-export type { BlockingReads, FetchPlan, Row, RowRange } from './state/store.ts'
-
 export type ReadOutcome =
   | { readonly kind: 'reply'; readonly reply: Buffer }
   /**

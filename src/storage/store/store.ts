@@ -6,8 +6,8 @@
  * it.
  */
 
+import type { BlockingReads, FetchPlan } from '../../engine/state/store.ts'
 import type { ValuePrefix } from '../../engine/state/value-prefix.ts'
-import type { BlockingReads, FetchPlan } from '../../engine/types.ts'
 import { assert } from '../../lib/assert.ts'
 import type { ByteString } from '../../lib/bytes.ts'
 import { Scheduler } from '../../lib/scheduler.ts'

@@ -3,8 +3,8 @@
  * shard. Its write-ahead log is the Raft log. Keys are ByteStrings (one code unit per byte, compared as bytes).
  */
 
+import type { BlockingReads, FetchPlan, Row, RowRange } from '../../engine/state/store.ts'
 import type { ValuePrefix } from '../../engine/state/value-prefix.ts'
-import type { BlockingReads, FetchPlan, Row, RowRange } from '../../engine/types.ts'
 import type { ByteString } from '../../lib/bytes.ts'
 import type { Clock } from '../../lib/clock.ts'
 import type { Priority, Scheduler } from '../../lib/scheduler.ts'
@@ -13,7 +13,7 @@ import type { OnDamage } from '../damage.ts'
 import type { Callback, Disk } from '../disk.ts'
 import type { Jobs } from '../jobs.ts'
 
-export type { Row, RowRange } from '../../engine/types.ts'
+export type { Row, RowRange } from '../../engine/state/store.ts'
 
 /**
  * Thrown by StateView.get() and range() when they need a block that is not known to be in memory. It is a singleton
