@@ -1,6 +1,4 @@
-/**
- * The Logger interface: structured log lines with levels. The server implements it with pino; tests use a silent one.
- */
+/** The Logger interface: structured log lines with levels. The server uses pino; tests use a silent logger. */
 
 /** Structured fields of a log line. They may not use the names that every line already has. */
 export type LogFields = Readonly<Record<string, unknown>> & {

@@ -6,9 +6,7 @@
 import type { Clock, Timer } from './clock.ts'
 import { STANDSTILL_MS } from './running-time.ts'
 
-/**
- * The delay is split into this many parts. A part that ends far too late is repeated, at most this many times in all.
- */
+/** The delay is split into this many parts. A part that ends far too late is repeated, up to this many in all. */
 export const PARTS = 4
 
 /**

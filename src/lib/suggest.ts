@@ -1,11 +1,11 @@
-/** "Did you mean": the nearest of the known words, for whatever a person typed. */
+/** "Did you mean" suggestions: finds the known word nearest to what a user typed. */
 
-/** The known word at the smallest edit distance, when it is near enough to be what was meant; else null. */
+/** The known word with the smallest edit distance, or null if none is near enough to be a likely typo. */
 export function nearestWord(word: string, known: Iterable<string>): string | null {
   let best: string | null = null
   let bestDistance = Math.max(1, Math.floor(word.length / 3)) + 1
   for (const candidate of known) {
-    // The distance is at least what one is longer: a word of a million letters is compared with none.
+    // The distance is at least the difference in length, so a huge word is never compared.
     if (Math.abs(word.length - candidate.length) >= bestDistance) continue
     const distance = editDistance(word.toLowerCase(), candidate.toLowerCase())
     if (distance >= bestDistance) continue
@@ -16,15 +16,15 @@ export function nearestWord(word: string, known: Iterable<string>): string | nul
 }
 
 /**
- * ' (did you mean x?)', or nothing. What all names begin with is `prefix`, shown but not compared: it would make every
- * short name look near.
+ * Returns ' (did you mean x?)' or ''. `prefix` is common to all names. It is shown but not compared, because it would
+ * make every short name look near.
  */
 export function suggestion(word: string, known: Iterable<string>, prefix = ''): string {
   const nearest = nearestWord(word, known)
   return nearest === null ? '' : ` (did you mean ${prefix}${nearest}?)`
 }
 
-/** Insertions, deletions, replacements and swaps of neighbours that make `b` of `a`. */
+/** The number of insertions, deletions, substitutions and adjacent transpositions that turn `a` into `b`. */
 export function editDistance(a: string, b: string): number {
   let beforeLast: number[] = []
   let last = Array.from({ length: b.length + 1 }, (_, column) => column)

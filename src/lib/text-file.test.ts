@@ -1,4 +1,4 @@
-/** Text files as people save them: the same text whatever the encoding, or a refusal that names it. */
+/** Tests of text file decoding: every encoding yields the same text or an error that names the encoding. */
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { decodeText, encodeLike, secretIn } from './text-file.ts'

@@ -1,6 +1,6 @@
 /**
- * Text files as people save them: with a byte order mark, in UTF-16, with line ends of any system. One opinion for
- * every file that a user writes. What is not certain is named, and never silently read as another text.
+ * Decoding of every text file that a user writes. It accepts a byte order mark, UTF-16 and any system's line endings.
+ * An uncertain encoding is reported, and never silently decoded as different text.
  */
 
 import { errorCode } from './coded-error.ts'
@@ -14,7 +14,7 @@ type Mark = (typeof MARKS)[number]
 type Encoding = Mark['encoding']
 const LINE_FEED = 0x0a
 
-/** Takes what is wrong with a file that can be used all the same. */
+/** Receives a problem with a file that is still usable. */
 export type Warn = (problem: string) => void
 
 const refuse: Warn = (problem) => {
@@ -22,9 +22,9 @@ const refuse: Warn = (problem) => {
 }
 
 /**
- * The text without its byte order mark. Throws what the bytes look like, and what to do; shows none of them. With
- * `onForeign`, letters of another encoding are told to it, and each of them counts as U+FFFD. `firstLine`: the number
- * of the first line, where the bytes are a part of the file.
+ * Returns the text without its byte order mark. Errors name the likely encoding and a remedy, and never quote the
+ * contents. If `onForeign` is given, characters in another encoding are reported to it and decoded as U+FFFD.
+ * `firstLine` is the number of the first line when the bytes are only part of a file.
  */
 export function decodeText(bytes: Uint8Array, onForeign = refuse, firstLine = 1): string {
   const mark = markOf(bytes)
@@ -48,21 +48,18 @@ export function decodeText(bytes: Uint8Array, onForeign = refuse, firstLine = 1)
   return text.replace(/^\uFEFF+/, '')
 }
 
-/** What a file says that holds nothing but a secret: empty lines behind it do not count. */
+/** The secret in a file that contains nothing else. Trailing blank lines are ignored. */
 export function secretIn(bytes: Uint8Array, onForeign = refuse): string {
   return withoutEnd(decodeText(bytes, onForeign))
 }
 
-/**
- * The same secret as Windows-1252 has it, which other programs may say; null when the file is in UTF-8 or says what it
- * is in.
- */
+/** The secret decoded as Windows-1252, as other applications may send it. Null if the file is UTF-8 or has a BOM. */
 export function foreignSecretIn(bytes: Uint8Array): string | null {
   const text = foreignText(bytes)
   return text === null ? null : withoutEnd(text)
 }
 
-/** What a file says in Windows-1252, if it has no mark and is not in UTF-8. */
+/** The text decoded as Windows-1252, or null if the file is valid UTF-8 or has a byte order mark. */
 export function foreignText(bytes: Uint8Array): string | null {
   if (markOf(bytes) !== null || decoded(bytes, 'utf-8') !== null) return null
   return new TextDecoder('windows-1252').decode(bytes)
@@ -78,7 +75,7 @@ const UNREADABLE: Readonly<Record<string, string>> = {
   EACCES: 'this user may not read it',
 }
 
-/** Why a file that a user has named cannot be read, behind its name. */
+/** Explains why a file that a user named cannot be read. The caller prints the file name before it. */
 export function readFailure(error: unknown): string {
   return UNREADABLE[errorCode(error)] ?? (error instanceof Error ? error.message : String(error))
 }
@@ -88,7 +85,7 @@ export function markOf(bytes: Uint8Array): Mark | null {
   return MARKS.find((mark) => mark.bytes.every((byte, at) => bytes[at] === byte)) ?? null
 }
 
-/** `text` as bytes in the encoding of a file that holds `before`, with its byte order mark if that has one. */
+/** Encodes `text` in the same encoding as the file contents `before`, with a byte order mark if they have one. */
 export function encodeLike(before: Uint8Array, text: string): Uint8Array {
   const encoding = markOf(before)?.encoding
   if (encoding === undefined) return new TextEncoder().encode(text)
@@ -109,7 +106,7 @@ function decoded(bytes: Uint8Array, encoding: Encoding): string | null {
   }
 }
 
-/** The first line that is not UTF-8. Each can be looked at alone: no other character of UTF-8 holds a line feed. */
+/** The first line that is not valid UTF-8. Lines can be checked separately: no multibyte sequence contains 0x0a. */
 function lineOfFault(bytes: Uint8Array): number {
   let start = 0
   for (let line = 1; ; line++) {
@@ -119,7 +116,7 @@ function lineOfFault(bytes: Uint8Array): number {
   }
 }
 
-/** Zeros at most odd, or most even places are the upper halves of UTF-16. */
+/** Detects UTF-16 by its high bytes: zeros at most odd offsets or at most even ones. */
 function isHalfZeros(bytes: Uint8Array): boolean {
   const zeros = [0, 0]
   bytes.forEach((byte, at) => {

@@ -1,4 +1,4 @@
-/** A TLS handshake is told from everything else that a port may hear first. */
+/** Tests that a TLS handshake is distinguished from anything else that a port may receive first. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { isTls } from './tls-record.ts'

@@ -1,4 +1,4 @@
-/** Unsigned LEB128 integers up to 2^53 - 1, always in their shortest form, so that a value tells its size. */
+/** Varints: unsigned LEB128 integers up to 2^53 - 1, always in shortest form, so a value determines its size. */
 
 /** Bytes that `value` takes. */
 export function varintSize(value: number): number {
@@ -7,7 +7,7 @@ export function varintSize(value: number): number {
   return size
 }
 
-/** Writes `value` at `offset` and returns the offset behind it; the caller made room. */
+/** Writes `value` at `offset` and returns the offset after it. The caller must have made room. */
 export function writeVarint(target: Buffer, offset: number, value: number): number {
   let rest = value
   let at = offset
@@ -23,7 +23,7 @@ export function writeVarint(target: Buffer, offset: number, value: number): numb
   return at
 }
 
-/** The value at `offset`; the next one stands varintSize() of it behind. */
+/** Reads the value at `offset`. The next value starts varintSize(value) bytes later. */
 export function readVarint(bytes: Buffer, offset: number): number {
   const first = bytes[offset] as number
   if (first < 128) return first
@@ -32,7 +32,7 @@ export function readVarint(bytes: Buffer, offset: number): number {
   for (let at = offset + 1; ; at++) {
     const byte = bytes[at] as number
     value += (byte & 0x7f) * scale
-    // Also behind the last byte: what is damaged ends nothing in a loop.
+    // This is also true past the end of the buffer, so corrupt input cannot loop forever.
     if (!(byte >= 128)) return value
     scale *= 128
   }

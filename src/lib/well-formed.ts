@@ -1,4 +1,4 @@
-/** Text that has bytes: JSON can escape halves of characters, which UTF-8 cannot store. */
+/** Well-formed Unicode check. JSON can escape lone surrogates, which UTF-8 cannot store. */
 
 const LONE_SURROGATE = /\p{Surrogate}/u
 

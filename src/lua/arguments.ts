@@ -1,4 +1,4 @@
-/** How library functions read what they are given: checked and converted as lauxlib does, with its error texts. */
+/** Argument handling for Lua library functions: the checks, conversions and error messages of lauxlib. */
 import { type Machine, typeName } from './machine.ts'
 import { toNumber } from './operations.ts'
 import { LuaTable } from './table.ts'
@@ -24,7 +24,7 @@ export class Arguments {
     return this.values[position - 1]
   }
 
-  /** Any value, but there must be one. */
+  /** Accepts any value, but the argument must be present. */
   any(position: number): LuaValue {
     if (position > this.count) this.bad(position, 'value expected')
     return this.at(position)
@@ -36,7 +36,7 @@ export class Arguments {
     return toNumber(this.machine, value) ?? this.wrongType(position, 'number')
   }
 
-  /** A number cut off at the point. What no 64 bits hold is 0. */
+  /** A number truncated to an integer. NaN and the infinities become 0. */
   integer(position: number): number {
     const value = Math.trunc(this.number(position))
     return Number.isFinite(value) ? value + 0 : 0
@@ -76,10 +76,10 @@ export class Arguments {
   }
 }
 
-/** What a library function is: reads its arguments, gives one value, several, or none. */
+/** The signature of a library function. It returns one value, several, or none. */
 export type LibraryFunction = (args: Arguments, machine: Machine) => LuaValue | LuaValues
 
-/** A function that programs can call. */
+/** Wraps a library function so that scripts can call it. */
 export function native(name: string, run: LibraryFunction): LuaFunction {
   const call: Native = (machine, values) => {
     machine.budget.spend(CALL_STEPS)
@@ -89,10 +89,10 @@ export function native(name: string, run: LibraryFunction): LuaFunction {
   return new LuaFunction(name, call)
 }
 
-/** What a call of a library function counts for. */
+/** The cost of calling a library function. */
 const CALL_STEPS = 6
 
-/** A table of functions that no program can change. */
+/** Builds a read-only table of library functions. */
 export function library(
   functions: Readonly<Record<string, LibraryFunction>>,
   others: Readonly<Record<string, LuaValue>> = {},

@@ -1,23 +1,23 @@
 /**
- * The tree of a parsed program. Names are resolved: a local variable knows its slot and whether an inner function holds
- * on to it; an upvalue its place among those of its function.
+ * The abstract syntax tree of a Lua script, with names resolved. A local variable records its slot and whether an inner
+ * function captures it. An upvalue records its index in its function's upvalues.
  */
 
 export interface Local {
   readonly name: string
   readonly slot: number
-  /** An inner function uses it: it lives in a cell of its own. */
+  /** An inner function uses it, so it lives in its own cell. */
   isCaptured: boolean
 }
 
-/** Where a function finds one of its upvalues when it is made: in the maker's slots or among the maker's upvalues. */
+/** Where a new closure finds an upvalue: in the slots or in the upvalues of the enclosing function. */
 export interface Upvalue {
   readonly name: string
   readonly isLocal: boolean
   readonly index: number
 }
 
-/** `depth`: how deep the tree below is, for the bound of the JavaScript stack. */
+/** `depth` is the height of the subtree, which is used to bound the JavaScript stack. */
 interface Node {
   readonly line: number
   readonly depth: number
@@ -55,7 +55,7 @@ export type ExpressionShape =
 
 export type Expression = Node & ExpressionShape
 
-/** An item without a key follows those before it. */
+/** An item without a key takes the next list position. */
 export interface TableItem {
   readonly key: Expression | null
   readonly value: Expression
@@ -99,7 +99,7 @@ export type Statement = Node & StatementShape
 
 export interface Block {
   readonly statements: readonly Statement[]
-  /** Steps that one pass through it counts for, inner blocks aside. */
+  /** The steps charged for one pass through the block, excluding nested blocks. */
   readonly cost: number
   readonly depth: number
 }

@@ -1,6 +1,6 @@
 /**
- * The cost accounting of one run of a Lua program. CPU time and memory are counted, never measured, so a program ends
- * at the same point on every node. Everything is charged to the cost meter of the command, before the work is done.
+ * The cost accounting of one run of a Lua script. CPU time and memory are counted, never measured, so a script ends at
+ * the same point on every node. Everything is charged to the cost meter of the command, before the work is done.
  *
  * Cluster versions without the cost meter limited steps and allocated bytes instead. spend() and allocate() also count
  * toward those limits, so their amounts must not change. Other work goes through charge(), hold() and borrow().
@@ -15,19 +15,19 @@ export interface StepLimits {
   take(bytes: number, lastSteps: number): void
 }
 
-/** The price of a step in units of the cost meter. A step is about one node of the program's tree. */
+/** The price of a step in units of the cost meter. A step is about one node of the syntax tree. */
 export const STEP_COST = 40
-/** What a string or table counts for besides its contents, and each entry of a table. */
+/** The overhead of a string or table, and of each table entry. */
 export const OBJECT_BYTES = 32
 export const FIELD_BYTES = 32
 /** One element of a JavaScript array that grows, with its copy while it does. */
 export const SLOT_BYTES = 24
-/** One piece of a string that is joined later. */
+/** One part of a string that is joined later. */
 const PART_BYTES = SLOT_BYTES + OBJECT_BYTES
 const ALLOCATION_STEPS = 2
 /** Bytes of library work that count for a step. */
 const BYTES_PER_STEP = 32
-/** The share of garbage collection of each byte in small objects. */
+/** The garbage collection cost per byte of small objects. */
 const HELD_BYTE_COST = 2
 
 export class Budget {
@@ -59,7 +59,7 @@ export class Budget {
     this.spend(1 + bytes / BYTES_PER_STEP)
   }
 
-  /** Counts a new string or table. Garbage cannot be told from live values, so it counts until the run ends. */
+  /** Counts a new string or table. Garbage is not tracked, so every allocation counts until the run ends. */
   allocate(bytes: number): void {
     this.spend(ALLOCATION_STEPS + bytes / BYTES_PER_STEP)
     this.#take(bytes + OBJECT_BYTES, 0)
@@ -89,14 +89,14 @@ export class Budget {
     this.#borrowedBytes += bytes
   }
 
-  /** Appends a piece to a string that the current library function will join. */
+  /** Appends a part to a string that the current library function will join. */
   addPart(parts: string[], part: string): void {
     this.charge(STEP_COST)
     this.borrow(PART_BYTES)
     parts.push(part)
   }
 
-  /** Joins pieces that allocate() has counted. They and the result exist at the same time. */
+  /** Joins parts that allocate() has counted. They and the result exist at the same time. */
   join(parts: readonly string[]): string {
     const length = parts.reduce((sum, part) => sum + part.length, 0)
     this.charge(length)

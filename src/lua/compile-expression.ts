@@ -1,4 +1,4 @@
-/** Turns expressions into closures: the tree is walked once, and what it says is decided then. */
+/** Expression compiler: turns the syntax tree into closures, so that the tree is walked and dispatched on only once. */
 import type { Arithmetic, Comparison, Expression, FunctionBody, TableItem } from './ast.ts'
 import { SLOT_BYTES, STEP_COST } from './budget.ts'
 import { borrowing, Cell, type Evaluate, type EvaluateMany, type Frame, RETURN, type Run } from './frame.ts'
@@ -9,13 +9,13 @@ import { isTruthy, LuaFunction, type LuaValue, type LuaValues } from './values.t
 
 type Of<K extends Expression['kind']> = Extract<Expression, { kind: K }>
 
-/** Compiles the statements of a function; given by compile-statement.ts, which stands above this. */
+/** Compiles a function body. compile-statement.ts supplies it, because that module imports this one. */
 export type CompileBody = (body: FunctionBody) => Run
 
 /** Adds one item of a table constructor: to the table, or to the values without a key. */
 type AddItem = (frame: Frame, table: LuaTable, listed: LuaValue[]) => void
 
-/** The heap that a closure takes, and a variable that one has captured. */
+/** The heap size of a closure, and of a captured variable. */
 const CLOSURE_BYTES = 160
 const CELL_BYTES = 56
 /** In units of the cost meter: a call of a Lua function, and each of its parameters. */
@@ -29,7 +29,7 @@ export class ExpressionCompiler {
     this.#compileBody = compileBody
   }
 
-  /** Exactly one value. */
+  /** Compiles an expression that is adjusted to exactly one value. */
   one(node: Expression): Evaluate {
     switch (node.kind) {
       case 'constant': {
@@ -62,7 +62,7 @@ export class ExpressionCompiler {
     }
   }
 
-  /** As many values as there are: calls and varargs may give any number. */
+  /** Compiles an expression with all its values. Calls and varargs may yield any number. */
   many(node: Expression): EvaluateMany {
     if (node.kind === 'varargs') {
       return ({ machine, varargs }) => {
@@ -94,7 +94,7 @@ export class ExpressionCompiler {
     })
   }
 
-  /** A condition, without making a value of it. */
+  /** Compiles a condition directly to a boolean. */
   test(node: Expression): (frame: Frame) => boolean {
     if (node.kind === 'unary' && node.operator === 'not') {
       const inner = this.test(node.operand)
@@ -261,7 +261,7 @@ export class ExpressionCompiler {
       const list = this.list(items.map(({ value }) => value))
       return (frame) => frame.machine.listOf(list(frame))
     }
-    // Items are evaluated as they stand there; those without a key take their places last.
+    // Items are evaluated in source order. Those without a key are stored last.
     const steps = items.map((item, i) => this.#tableItem(item, i === items.length - 1))
     return borrowing(items.length * SLOT_BYTES, (frame) => {
       const { machine } = frame
@@ -310,7 +310,7 @@ export class ExpressionCompiler {
   }
 }
 
-/** Makes functions of a body, each over its own upvalues. */
+/** Returns a factory for closures of this body, each with its own upvalues. */
 export function functionMaker(body: FunctionBody, run: Run): (upvalues: readonly Cell[]) => LuaFunction {
   const { parameters, isVariadic } = body
   const count = parameters.length
@@ -333,7 +333,7 @@ export function functionMaker(body: FunctionBody, run: Run): (upvalues: readonly
     })
 }
 
-/** How error texts name what an expression stands for. */
+/** The description of an expression in error messages. */
 export function nameOf(node: Expression): string {
   switch (node.kind) {
     case 'local':

@@ -1,4 +1,4 @@
-/** Turns statements into closures, and a whole program into the function that it is. */
+/** Statement compiler: turns statements into closures, and a whole chunk into its main function. */
 import type { Block, Expression, FunctionBody, Local, Statement } from './ast.ts'
 import { ExpressionCompiler, functionMaker, nameOf } from './compile-expression.ts'
 import { BREAK, borrowing, Cell, type Evaluate, type Frame, NORMAL, RETURN, type Run } from './frame.ts'
@@ -8,13 +8,13 @@ import type { LuaFunction, LuaValue } from './values.ts'
 
 type Of<K extends Statement['kind']> = Extract<Statement, { kind: K }>
 type Assign = (frame: Frame, value: LuaValue) => void
-/** Evaluates what a target hangs on, before anything is assigned. */
+/** Evaluates the table and key of an assignment target, before anything is assigned. */
 type Prepare = (frame: Frame) => (value: LuaValue) => void
 
 export interface Program {
-  /** Runs the program; its arguments are the program's. */
+  /** The main function. Its arguments are the chunk's varargs. */
   readonly main: LuaFunction
-  /** An upper bound of the heap that it takes, computed from the source. */
+  /** An upper bound on the heap size of the compiled chunk, computed from the source. */
   readonly heapBytes: number
 }
 
@@ -28,7 +28,7 @@ const TARGET_COST = 40
 export const TOKEN_BYTES = 500
 const TARGET_BYTES = 160
 
-/** Throws SyntaxFailure. Older cluster versions are not `strict`: see Tokens.checkUpvalues(). */
+/** Throws SyntaxFailure. Older cluster versions are not `strict`: see LuaTokens.checkUpvalues(). */
 export function compileProgram(source: string, chunk: string, strict = true): Program {
   const { body, size } = parseProgram(source, chunk, strict)
   return { main: functionMaker(body, compileBody(body))([]), heapBytes: source.length + size * TOKEN_BYTES }
@@ -130,7 +130,7 @@ function compileLocalFunction({ local, value }: Of<'localFunction'>): Run {
   const one = expressions.one(value)
   const { slot, isCaptured } = local
   return (frame) => {
-    // The function may refer to itself: its variable is there before it is.
+    // The function may refer to itself, so its variable must exist first.
     init(frame, undefined)
     const found = one(frame)
     if (isCaptured) (frame.slots[slot] as Cell).value = found
@@ -170,7 +170,7 @@ function compileAssign({ targets, values, line }: Of<'assign'>): Run {
   })
 }
 
-/** table[key] = value, the commonest, without anything made on the way. */
+/** Fast path for table[key] = value, the most common assignment. It allocates no closure. */
 function assignField(target: Extract<Expression, { kind: 'index' }>, value: Evaluate): Run {
   const object = expressions.one(target.object)
   const key = expressions.one(target.key)

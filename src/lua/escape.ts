@@ -1,13 +1,14 @@
 /**
- * Marks characters in a text. One after the other, because String.replace() with a function finds all of them before
- * it calls it for the first: a text of nothing else would fill the memory before anything could be counted.
+ * Character escaping with cost accounting. Matches are handled one at a time, because String.replace() finds all of
+ * them before its first callback. Text made only of special characters would exhaust memory before anything was
+ * charged.
  */
 import type { Budget } from './budget.ts'
 
-/** In units of the cost meter: a byte that the expression passes and that is then copied. */
+/** In units of the cost meter: scanning and then copying one byte. */
 const BYTE_COST = 3
 
-/** `text` with what `mark` gives for each character that `special`, a global expression of one character, finds. */
+/** Replaces each match of `special`, a global regular expression for one character, with the result of `mark`. */
 export function escapeEach(
   budget: Budget,
   text: string,
@@ -28,7 +29,7 @@ export function escapeEach(
   if (from === 0) return text
   parts.push(text.slice(from))
   budget.giveBack(borrowed)
-  // The copy stays until the caller has made its result of it.
+  // The copy stays alive until the caller has built its result from it.
   budget.borrow(text.length + 3 * parts.length)
   return parts.join('')
 }

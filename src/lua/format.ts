@@ -1,4 +1,4 @@
-/** string.format(): C's conversions as far as Lua 5.1 lets them through. */
+/** string.format(): the printf conversions that Lua 5.1 supports. */
 import type { Arguments } from './arguments.ts'
 import { escapeEach } from './escape.ts'
 import type { Machine } from './machine.ts'
@@ -6,9 +6,9 @@ import { exponential, fixed, general } from './numbers.ts'
 import { STRING_MAX } from './operations.ts'
 
 const CONVERSION = /%([-+ #0]*)(\d*)(?:\.(\d*))?(.?)/sy
-/** A decimal number counts for these steps, and for each place as many again. */
+/** A real number costs this many steps, plus as many per digit of precision. */
 const REAL_STEPS = 8
-/** What one conversion counts for besides its text, and one character that %q must mark. */
+/** The fixed cost of a conversion, and the cost of a character that %q must escape. */
 const CONVERSION_STEPS = 15
 const MARK_STEPS = 4
 /** In units of the cost meter: a conversion, each byte of its flags and width, and printing a real number exactly. */
@@ -104,7 +104,7 @@ function convert(
   }
 }
 
-/** A double as a C program casts it to a 64-bit integer: what does not fit is the smallest one. */
+/** Casts a double to a 64-bit integer as C does. A value that is out of range becomes the minimum. */
 export function toInt64(value: number): bigint {
   if (!(Math.abs(value) < 2 ** 63)) return -(2n ** 63n)
   return BigInt(Math.trunc(value))

@@ -1,4 +1,4 @@
-/** One activation of a function of a program, and what compiled code is: closures over the tree that run on a frame. */
+/** Call frames of Lua functions, and the types of compiled code: closures that run on a frame. */
 import type { Machine } from './machine.ts'
 import type { LuaValue, LuaValues } from './values.ts'
 
@@ -19,7 +19,7 @@ export interface Frame {
   readonly slots: (LuaValue | Cell)[]
   readonly upvalues: readonly Cell[]
   readonly varargs: LuaValues
-  /** What a return statement gave. */
+  /** The values of the return statement. */
   result: LuaValues
 }
 
@@ -36,7 +36,7 @@ export type EvaluateMany = (frame: Frame) => LuaValues
 /** Less temporary memory than this is not worth counting: the depth of calls bounds its total. */
 const UNCOUNTED_BYTES = 1_024
 
-/** `run`, with the memory that it needs while it evaluates a long list of expressions, any of which may be a call. */
+/** Wraps `run` to charge the memory that it holds while evaluating a long expression list, which may contain calls. */
 export function borrowing<T>(bytes: number, run: (frame: Frame) => T): (frame: Frame) => T {
   if (bytes < UNCOUNTED_BYTES) return run
   return (frame) => {

@@ -1,4 +1,4 @@
-/** cjson.decode(): JSON text as values, with the errors of lua-cjson 2.1. */
+/** cjson.decode(): a JSON parser with the error messages of lua-cjson 2.1. */
 import { JSON_WEIGHT, type JsonSettings } from './json-encode.ts'
 import type { Machine } from './machine.ts'
 import { parseNumber } from './numbers.ts'
@@ -23,11 +23,11 @@ type TokenKind =
 interface Token {
   readonly kind: TokenKind
   readonly value: LuaValue
-  /** Where it begins, from 0. */
+  /** The 0-based offset of the token. */
   readonly at: number
 }
 
-/** What error texts call a token. */
+/** The names of the tokens in error messages. */
 const NAMES: Readonly<Record<TokenKind, string>> = {
   'object begin': 'T_OBJ_BEGIN',
   'object end': 'T_OBJ_END',
@@ -66,7 +66,7 @@ const ESCAPES: Readonly<Record<string, string>> = {
   t: '\t',
 }
 
-/** Characters that count for a step wherever they are, and what these parts count for besides. */
+/** Input characters per step, and the additional steps for a token, a number and an escape sequence. */
 const CHARS_PER_STEP = 8
 const TOKEN_STEPS = 3
 const NUMBER_STEPS = 10
@@ -80,7 +80,7 @@ export class JsonDecoder {
   #at = 0
   #problem = ''
 
-  /** `nothing` stands for null inside tables, which cannot hold nil. */
+  /** `nullValue` represents null inside tables, which cannot hold nil. */
   constructor(machine: Machine, settings: JsonSettings, text: string, nothing: LightUserdata) {
     this.#machine = machine
     this.#settings = settings
@@ -90,7 +90,7 @@ export class JsonDecoder {
 
   decode(): LuaValue {
     this.#machine.budget.spend(this.#text.length / CHARS_PER_STEP)
-    // Text of UTF-16 or UTF-32 is told by its zero bytes.
+    // UTF-16 and UTF-32 are detected by their zero bytes.
     if (this.#text.length >= 2 && (this.#text[0] === '\0' || this.#text[1] === '\0')) {
       this.#machine.raise('JSON parser does not support UTF-16 or UTF-32')
     }
@@ -259,7 +259,7 @@ function isSpace(code: number): boolean {
   return code === 0x20 || code === 0x09 || code === 0x0a || code === 0x0d
 }
 
-/** The bytes of a code point. */
+/** The UTF-8 bytes of a code point. */
 function utf8(code: number): string {
   if (code < 0x80) return String.fromCharCode(code)
   const tail = (shift: number): number => 0x80 | ((code >> shift) & 0x3f)

@@ -1,19 +1,19 @@
-/** cjson.encode(): values as JSON text, as lua-cjson 2.1 writes it. */
+/** cjson.encode(): a JSON encoder with the output of lua-cjson 2.1. */
 import { escapeEach } from './escape.ts'
 import { type Machine, REAL_TEXT_COST, typeName } from './machine.ts'
 import { general } from './numbers.ts'
 import { LuaTable } from './table.ts'
 import { LightUserdata, type LuaValue } from './values.ts'
 
-/** What programs may set, for their own run. */
+/** The settings that a script may change for its own run. */
 export interface JsonSettings {
   encodeDepth: number
   decodeDepth: number
   precision: number
-  /** Numbers that JSON has not: refused, written as null, or as words. */
+  /** How NaN and the infinities are encoded: as an error (false), as null, or as words (true). */
   encodeInvalid: boolean | 'null'
   decodeInvalid: boolean
-  /** Lists with too many holes become objects instead of an error. */
+  /** Excessively sparse arrays become objects instead of causing an error. */
   sparseConvert: boolean
   sparseRatio: number
   sparseSafe: number
@@ -32,7 +32,7 @@ export function defaultJsonSettings(): JsonSettings {
   }
 }
 
-/** What a number and an escaped character count for. */
+/** The cost of a number and of an escaped character. */
 const NUMBER_STEPS = 20
 const ESCAPE_STEPS = 4
 /** Levels of the stack that one level of nesting takes. */
@@ -122,7 +122,7 @@ export class JsonEncoder {
     this.#machine.leave(JSON_WEIGHT)
   }
 
-  /** How long the list is that the table holds; 0 when it is an object. */
+  /** The length of the table as an array, or 0 if it is encoded as an object. */
   #listLength(table: LuaTable): number {
     const { sparseConvert, sparseRatio, sparseSafe } = this.#settings
     let most = table.length

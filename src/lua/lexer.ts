@@ -1,20 +1,18 @@
-/**
- * Splits the text of a Lua 5.1 program into tokens. A program that is none ends in a SyntaxFailure with Lua's words.
- */
+/** The Lua 5.1 lexer. Invalid source throws a SyntaxFailure with Lua's own message. */
 import { parseNumber } from './numbers.ts'
 
-/** What is wrong with a program; the message begins with its place, as in Lua. */
+/** A syntax error. As in Lua, the message starts with the source position. */
 export class SyntaxFailure extends Error {}
 
 export type TokenKind = 'name' | 'number' | 'string' | 'keyword' | 'symbol' | 'end'
 
 export interface Token {
   readonly kind: TokenKind
-  /** The word or symbol; of a string its bytes. */
+  /** The word or symbol, or the bytes of a string literal. */
   readonly text: string
   readonly number: number
   readonly line: number
-  /** How error texts quote it. */
+  /** The token as error messages quote it. */
   readonly raw: string
 }
 
@@ -43,7 +41,7 @@ export class Lexer {
   #at = 0
   #line = 1
 
-  /** `chunk` is the program's name in error texts. */
+  /** `chunk` is the name of the script in error messages. */
   constructor(source: string, chunk: string) {
     this.#source = source
     this.#chunk = chunk
@@ -76,7 +74,7 @@ export class Lexer {
     throw new SyntaxFailure(`${this.#chunk}:${line}: ${message}${place}`)
   }
 
-  /** A character that begins no token is a token of its own; the parser refuses it. */
+  /** An invalid character becomes a token of its own, which the parser rejects. */
   #stray(char: string): Token {
     this.#at++
     const code = char.charCodeAt(0)
@@ -104,7 +102,7 @@ export class Lexer {
     }
   }
 
-  /** \r\n and \n\r are one. */
+  /** \r\n and \n\r each count as one line ending. */
   #lineEnd(): void {
     const char = this.#source[this.#at++]
     const other = this.#source[this.#at]

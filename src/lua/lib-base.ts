@@ -1,4 +1,4 @@
-/** The functions that Lua has outside of any library. */
+/** Lua's basic library: the global functions. */
 import { type Arguments, type LibraryFunction, native } from './arguments.ts'
 import { OBJECT_BYTES } from './budget.ts'
 import { COMPILE_BYTE_COST, compileProgram, TOKEN_BYTES } from './compile-statement.ts'
@@ -9,14 +9,14 @@ import { chargeDigits, isEqual, toNumber } from './operations.ts'
 import { LuaTable } from './table.ts'
 import { isTruthy, type LuaError, type LuaValue, type LuaValues } from './values.ts'
 
-/** What unpack() gives at most, as Redis' stack allows about. */
+/** The most values that unpack() returns, roughly what Redis' stack allows. */
 const UNPACK_MAX = 8_000
-/** A program that is compiled while another runs counts for these steps, and for each of its bytes. */
+/** The cost of compiling a chunk at run time, and of each byte of its source. */
 const COMPILE_STEPS = 500
 const COMPILE_BYTE_STEPS = 40
-/** The heap that an empty program or a syntax error takes. */
+/** The heap size of an empty chunk or of a syntax error. */
 const PROGRAM_BYTES = 1_024
-/** A longer name of a program is cut. */
+/** Longer chunk names are truncated. */
 const CHUNK_NAME_MAX = 40
 
 const next = native('next', (args, machine) => {
@@ -32,7 +32,7 @@ const iterate = native('ipairs_iterator', (args, machine) => {
   return value === undefined ? undefined : [index, value]
 })
 
-/** error() with a level puts the place of that level in front of a text. */
+/** error() with a level prefixes a string message with the source position at that level. */
 function raiseError(args: Arguments, machine: Machine): never {
   const value = args.at(1)
   const level = args.optionalInteger(2, 1)
@@ -43,7 +43,7 @@ function raiseError(args: Arguments, machine: Machine): never {
   throw machine.errorOf(machine.where(level) + text)
 }
 
-/** As Redis has it: an error that is a table with `err` is given as that text. */
+/** pcall(). As in Redis, an error that is a table with an `err` field is returned as that string. */
 function protectedCall(args: Arguments, machine: Machine): LuaValues {
   const callee = args.any(1)
   return machine.protect<LuaValues>(
@@ -188,7 +188,7 @@ const functions: Readonly<Record<string, LibraryFunction>> = {
   xpcall: handledCall,
 }
 
-/** Made once: they hold nothing of a run. */
+/** These are created once, because they hold no per-run state. */
 const builtins: readonly (readonly [string, LuaValue])[] = [
   ...Object.entries(functions).map(([name, run]) => [name, native(name, run)] as const),
   ['next', next],

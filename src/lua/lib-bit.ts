@@ -1,4 +1,4 @@
-/** The library `bit` of LuaJIT, as Redis brings it: operations on 32-bit integers. */
+/** LuaJIT's `bit` library, as shipped with Redis: operations on 32-bit integers. */
 import { type Arguments, type LibraryFunction, library } from './arguments.ts'
 import { OBJECT_BYTES } from './budget.ts'
 

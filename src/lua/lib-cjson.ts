@@ -1,4 +1,4 @@
-/** The library cjson, with settings that last for one run: runs must not depend on what ran before them on a node. */
+/** The cjson library. Its settings last for one run, because a run must not depend on what ran earlier on the node. */
 import { type Arguments, type LibraryFunction, library } from './arguments.ts'
 import { JsonDecoder } from './json-decode.ts'
 import { defaultJsonSettings, JsonEncoder, type JsonSettings } from './json-encode.ts'
@@ -7,7 +7,7 @@ import { LightUserdata, type LuaValue, type LuaValues } from './values.ts'
 
 const NULL = new LightUserdata('null')
 const INT_MAX = 2 ** 31 - 1
-/** The default of nesting is the most, too: the JavaScript stack must hold it on every node. */
+/** The default nesting depth is also the maximum, because it must fit the JavaScript stack on every node. */
 const DEPTH_MAX = 1_000
 /** The heap that one copy of the library takes. */
 const LIBRARY_BYTES = 6_144
@@ -16,7 +16,7 @@ function only(args: Arguments): void {
   if (args.count !== 1) args.bad(1, 'expected 1 argument')
 }
 
-/** A number between bounds, when one is given. */
+/** An optional integer argument within bounds. */
 function bounded(args: Arguments, position: number, least: number, most: number): number | null {
   if (args.at(position) === undefined) return null
   const value = args.integer(position)
@@ -65,7 +65,7 @@ function functionsOf(settings: JsonSettings): Readonly<Record<string, LibraryFun
   }
 }
 
-/** Made anew for each run. */
+/** Creates a fresh copy of the library for each run. */
 export function cjsonLibrary(): LuaTable {
   return library(functionsOf(defaultJsonSettings()), { null: NULL, _NAME: 'cjson', _VERSION: '2.1.0' })
 }

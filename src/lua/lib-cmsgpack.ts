@@ -1,4 +1,4 @@
-/** The library cmsgpack: values as MessagePack, in the forms that lua-cmsgpack chooses. */
+/** The cmsgpack library: MessagePack, with the same choice of encodings as lua-cmsgpack. */
 import { type Arguments, type LibraryFunction, library } from './arguments.ts'
 import type { Machine } from './machine.ts'
 import { LuaTable } from './table.ts'
@@ -8,7 +8,7 @@ import type { LuaValue, LuaValues } from './values.ts'
 const NESTING_MAX = 16
 /** Levels of the stack that one level of nesting takes. */
 const WEIGHT = 2
-/** What packing a number of several bytes counts for, and any value that is read. */
+/** The cost of packing a multibyte number, and of unpacking any value. */
 const NUMBER_STEPS = 8
 const VALUE_STEPS = 4
 /** The heap of a key and its value while their table is packed. */
@@ -46,7 +46,7 @@ class Packer {
     this.#add(String.fromCharCode(byte))
   }
 
-  /** A byte that says what follows, and an integer of so many bytes. */
+  /** Writes a type byte, followed by an integer of `size` bytes. */
   #sized(kind: number, value: number | bigint, size: number): void {
     this.#machine.budget.spend(NUMBER_STEPS)
     this.#machine.budget.charge(NUMBER_COST)
@@ -232,7 +232,7 @@ function pack(args: Arguments, machine: Machine): string {
   return packer.text
 }
 
-/** Values from `offset` on, `limit` at most; null: all, without the place behind them. */
+/** Unpacks up to `limit` values from `offset`. A null limit unpacks all and omits the next offset from the result. */
 function unpackFrom(args: Arguments, machine: Machine, limit: number | null, offset: number): LuaValues {
   const text = args.string(1)
   if (offset < 0 || (limit !== null && limit < 0)) {

@@ -1,4 +1,4 @@
-/** Lua's math library. What is not exact in IEEE arithmetic comes from mathematics.ts, so that all nodes agree. */
+/** Lua's math library. Functions that are not exact in IEEE come from mathematics.ts, so that all nodes agree. */
 
 import {
   arcCosine,
@@ -21,7 +21,7 @@ import { type Arguments, type LibraryFunction, library } from './arguments.ts'
 import type { Machine } from './machine.ts'
 import type { LuaValue } from './values.ts'
 
-/** A function made of many operations. */
+/** The cost of a function that takes many operations. */
 const FUNCTION_STEPS = 10
 const POWER_STEPS = 30
 /** In units of the cost meter: an operation that takes longer the more two exponents differ. */

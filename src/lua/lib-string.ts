@@ -10,7 +10,7 @@ import { LuaFunction, type LuaValue, type LuaValues } from './values.ts'
 /** Arguments of string.char() and results of string.byte(), at most. */
 const BYTES_MAX = 8_000
 const LETTERS = 26
-/** What a letter and its capital differ by. */
+/** The bit that distinguishes lower from upper case. */
 const CASE_BIT = 0x20
 const SPECIALS = /[\^$*+?.([%-]/
 /**
@@ -21,7 +21,7 @@ const WINDOW_BYTES = 1_024
 /** In units of the cost meter: a byte that a plain search passes, and one that a JavaScript loop or a RegExp visits. */
 const SEARCHED_BYTE_COST = 12
 const SCANNED_BYTE_COST = 3
-/** A string's way into a buffer and back. */
+/** The cost of converting a string to a buffer and back. */
 const BUFFER_COST = 400
 /** The heap that the iterator of gmatch() takes. */
 const ITERATOR_BYTES = 320
@@ -54,7 +54,7 @@ function search(args: Arguments, machine: Machine, isFind: boolean): LuaValue | 
   return undefined
 }
 
-/** text.indexOf(needle, from), whose worst case is the product of both lengths, in pieces that are charged. */
+/** text.indexOf(needle, from), run and charged in windows, because its worst case is the product of both lengths. */
 function findPlain(machine: Machine, text: string, needle: string, from: number): number {
   const head = needle.slice(0, HEAD_BYTES)
   for (let start = from; start + needle.length <= text.length; start += WINDOW_BYTES) {
@@ -86,7 +86,7 @@ function gmatch(args: Arguments): LuaValue {
   })
 }
 
-/** Gives what takes the place of the match from `start` to `end`; undefined leaves it. */
+/** Returns the replacement for the match from `start` to `end`, or undefined to keep it. */
 type Replace = (matcher: Matcher, start: number, end: number) => LuaValue
 
 function replacer(args: Arguments, machine: Machine): Replace {
@@ -176,7 +176,7 @@ function repeat(args: Arguments, machine: Machine): string {
   return text.repeat(count)
 }
 
-/** Letters from `first` on, 26 of them, with the other case. */
+/** Swaps the case of the 26 letters that start at `first`. */
 function swapCase(args: Arguments, machine: Machine, first: string): string {
   const text = args.string(1)
   machine.budget.allocate(text.length)
@@ -247,7 +247,7 @@ const functions: Readonly<Record<string, LibraryFunction>> = {
 
 export const stringLibrary = library(functions)
 
-/** What makes ('x'):rep(3) work. */
+/** The metatable that makes ('x'):rep(3) work. */
 export const stringMetatable = new LuaTable()
 stringMetatable.set('__index', stringLibrary)
 stringMetatable.isReadonly = true

@@ -1,11 +1,11 @@
-/** The library struct: values as bytes of C structures, sizes as on 64-bit machines. */
+/** The struct library: packs values as C structures, with the type sizes of 64-bit machines. */
 import { type Arguments, type LibraryFunction, library } from './arguments.ts'
 import { toInt64 } from './format.ts'
 import type { Machine } from './machine.ts'
 import type { LuaValue, LuaValues } from './values.ts'
 
 const INTEGER_MAX = 32
-/** What one item counts for besides its bytes. */
+/** The fixed cost of one item. */
 const ITEM_STEPS = 10
 /** In units of the cost meter: an item, and each byte of an integer. */
 const ITEM_COST = 300
@@ -16,12 +16,12 @@ const SIZES: Readonly<Record<string, number>> = { b: 1, B: 1, h: 2, H: 2, l: 8, 
 interface Item {
   readonly option: string
   readonly size: number
-  /** Zero bytes in front. */
+  /** The number of zero bytes before the item. */
   readonly padding: number
   readonly isLittle: boolean
 }
 
-/** Walks through a format; knows byte order and alignment as they change. */
+/** Iterates over a format string, tracking its byte order and alignment. */
 class Layout {
   readonly #args: Arguments
   readonly #format: string
@@ -87,7 +87,7 @@ class Layout {
 }
 
 function pack(args: Arguments, machine: Machine): string {
-  // What is not given counts as nil.
+  // A missing argument counts as nil.
   args.values.push(undefined)
   const layout = new Layout(args)
   const parts: string[] = []
@@ -111,7 +111,7 @@ function packed(args: Arguments, position: number, item: Item): string {
   const text = args.string(position)
   if (option === 's') return `${text}\0`
   if (size === 0) return text
-  // As struct counts it: one further on.
+  // The original library reports the following argument position.
   if (text.length < size) args.bad(position + 1, 'string too short')
   return text.slice(0, size)
 }

@@ -56,10 +56,10 @@ function remove(args: Arguments, machine: Machine): LuaValues {
   return [removed]
 }
 
-/** What one comparison counts for, besides a function that is called for it. */
+/** The cost of one comparison, excluding any call of an order function. */
 const COMPARE_STEPS = 4
 
-/** A merge sort: stable, and no order function can make it run wild. */
+/** A merge sort: it is stable, and terminates safely even with an inconsistent order function. */
 function sort(args: Arguments, machine: Machine): LuaValues {
   const table = args.table(1)
   const order = args.at(2)

@@ -1,4 +1,7 @@
-/** One run of a Lua program: its globals, its calls, and the operations of the language that look at metatables. */
+/**
+ * LuaMachine: the state of one script run. It holds the globals and the call stack, and implements the operations that
+ * consult metatables.
+ */
 import type { CostMeter } from '../protocol/cost-meter.ts'
 import { Budget, FIELD_BYTES, OBJECT_BYTES, SLOT_BYTES, type StepLimits } from './budget.ts'
 import { numberText } from './numbers.ts'
@@ -7,17 +10,17 @@ import { LIST_BYTES, LuaTable, NO_NEW_FIELD, TABLE_BYTES } from './table.ts'
 import { LightUserdata, LuaError, LuaFunction, type LuaValue, type LuaValues } from './values.ts'
 
 /**
- * Levels of the JavaScript stack that a run may take, as counted by weights: a call counts the depth of the called
- * function's tree. A small part of what Node gives, so that no node meets the end of its real stack first.
+ * The JavaScript stack depth that a run may use, counted in weights: a call weighs the depth of the callee's syntax
+ * tree. This is a small part of Node's stack, so that no node overflows its real stack first.
  */
 const DEPTH_MAX = 4_000
-/** What a call counts for besides the depth of its function. */
+/** The weight of a call, in addition to the depth of its function. */
 export const CALL_WEIGHT = 8
 /** A metatable chain of __index is followed this far, as in Lua. */
 const INDEX_CHAIN_MAX = 100
-/** As Redis says it. */
+/** Redis' message. */
 export const READONLY = 'Attempt to modify a readonly table'
-/** What these count for: a new item or field of a table, an error, the text of a number. */
+/** The costs of a new list item, a new table field, an error, and formatting an integer or a real number. */
 const ITEM_STEPS = 5
 const FIELD_STEPS = 40
 const ERROR_STEPS = 40
@@ -25,22 +28,22 @@ const INTEGER_STEPS = 2
 const REAL_STEPS = 30
 /** Compared bytes that count for a step. */
 const BYTES_PER_STEP = 32
-/** Strings up to this length are compared, and found as keys, for nothing. */
+/** Comparing and looking up strings up to this length is free. */
 export const SHORT_STRING = 64
-/** One table further in a chain of __index. */
+/** The cost of each link in an __index chain. */
 const CHAIN_STEPS = 4
-/** Values that are handed on together count for a step; few are part of the call. */
+/** Passing this many values costs a step. Up to FEW_VALUES are included in the cost of the call. */
 const VALUES_PER_STEP = 4
 const FEW_VALUES = 8
-/** What takes this many digits has its text at once. */
+/** Integers below this are formatted by the fast path. */
 const INTEGER_TEXT_MAX = 1e14
-/** Places without a value that count for a step. */
+/** Skipping this many empty slots costs a step. */
 const PASSED_PER_STEP = 4
 /** In units of the cost meter: throwing an error, each level of the stack that it unwinds, printing a real number. */
 const THROW_COST = 3_000
 const UNWIND_COST = 300
 export const REAL_TEXT_COST = 4_000
-/** The heap that the pieces of an error message take besides their bytes. */
+/** The heap overhead of the parts of an error message. */
 const MESSAGE_BYTES = 320
 /** A call from a library function or a metamethod, and each value that is copied from one list to another. */
 const INNER_CALL_COST = 80
@@ -51,11 +54,11 @@ export class Machine {
   readonly globals = new LuaTable()
   /** Metatable of all strings. */
   stringMetatable: LuaTable | null = null
-  /** The name of the program in error texts. */
+  /** The name of the script in error messages. */
   readonly chunk: string
   readonly random = new ScriptRandom()
   #depth = 0
-  /** Calls under way: of each the line that it is at; 0 = a library function. */
+  /** The call stack: `lines` holds the current line of each active call, or 0 for a library function. */
   level = 0
   readonly lines: number[] = [0]
 
@@ -66,12 +69,12 @@ export class Machine {
 
   // --- Costs ---
 
-  /** Counts a comparison that looks at `length` bytes of strings at most, or the search for a key so long. */
+  /** Counts a string comparison of at most `length` bytes, or the lookup of a key of that length. */
   compared(length: number): void {
     if (length > SHORT_STRING) this.budget.spend(length / BYTES_PER_STEP)
   }
 
-  /** Counts values that are handed on: arguments, results, varargs. */
+  /** Counts passed values: arguments, results and varargs. */
   handedOn(count: number): void {
     if (count > FEW_VALUES) this.budget.spend(count / VALUES_PER_STEP)
   }
@@ -124,31 +127,31 @@ export class Machine {
 
   // --- Errors ---
 
-  /** The line that the running function of the program is at. */
+  /** The current line of the running Lua function. */
   get line(): number {
     return this.lines[this.level] || (this.lines[this.level - 1] ?? 0)
   }
 
-  /** 'user_script:3: ', or nothing where a library function called. */
+  /** A position prefix such as 'user_script:3: ', or '' if that level is a library function. */
   where(level = 1): string {
     const line = this.lines[this.level - level + 1] ?? 0
     return line === 0 ? '' : `${this.chunk}:${line}: `
   }
 
-  /** An error of any value, to be thrown. */
+  /** Creates an error with any value, for the caller to throw. */
   errorOf(value: LuaValue): LuaError {
     this.budget.spend(ERROR_STEPS)
     return this.#error(value)
   }
 
-  /** Raises an error with the place of the running function in front. */
+  /** Raises an error prefixed with the current source position. */
   raise(message: string): never {
     this.budget.spend(ERROR_STEPS + message.length)
     this.budget.hold(message.length + MESSAGE_BYTES)
     throw this.#error(this.where() + message)
   }
 
-  /** The same in `line`. */
+  /** Like raise(), at `line`. */
   raiseAt(line: number, message: string): never {
     this.lines[this.level] = line
     return this.raise(message)
@@ -158,7 +161,7 @@ export class Machine {
     return this.raise(`bad argument #${position} to '${name}' (${problem})`)
   }
 
-  /** Raises an error that has no place in front: one of the language itself, met inside a library function. */
+  /** Raises an error without a position prefix, as the language itself does inside a library function. */
   raiseInLibrary(message: string): never {
     this.budget.allocate(message.length)
     throw this.#error(message)
@@ -171,7 +174,7 @@ export class Machine {
 
   // --- Calls ---
 
-  /** Runs a part of a library function in which errors of the language have no place. */
+  /** Runs part of a library function in which language errors get no position prefix. */
   inLibrary<T>(run: () => T): T {
     this.lines[++this.level] = 0
     const result = run()
@@ -179,7 +182,7 @@ export class Machine {
     return result
   }
 
-  /** Calls a value from a library function: the level of the library function is between. */
+  /** Calls a value from a library function, which adds its own level to the call stack. */
   call(callee: LuaValue, args: LuaValues): LuaValues {
     this.budget.charge(INNER_CALL_COST)
     this.enter(CALL_WEIGHT)
@@ -209,7 +212,7 @@ export class Machine {
     return results
   }
 
-  /** Runs `attempt` as pcall() does: the state of calls is as before when it fails. */
+  /** Runs `attempt` as pcall() does, restoring the call stack if it fails. */
   protect<T>(attempt: () => T, failed: (error: LuaError) => T): T {
     const { level } = this
     const { borrowedBytes } = this.budget
@@ -217,7 +220,7 @@ export class Machine {
     try {
       return attempt()
     } catch (error) {
-      // What a run has used up, and what the engine throws for its own reasons, is not the program's to catch.
+      // A script may not catch exhausted limits, or exceptions that the engine throws for its own reasons.
       if (!(error instanceof LuaError)) throw error
       this.unwind(depth)
       this.budget.giveBack(borrowedBytes)
@@ -306,7 +309,7 @@ export class Machine {
     this.budget.hold(addedBytes)
   }
 
-  /** The field of `table` behind `key`, as LuaTable has it. */
+  /** LuaTable.next(), with its cost charged. */
   next(table: LuaTable, key: LuaValue): [key: LuaValue, value: LuaValue] | null | undefined {
     this.budget.charge(INNER_CALL_COST + 2 * table.lookupCost(key))
     const found = table.next(key)
@@ -315,7 +318,7 @@ export class Machine {
     return found
   }
 
-  /** The text of a number, counted. */
+  /** Formats a number and charges for it. */
   numberText(value: number): string {
     const isShort = Number.isInteger(value) && Math.abs(value) < INTEGER_TEXT_MAX
     this.budget.spend(isShort ? INTEGER_STEPS : REAL_STEPS)
@@ -350,7 +353,7 @@ export function typeName(value: LuaValue): string {
   return value instanceof LightUserdata ? 'userdata' : typeof value
 }
 
-/** "local 'x' (a nil value)", or "a nil value" of what has no name. */
+/** "local 'x' (a nil value)", or "a nil value" if the value has no name. */
 export function described(what: string, value: LuaValue): string {
   return what === 'value' ? `a ${typeName(value)} value` : `${what} (a ${typeName(value)} value)`
 }

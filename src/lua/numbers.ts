@@ -1,15 +1,15 @@
-/** Numbers and their texts, as C's strtod() and printf() give them to Lua 5.1. */
+/** Number parsing and formatting for Lua 5.1, matching C's strtod() and printf(). */
 import { scaleExponent } from '../lib/mathematics.ts'
 
-// Each is written so that no text makes it go back and forth: its time grows with the text, no faster.
+// These patterns avoid excessive backtracking, so matching takes linear time.
 const DECIMAL = /^[+-]?(\d+(\.\d*)?|\.\d+)(e[+-]?\d+)?$/i
 const HEXADECIMAL = /^([+-]?)0x([0-9a-f]*)(?:\.([0-9a-f]*))?(p[+-]?\d+)?$/i
 const SPECIAL = /^([+-]?)(inf|infinity|nan)$/i
-/** Longer texts are no numbers worth parsing. */
+/** Longer text is not parsed as a number. */
 export const NUMBER_TEXT_MAX = 4_096
 const SPACES = ' \t\n\v\f\r'
 
-/** The number that a text is, or undefined. */
+/** Parses a number, or returns undefined. */
 export function parseNumber(text: string): number | undefined {
   if (text.length > NUMBER_TEXT_MAX) return undefined
   const word = trimmed(text)
@@ -24,7 +24,7 @@ export function parseNumber(text: string): number | undefined {
   return special[1] === '-' ? Number.NEGATIVE_INFINITY : Number.POSITIVE_INFINITY
 }
 
-/** Without the spaces around it, as isspace() knows them. */
+/** Strips surrounding whitespace as defined by isspace(). */
 function trimmed(text: string): string {
   let [from, to] = [0, text.length]
   while (from < to && SPACES.includes(text[from] as string)) from++
@@ -60,7 +60,7 @@ export function numberText(value: number): string {
   return general(value, 14, false)
 }
 
-/** What printf() says of numbers that are none; null for all others. */
+/** printf()'s text for NaN and the infinities, or null for a finite number. */
 function specialText(value: number): string | null {
   // x86 gives 0/0 a sign, and Redis shows it.
   if (Number.isNaN(value)) return '-nan'
@@ -109,7 +109,7 @@ function cExponent(text: string): string {
   return text.replace(/e([+-])(\d)$/, 'e$10$2')
 }
 
-/** toExponential() rounds exact halves up, C to even: a half shows as a 5 in the next place. */
+/** toExponential() rounds exact ties up, whereas C rounds them to even. A tie shows as a 5 in the next digit. */
 function rounded(value: number, precision: number): string {
   const places = Math.min(precision, 99)
   const text = value.toExponential(places)
@@ -128,14 +128,14 @@ function roundedHalf(value: number, places: number, text: string): string {
   return (places === 0 ? kept : `${kept[0]}.${kept.slice(1)}`) + exact.slice(at)
 }
 
-/** toFixed() where it is exact as C is, else by integers. */
+/** Uses toFixed() where it agrees with C, and exact integer arithmetic otherwise. */
 function fixedDigits(value: number, precision: number): string {
   if (value >= 1e21) return decimalDigits(value, precision)
   const next = value.toFixed(precision + 1)
   return next.endsWith('5') ? decimalDigits(value, precision) : value.toFixed(precision)
 }
 
-/** The digits of a number that is not negative, with `precision` of them behind the point: exact, halves to even. */
+/** Formats a non-negative number exactly, with `precision` decimal places and ties to even. */
 function decimalDigits(value: number, precision: number): string {
   const { numerator, denominator } = exactFraction(value)
   const product = numerator * 10n ** BigInt(precision)

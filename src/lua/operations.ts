@@ -15,14 +15,14 @@ const EVENTS: Readonly<Record<Arithmetic, string>> = {
   '%': '__mod',
   '^': '__pow',
 }
-/** What reading a number counts for besides its digits. */
+/** The fixed cost of parsing a number. */
 const PARSE_STEPS = 4
 /** In units of the cost meter. */
 const DIGIT_COST = 40
-/** A longer string cannot be made, whatever memory is left. */
+/** The maximum string length, regardless of the memory that is left. */
 export const STRING_MAX = 128 * 1024 * 1024
 
-/** The number that a value is or can be read as. */
+/** Coerces a value to a number, or returns undefined. */
 export function toNumber(machine: Machine, value: LuaValue): number | undefined {
   if (typeof value === 'number') return value
   if (typeof value !== 'string') return undefined

@@ -1,4 +1,4 @@
-/** Expressions of Lua 5.1, by precedence climbing. */
+/** The Lua 5.1 expression parser, which uses precedence climbing. */
 import type { Arithmetic, Comparison, Expression, ExpressionShape, FunctionBody, TableItem } from './ast.ts'
 import { NESTING_MAX, type Tokens } from './tokens.ts'
 
@@ -22,9 +22,9 @@ const PRIORITIES: Readonly<Record<string, readonly [left: number, right: number]
 }
 const UNARY_PRIORITY = 8
 const UNARY = ['not', '-', '#'] as const
-/** Steps of a power beyond those of other operators: it is made of many. */
+/** The extra steps for exponentiation, which takes many operations. */
 const POWER_COST = 20
-/** What one call or constructor may hold. */
+/** The maximum number of items in one call or table constructor. */
 const ITEMS_MAX = 10_000
 
 /** Parses the parameters and body of a function, from '(' on; given by the statement parser. */
@@ -50,7 +50,7 @@ export class ExpressionParser {
     return found
   }
 
-  /** A name with everything that hangs on it: fields, indexes, calls. */
+  /** A primary expression with all its suffixes: fields, indexes and calls. */
   suffixed(): Expression {
     const tokens = this.#tokens
     let found = this.#primary()

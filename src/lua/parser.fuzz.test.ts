@@ -1,4 +1,4 @@
-/** Nobody's bytes make the compiler or a run throw anything but what a script may fail with, or run without end. */
+/** Fuzz test: no input makes the compiler or interpreter throw anything but a script error, or run forever. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { SeededRandom } from '../lib/random.ts'

@@ -1,10 +1,10 @@
-/** Programs and statements of Lua 5.1: text in, a tree with resolved names out. */
+/** The Lua 5.1 parser for chunks and statements. It produces a syntax tree with resolved names. */
 import type { Block, Expression, FunctionBody, Local, Statement, StatementShape } from './ast.ts'
 import { ExpressionParser } from './parse-expression.ts'
 import { FunctionScope } from './scope.ts'
 import { Tokens } from './tokens.ts'
 
-/** The function that a program is, and its size as Tokens counts it. Throws SyntaxFailure. */
+/** Returns the main function of a chunk, and its size as LuaTokens counts it. Throws SyntaxFailure. */
 export function parseProgram(
   source: string,
   chunk: string,
@@ -28,7 +28,7 @@ class StatementParser {
     this.#expressions = new ExpressionParser(tokens, (hasSelf, line) => this.#body(hasSelf, line))
   }
 
-  /** Statements up to what ends a block, in a scope of their own; `also` is parsed in that scope. */
+  /** Parses statements up to the end of the block, in a new scope. `also` is parsed in that scope too. */
   block(also: () => void = () => {}): Block {
     const { scope, cost } = this.#tokens
     const active = scope.activeCount
@@ -99,7 +99,7 @@ class StatementParser {
     return node({ kind: 'if', branches, otherwise }, line, deepest(parts))
   }
 
-  /** The condition counts each time round. */
+  /** The condition is charged on every iteration. */
   #while(line: number): Statement {
     const tokens = this.#tokens
     const before = tokens.cost

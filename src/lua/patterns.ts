@@ -1,13 +1,11 @@
-/**
- * Lua's string patterns. Every step of a match counts, so one that would try for hours ends with the program's budget.
- */
+/** Lua's pattern matcher. Every step is charged, so catastrophic backtracking ends when the script's budget does. */
 import type { Machine } from './machine.ts'
 import type { LuaValue } from './values.ts'
 
 const CAPTURES_MAX = 32
-/** Parts of a pattern that wait for one another: a bound of the JavaScript stack. */
+/** The recursion limit, which bounds the JavaScript stack. */
 const DEPTH_MAX = 200
-/** What one step of a match counts for. */
+/** The cost of one matching step. */
 const STEP = 4
 /** In units of the cost meter: a byte of a set, beyond its steps, and building the list of captures. */
 const SET_BYTE_COST = 4
@@ -19,7 +17,7 @@ const [ESCAPE, DOT, CARET, DOLLAR] = [0x25, 0x2e, 0x5e, 0x24]
 const [OPEN_SET, CLOSE_SET, OPEN, CLOSE] = [0x5b, 0x5d, 0x28, 0x29]
 const [STAR, PLUS, MINUS, QUESTION] = [0x2a, 0x2b, 0x2d, 0x3f]
 
-/** Character classes by their letter, as isalpha() and its like know bytes in the locale C: ranges of bytes. */
+/** The byte ranges of each character class, as isalpha() and related functions define them in the C locale. */
 const CLASSES: Readonly<Record<string, readonly (readonly [from: number, to: number])[]>> = {
   a: [
     [0x41, 0x5a],
@@ -63,7 +61,7 @@ const classTables = new Map(
   }),
 )
 
-/** One pattern at work on one string. */
+/** The state of matching one pattern against one string. */
 export class Matcher {
   readonly #machine: Machine
   readonly #text: string
@@ -74,7 +72,7 @@ export class Matcher {
   readonly #lengths: number[] = []
   readonly isAnchored: boolean
 
-  /** Without `anchors` a leading ^ is a character like others, as gmatch() has it. */
+  /** Without `anchors`, a leading ^ is an ordinary character, as in gmatch(). */
   constructor(machine: Machine, text: string, pattern: string, anchors = true) {
     this.#machine = machine
     this.#text = text
@@ -89,7 +87,7 @@ export class Matcher {
     return this.#match(from, this.isAnchored ? 1 : 0)
   }
 
-  /** What the match from `start` to `end` captured: all of it when the pattern captures nothing and `whole` is set. */
+  /** The captures of the match from `start` to `end`. With `whole`, a pattern without any captures the whole match. */
   captures(start: number, end: number, whole: boolean): LuaValue[] {
     const count = this.#level === 0 && whole ? 1 : this.#level
     this.#machine.budget.charge(CAPTURES_COST)
@@ -123,7 +121,7 @@ export class Matcher {
     return end
   }
 
-  /** Goes along while there is but one way; where there are several, each is tried one level deeper. */
+  /** Iterates while there is only one alternative, and recurses to try each of several. */
   #matchHere(start: number, place: number): number {
     const pattern = this.#pattern
     let from = start
@@ -170,7 +168,7 @@ export class Matcher {
     }
   }
 
-  /** %b, %f and %1: where the text goes on, -1 when it does not match, null when the pattern is none of these. */
+  /** Matches %b, %f or %1. Returns the next text offset, -1 on a mismatch, or null if the item is none of these. */
   #special(from: number, at: number): number | null {
     const letter = this.#pattern[at + 1]
     if (letter === 'b') return this.#balance(from, at + 2)
@@ -199,7 +197,7 @@ export class Matcher {
     return found
   }
 
-  /** As often as possible, then less often. */
+  /** Matches as many repetitions as possible, then backtracks. */
   #mostFirst(from: number, at: number, end: number): number {
     let count = 0
     for (; this.#isOne(from + count, at, end); count++) this.#machine.budget.spend(STEP)
@@ -252,7 +250,7 @@ export class Matcher {
     return this.#text.slice(from, from + captured.length) === captured ? from + captured.length : -1
   }
 
-  /** Behind the single character or class at `at`. */
+  /** The offset after the single character or class at `at`. */
   #classEnd(at: number): number {
     const pattern = this.#pattern
     const code = pattern.charCodeAt(at)

@@ -1,6 +1,6 @@
 /**
- * math.random() of scripts: the sequence of drand48(). Its seed comes from whoever runs the script, so that all nodes
- * draw the same.
+ * math.random() for scripts: the drand48() sequence. The caller of the script supplies the seed, so that all nodes draw
+ * the same numbers.
  */
 
 const MULTIPLIER = 0x5deece66dn

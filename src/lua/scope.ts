@@ -1,4 +1,4 @@
-/** Names of a program while it is parsed: which function and slot each belongs to, and who holds on to it. */
+/** Name resolution during parsing: the function and slot of each variable, and which closures capture it. */
 import type { Local, Upvalue } from './ast.ts'
 
 /** As in Lua 5.1. */
@@ -12,7 +12,7 @@ export type Resolved =
 
 const GLOBAL: Resolved = { kind: 'global' }
 
-/** A visible local variable, and the one of the same name that it hides. */
+/** A visible local variable, and the one that it shadows. */
 interface Binding {
   readonly local: Local
   readonly owner: FunctionScope
@@ -28,10 +28,10 @@ export class FunctionScope {
   /** Loops around the statement being parsed. */
   loops = 0
   readonly upvalues: Upvalue[] = []
-  /** This function if it has too many upvalues; else one around it that the last name gave too many. */
+  /** This function if it has too many upvalues, or else an enclosing one that the last name pushed over the limit. */
   overfull: FunctionScope | null = null
   readonly #active: Binding[] = []
-  /** Shared by all functions of a program, so that resolving a name takes constant time. */
+  /** Shared by all functions of a chunk, so that resolving a name takes constant time. */
   readonly #visible: Map<string, Binding>
   readonly #upvalueIndexes = new Map<Local, number>()
 
@@ -55,7 +55,7 @@ export class FunctionScope {
     return local
   }
 
-  /** A block ends: names declared since there were `count` are gone. */
+  /** Ends a block: drops all but the first `count` active variables. */
   close(count: number): void {
     for (const { local, hidden } of this.#active.splice(count).reverse()) {
       if (hidden === undefined) this.#visible.delete(local.name)

@@ -1,7 +1,7 @@
 /**
- * A Lua table: values of 1..n in a list, all others by key. Traversal goes through the list, then through the other
- * keys in the order in which they were first set: the same on every node. A key that was cleared keeps its place until
- * the table makes room, so that programs may clear fields while they traverse.
+ * LuaTable: a table with a list part for the keys 1..n and a hash part for all others. Traversal visits the list, then
+ * the other keys in insertion order, so it is the same on every node. A cleared key keeps its slot until the table is
+ * compacted, so scripts may clear fields during a traversal.
  */
 import { HASHED_LENGTH_MAX } from '../lib/string-map.ts'
 import type { LuaValue } from './values.ts'
@@ -11,7 +11,7 @@ const CLEARED_KEPT = 8
 /** Shared by all tables without fields, and never changed. */
 const NONE: LuaValue[] = []
 
-/** Heap bytes beyond those that Budget counts for each object and entry: of a table, of its list, of its index. */
+/** Heap bytes beyond those that LuaBudget counts for each object and entry: of a table, its list and its index. */
 export const TABLE_BYTES = 72
 export const LIST_BYTES = 128
 const INDEX_BYTES = 480
@@ -40,12 +40,12 @@ export class LuaTable {
   #hasNumberFields = false
   /** Total length of the keys that V8 does not hash. */
   #longKeyBytes = 0
-  /** Places among the keys that hold nil. */
+  /** The number of slots in #keys whose value is nil. */
   #cleared = 0
-  /** Places without a value that the last next() passed by: what it cost. */
+  /** The number of empty slots that the last next() skipped, for cost accounting. */
   passed = 0
   metatable: LuaTable | null = null
-  /** Programs cannot change it. */
+  /** Scripts cannot change it. */
   isReadonly = false
 
   /** A border: n such that t[n] is not nil and t[n + 1] is. */
@@ -53,7 +53,7 @@ export class LuaTable {
     return this.list.length
   }
 
-  /** Fields beside the list. */
+  /** The number of fields outside the list. */
   get fieldCount(): number {
     return this.#keys.length - this.#cleared
   }
@@ -91,7 +91,7 @@ export class LuaTable {
     return key === list.length + 1 ? this.#append(list.length + 1, value) : this.#setField(key, value)
   }
 
-  /** The values of a table constructor take the places 1..n: nil inside is kept as a hole. */
+  /** Stores the values of a table constructor at 1..n. An inner nil is kept as a hole. */
   setList(values: readonly LuaValue[]): void {
     for (let i = 0; i < values.length; i++) {
       if (this.#index !== null) this.#forgetField(i + 1)
@@ -101,7 +101,7 @@ export class LuaTable {
     if (this.#index !== null) this.#pullFields()
   }
 
-  /** The field behind `key` (nil: the first), null at the end, undefined when there is no such key. */
+  /** The field after `key` (nil = the first). Returns null at the end, and undefined if there is no such key. */
   next(key: LuaValue): [key: LuaValue, value: LuaValue] | null | undefined {
     this.passed = 0
     let at = -1
@@ -144,7 +144,7 @@ export class LuaTable {
     return key === 1 ? LIST_BYTES : 0
   }
 
-  /** A key that the list holds has no place among the fields, not even a cleared one: traversal goes by it. */
+  /** A key in the list must have no slot among the fields, not even a cleared one, because next() relies on that. */
   #forgetField(key: number): void {
     const at = this.#find(key)
     if (at === undefined) return
@@ -213,8 +213,8 @@ export class LuaTable {
 }
 
 /**
- * V8 hashes numbers, and strings that are array indexes, without a random seed: a program could choose keys that all
- * collide. The index holds them as other strings, behind a character that no Lua string has.
+ * V8 hashes numbers, and strings that are array indexes, without a random seed, so a script could choose keys that all
+ * collide. The index stores them as strings prefixed with a character that no Lua string contains.
  */
 function indexKey(key: LuaValue): LuaValue {
   if (typeof key === 'number') return `\u0100${key}`

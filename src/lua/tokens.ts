@@ -1,22 +1,22 @@
-/** What both halves of the parser stand on: the current token, the next one, nesting, and the scopes of names. */
+/** The state shared by the statement and expression parsers: the current token, lookahead, nesting depth and scopes. */
 
 import type { Local } from './ast.ts'
 import { Lexer, type Token } from './lexer.ts'
 import { FunctionScope, LOCALS_MAX, UPVALUES_MAX } from './scope.ts'
 
-/** As LUAI_MAXCCALLS: blocks and expressions inside each other, and operands that hang on one another. */
+/** Like LUAI_MAXCCALLS: limits nested blocks and expressions, and chains of operands. */
 export const NESTING_MAX = 200
 
 export class Tokens {
   readonly #lexer: Lexer
   token: Token
   #ahead: Token | null = null
-  /** The line of the last token that was taken. */
+  /** The line of the last token consumed. */
   lastLine = 1
   scope = new FunctionScope(null, 0)
   /** Steps of the block being parsed so far. */
   cost = 0
-  /** Tokens, escape sequences and upvalues so far: what the compiled program's memory grows with. */
+  /** The number of tokens, escape sequences and upvalues so far. The compiled chunk's memory grows with it. */
   size = 0
   #nesting = 0
   readonly #strict: boolean
@@ -27,7 +27,7 @@ export class Tokens {
     this.token = this.#lexer.next()
   }
 
-  /** Takes the current token. */
+  /** Consumes the current token. */
   advance(): Token {
     const taken = this.token
     this.lastLine = taken.line
@@ -56,7 +56,7 @@ export class Tokens {
     if (!this.accept(text)) this.fail(`'${text}' expected`)
   }
 
-  /** The end of what `open` began in `line`. */
+  /** Expects the token that closes `open`, which was on `line`. */
   expectClose(close: string, open: string, line: number): void {
     if (this.accept(close)) return
     this.fail(

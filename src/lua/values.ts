@@ -1,18 +1,18 @@
 /**
- * What Lua programs compute with. nil is undefined; a string is a JavaScript string whose code units are its bytes
- * (latin1); a number is a double, as in Lua 5.1. Nothing here depends on a clock, on randomness or on hash seeds.
+ * Lua values. nil is undefined; a string is a JavaScript string whose code units are its bytes (latin1); a number is a
+ * double, as in Lua 5.1. Nothing here depends on a clock, on randomness or on hash seeds.
  */
 import type { Machine } from './machine.ts'
 import type { LuaTable } from './table.ts'
 
 export type LuaValue = undefined | boolean | number | string | LuaTable | LuaFunction | LightUserdata
 
-/** What functions take and give. */
+/** The arguments or results of a function. */
 export type LuaValues = LuaValue[]
 
 export type Native = (machine: Machine, args: LuaValues) => LuaValues
 
-/** A function, of a program or of a library. */
+/** A Lua closure or a library function. */
 export class LuaFunction {
   /** For error texts. */
   readonly name: string
@@ -24,7 +24,7 @@ export class LuaFunction {
   }
 }
 
-/** A value that is only itself, like cjson.null. */
+/** An opaque value that has only an identity, such as cjson.null. */
 export class LightUserdata {
   readonly name: string
 
@@ -34,8 +34,8 @@ export class LightUserdata {
 }
 
 /**
- * What is thrown for an error that a program raised and may catch; `line` is where it came from, 0 when that is not
- * known. No Error: the trace of the interpreter's own stack would cost more than all the rest.
+ * An error that a script raised and may catch. `line` is its source line, or 0 if unknown. It does not extend Error,
+ * because capturing the interpreter's stack trace would cost more than everything else.
  */
 export class LuaError {
   readonly value: LuaValue
@@ -47,7 +47,7 @@ export class LuaError {
   }
 }
 
-/** Ends a program at a limit other than the cost meter's. The program cannot catch it. */
+/** Ends a script at a limit other than the cost meter's. The script cannot catch it. */
 export class LuaExhausted extends Error {}
 
 export function isTruthy(value: LuaValue): boolean {

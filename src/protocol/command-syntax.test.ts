@@ -1,4 +1,4 @@
-/** The grammar of arguments, and what follows from them. */
+/** Tests of the argument syntax grammar, and of the arity and key positions derived from it. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { type Argument, arityOf, keyCountAt, keyPlaces, parseSyntax, shownSyntax } from './command-syntax.ts'

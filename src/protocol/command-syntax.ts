@@ -1,39 +1,41 @@
 /**
- * The arguments of a command, in one line that people and programs read: COMMAND DOCS, HELP and docs/compatibility.md
- * show it, and the number of arguments and the places of keys follow from it. Grammar: `name:type` an argument, `WORD`
- * a word to be typed, `WORD name:type` both, `[ ]` optional, `( a | b )` one of them, `...` one or more times.
+ * Command syntax: a one-line description of a command's arguments that both people and code read. COMMAND DOCS, HELP
+ * and docs/compatibility.md display it, and the arity and key positions are derived from it.
+ *
+ * Grammar: `name:type` is an argument, `WORD` a literal, `WORD name:type` both, `[ ]` optional, `( a | b )` a choice,
+ * and `...` one or more repetitions.
  */
 
 /** 'oneof' and 'block' have arguments of their own. */
 export interface Argument {
   readonly name: string
   /**
-   * As COMMAND DOCS names it: key, string, integer, double, pattern, unix-time, pure-token, oneof, block. Or channel:
-   * the string of a shard channel, which has a place as a key has.
+   * The type as in COMMAND DOCS: key, string, integer, double, pattern, unix-time, pure-token, oneof or block. There is
+   * also channel, the name of a shard channel, which has a position like a key.
    */
   readonly type: string
-  /** The word typed before it, or null. */
+  /** The literal that precedes it, or null. */
   readonly token: string | null
   readonly isOptional: boolean
   readonly isMultiple: boolean
   readonly parts: readonly Argument[]
 }
 
-/** Where keys stand, with the command's name as 0: of the first, the last (negative: from the end), and the step. */
+/** The first and last key position (negative: from the end) and the step. The command name is position 0. */
 export type KeyPlaces = readonly [first: number, last: number, step: number]
 
 const NO_KEYS: KeyPlaces = [0, 0, 0]
-/** How many keys follow, as an argument says. */
+/** The name of the argument that gives the number of keys. */
 const KEY_COUNT = 'numkeys'
 
-/** The arguments that a line describes. */
+/** Parses a syntax line into its arguments. */
 export function parseSyntax(text: string): Argument[] {
   return new SyntaxParser(
     text.match(/\.\.\.|[[\]()|]|[^\s[\]()|.]+(?:\.(?!\.\.)[^\s[\]()|.]+)*/g) ?? [],
   ).sequence()
 }
 
-/** The same for people: without types, e.g. `key [NX | XX]`. */
+/** The syntax for display, without types, e.g. `key [NX | XX]`. */
 export function shownSyntax(text: string): string {
   return text
     .replace(/:(key|channel|string|integer|double|pattern|unix-time)\b(?!:)/g, '')
@@ -43,18 +45,18 @@ export function shownSyntax(text: string): string {
     .replaceAll(' )', '>')
 }
 
-/** As Redis tells it: `words` of the name and the least number of arguments; negative when there may be more. */
+/** Redis' arity: the `words` of the name plus the minimum number of arguments; negative if there may be more. */
 export function arityOf(words: number, args: readonly Argument[]): number {
   const least = args.reduce((sum, one) => sum + leastWords(one), words)
   return args.every(hasOneLength) ? least : -least
 }
 
-/** Places of keys; none where an argument says how many there are (keyCountAt). `words` are those of the name. */
+/** The key positions, or none if an argument gives their count (keyCountAt). The name has `words` words. */
 export function keyPlaces(words: number, args: readonly Argument[]): KeyPlaces {
   return placesOf(words, args, isKey)
 }
 
-/** Places of the names by which a hash or set is asked: fields and members. */
+/** The positions of the field and member arguments of a hash or set command. */
 export function memberPlaces(words: number, args: readonly Argument[]): KeyPlaces {
   return placesOf(words, args, ({ name }) => name === 'field' || name === 'member')
 }
@@ -83,19 +85,19 @@ function placesOf(
   return first === 0 ? NO_KEYS : [first, last, 1]
 }
 
-/** Which argument, from 0, says how many keys follow it; -1 when none does. */
+/** The 0-based index of the argument that gives the number of keys after it, or -1. */
 export function keyCountAt(args: readonly Argument[]): number {
   return args.findIndex(({ name }) => name === KEY_COUNT)
 }
 
-/** A word of an option, how many others belong to it, and whether the first of these is a key. */
+/** An option's keyword, the number of arguments after it, and whether the first of those is a key. */
 export interface KeyOption {
   readonly word: string
   readonly size: number
   readonly isKey: boolean
 }
 
-/** All options that begin with a word, if one of them names a key: it has no place of its own. */
+/** All keyword options, provided that one of them takes a key. Such a key has no fixed position. */
 export function keyOptions(args: readonly Argument[]): readonly KeyOption[] {
   const options = args.filter(({ isOptional }) => isOptional).flatMap(optionOf)
   return options.some(({ isKey }) => isKey) ? options : []
@@ -109,7 +111,7 @@ function optionOf(argument: Argument): KeyOption[] {
   ]
 }
 
-/** The word behind which keys stand, and as many other arguments behind them; null when there is none. */
+/** The keyword that is followed by keys and then by as many other arguments, or null. */
 export function keyWord(args: readonly Argument[]): string | null {
   const found = args.find(({ token, parts: [part] }) => {
     return token !== null && part?.type === 'key' && part.isMultiple
@@ -117,7 +119,7 @@ export function keyWord(args: readonly Argument[]): string | null {
   return found?.token ?? null
 }
 
-/** A shard channel has a place as a key has. */
+/** A shard channel has a position like a key. */
 function isKey({ type }: Argument): boolean {
   return type === 'key' || type === 'channel'
 }
@@ -144,7 +146,7 @@ class SyntaxParser {
     this.#words = words
   }
 
-  /** Until the end, or until what closes a group. */
+  /** Parses up to the end of the input or of the current group. */
   sequence(): Argument[] {
     const found: Argument[] = []
     while (this.#at < this.#words.length && !/^[\])|]$/.test(this.#words[this.#at] as string)) {
@@ -187,7 +189,7 @@ function argument(text: string): Argument {
   return { name, type: text.slice(colon + 1), token: null, isOptional: false, isMultiple: false, parts: [] }
 }
 
-/** Several arguments that belong together are a block; one is itself. */
+/** Groups several arguments into a block. A single argument is returned as it is. */
 function block(parts: Argument[]): Argument {
   const [first] = parts
   if (first === undefined) throw new Error('Syntax has an empty group')

@@ -1,15 +1,15 @@
 /**
- * What a command is to every layer: its specification (one row of a table) and its encoded form inside forwarded
- * runs and log entries. Codes are part of the log format: a code is never given to another command.
+ * Commands as every layer sees them: the specification (one row of the command table), and the encoding used in
+ * forwarded runs and log entries. Codes are part of the log format, so a code is never reused for another command.
  *
  * Encoded command:
  *   offset size
  *        0    4  size in bytes of all that follows
  *        4    2  code
  *        6    1  database (logical, 0-15)
- *        7    1  1: with a warrant (warrant.ts), else 0
+ *        7    1  1 if it has an authorization stamp (warrant.ts), else 0
  *        8    4  number of arguments, without the command's name
- *       12    -  the warrant, if there is one, then each argument: u32 length, bytes
+ *       12    -  the authorization stamp, if there is one, then each argument: u32 length, bytes
  */
 import { assert } from '../lib/assert.ts'
 import { copyInto, readU16, readU32, writeU16, writeU32 } from '../lib/bytes.ts'
@@ -27,7 +27,7 @@ import {
 /** Logical databases, 0-15. */
 export const DATABASE_COUNT = 16
 
-/** `read` and `write` go through the replica; `local` is answered by the node or connection that got it. */
+/** `read` and `write` go through the replica; `local` is answered by the node or connection that received it. */
 export type CommandKind = 'read' | 'write' | 'local'
 
 export interface CommandSpec {
@@ -35,7 +35,7 @@ export interface CommandSpec {
   readonly name: string
   /** 1-65535, unique, permanent; 0 for local commands, which are never encoded. */
   readonly code: number
-  /** As Redis: with the name; negative = at least. */
+  /** As in Redis: includes the name, and a negative value is a minimum. */
   readonly arity: number
   readonly kind: CommandKind
   /**
@@ -45,13 +45,13 @@ export interface CommandSpec {
   readonly flags: readonly string[]
   /** As Redis: position of the first and last key (negative: from the end) and the step; 0 0 0 = none. */
   readonly keys: readonly [first: number, last: number, step: number]
-  /** The same for names of fields and members, which lead to rows of their own. */
+  /** Like `keys`, for the names of fields and members, which have their own rows. */
   readonly members: readonly [first: number, last: number, step: number]
-  /** Which argument, from 0, says how many keys follow it; -1 when the places are those of `keys`. */
+  /** The 0-based index of the argument that gives the number of keys after it; -1 if `keys` has the positions. */
   readonly keyCount: number
-  /** Its options, where one of them names a key, of several the last; left out: none does (command-syntax.ts). */
+  /** The options, if one of them takes a key (command-syntax.ts). If it is repeated, the last one counts. */
   readonly keyOptions?: readonly KeyOption[]
-  /** The word behind which keys stand, and as many other arguments behind them: 'STREAMS'. */
+  /** The keyword that is followed by keys and then by as many other arguments, e.g. 'STREAMS'. */
   readonly keyWord?: string
   /** ACL categories, with '@', and the documentation group, e.g. 'string'. */
   readonly categories: readonly string[]
@@ -63,17 +63,17 @@ export interface CommandSpec {
   /** How it differs from Redis where a user could notice; '' = the same bytes. */
   readonly note: string
   /**
-   * What it does with its keys, in Redis' words; '' = as others of its kind. 'A, B': A with the first key and B with
-   * the others; 'A if WORD or WORD, else B': A when one of the words is among its arguments.
+   * Redis' key spec flags; '' = the default for its kind. 'A, B' means A for the first key and B for the others. 'A if
+   * WORD or WORD, else B' means A if one of the words is among the arguments.
    */
   readonly uses: string
-  /** The engine level (R7) from which on it is executed; 0 for local commands, which no other node sees. */
+  /** The lowest cluster version (R7) that executes it; 0 for local commands, which no other node sees. */
   readonly level: number
-  /** From this level on a node answers a read that comes by itself: no other node sees it. Default: `level`. */
+  /** The lowest cluster version that serves it as a standalone read, which no other node sees. Default: `level`. */
   readonly aloneLevel?: number
 }
 
-/** A command as the doors hand it to execute(). `args` excludes the name. */
+/** A command as the frontends pass it to execute(). `args` excludes the name. */
 export interface Command {
   readonly spec: CommandSpec
   readonly database: number
@@ -116,7 +116,7 @@ export interface DecodedCommand {
   readonly code: number
   readonly database: number
   readonly args: readonly Buffer[]
-  /** Encoded (warrant.ts). None: root or the cluster itself gave it, and nobody wants a record of it. */
+  /** The encoded authorization stamp (warrant.ts). Absent for unaudited commands of root or of the cluster itself. */
   readonly warrant?: Buffer
 }
 
@@ -128,7 +128,7 @@ function encodedCommandSize(args: readonly Buffer[]): number {
   return size
 }
 
-/** Writes the command at `offset`; returns the offset behind it. The caller made room by encodedCommandSize. */
+/** Writes the command at `offset` and returns the offset after it. The caller reserves encodedCommandSize() bytes. */
 function encodeCommandInto(
   out: Buffer,
   offset: number,
@@ -156,7 +156,7 @@ export function encodeCommand(code: number, database: number, args: readonly Buf
   return out
 }
 
-/** The encoded command with a warrant, beside which it had none. */
+/** Adds an authorization stamp to an encoded command that has none. */
 export function withWarrant(command: Buffer, warrant: Buffer): Buffer {
   const size = Buffer.allocUnsafe(4)
   writeU32(size, 0, warrant.length)
@@ -166,7 +166,7 @@ export function withWarrant(command: Buffer, warrant: Buffer): Buffer {
   return Buffer.concat([header, size, warrant, command.subarray(COMMAND_HEADER_SIZE)])
 }
 
-/** The offset behind the encoded command at `offset`. */
+/** The offset after the encoded command at `offset`. */
 export function skipCommand(bytes: Buffer, offset: number): number {
   return offset + 4 + readU32(bytes, offset)
 }

@@ -23,7 +23,7 @@ export class CostLimitExceeded extends Error {
   }
 }
 
-/** What code that only charges needs of a meter. */
+/** The part of the meter needed by code that only charges. */
 export type Meter = Pick<CostMeter, 'charge' | 'hold' | 'release' | 'heldBytes'>
 
 export class CostMeter {

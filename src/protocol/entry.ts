@@ -89,7 +89,7 @@ export function decodeEntry(bytes: Buffer, offset: number): Entry | null {
   return { term: readU64(frame, 16), index: readU64(frame, 24), kind, frame }
 }
 
-/** Whether a frame of this kind holds an entry that this program knows. */
+/** Whether this version of Kvorum knows the entry kind. */
 export function isEntryKind(kind: number): kind is EntryKind {
   return (kind >= EntryKind.commands && kind <= EntryKind.empty) || kind === EntryKind.level
 }

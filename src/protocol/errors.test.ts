@@ -1,4 +1,4 @@
-/** The error table keeps the promises that clients build on. */
+/** Tests of the guarantees of the error table that clients rely on. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { errors } from './errors.ts'

@@ -1,8 +1,8 @@
 /**
- * The one table of errors (R16): what went wrong, whether the operation may have taken effect, whether trying again
- * can help, and how each door says so. Clients retry by RESP prefix: an error whose effect is unknown never begins
- * with a prefix that invites a retry (LOADING, READONLY, MASTERDOWN, CLUSTERDOWN, TRYAGAIN, NOREPLICAS).
- * A text that the engine returns is replicated state and changes only with the cluster version (legacy-errors.ts).
+ * The error table (R16): for each error, whether the operation may have taken effect, whether a retry can help, and how
+ * each frontend reports it. Clients retry by RESP prefix, so an error with an unknown outcome never has a prefix that
+ * invites a retry (LOADING, READONLY, MASTERDOWN, CLUSTERDOWN, TRYAGAIN, NOREPLICAS). A text that the engine returns is
+ * replicated state and changes only with the cluster version (legacy-errors.ts).
  */
 
 export interface ErrorRow {
@@ -276,7 +276,7 @@ export const errors = {
 
 export type ErrorCode = keyof typeof errors
 
-/** What the error says, without the first word of its RESP text: that one is a prefix for Redis clients. */
+/** The error's message without the first word of its RESP text, which is a prefix for Redis clients. */
 export function errorMeaning(code: ErrorCode): string {
   const { resp } = errors[code]
   return resp.slice(resp.indexOf(' ') + 1)

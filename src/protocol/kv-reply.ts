@@ -1,13 +1,13 @@
 /**
- * The reply of the KV command (kv.ts): one bulk string whose bytes are, little-endian
+ * The reply format of the KV command (kv.ts): one bulk string with these little-endian contents.
  *
  *   u8 format (1), u8 flags (1 succeeded, 2 replayed), u32 failed compare (0xffffffff = none), u64 revision,
  *   u64 timeMs, u32 count, then per result u8 flags (1 found, 2 has an item, 4 has a previous item) and those items
  *   item: u64 createRevision, modRevision, version, createdAt, updatedAt, expiresAt;
- *   u8 flags (1 content type, 2 value, 4 collection), u8 content type's length, content type, u32 length, value; in its
- *   place a collection has u64 members and the name of its type
+ *   u8 flags (1 content type, 2 value, 4 collection), u8 content type's length, content type, u32 length, value;
+ *   the value of a collection is u64 members and the name of its type
  *
- * Replies are kept as state: what tells of strings never changes its bytes.
+ * Replies are stored as replicated state, so the bytes of a reply about strings must never change.
  */
 import { assert } from '../lib/assert.ts'
 import { ByteReader } from '../lib/byte-reader.ts'
@@ -17,16 +17,16 @@ import { type ErrorCode, errors } from './errors.ts'
 import { legacyText } from './legacy-errors.ts'
 import { bulkReply, isErrorReply } from './reply.ts'
 
-/** A hash, set, sorted set, list or stream: what it holds is told by its own commands alone. */
+/** A summary of a hash, set, sorted set, list or stream. Only its own commands return its contents. */
 export interface KvCollection {
   /** As TYPE names it. */
   readonly type: string
   readonly members: number
 }
 
-/** What is known of a key; times are ms since 1970, as the cluster's clocks show it. */
+/** A key's metadata and value. Times are Unix milliseconds by the cluster's wall clock. */
 export interface KvItem {
-  /** Null when it was not asked for, and of a collection. */
+  /** Null if it was not requested, or if the key holds a collection. */
   readonly value: Buffer | null
   /** Null = the key holds a string. */
   readonly collection: KvCollection | null
@@ -43,26 +43,26 @@ export interface KvItem {
   readonly expiresAt: number
 }
 
-/** What one operation gave, in the order of the list that ran. */
+/** The result of one operation. Results are in the order of the branch that ran. */
 export interface KvResult {
-  /** Whether the key was there when the operation came to it. */
+  /** Whether the key existed when the operation ran. */
   readonly found: boolean
   /** get: the item. put, update: the item as it is now, without its value. Null when there is none. */
   readonly item: KvItem | null
-  /** put, delete with `previous`: what was there before, value included. */
+  /** put, delete with `previous`: the previous item, including its value. */
   readonly previous: KvItem | null
 }
 
 export interface KvReply {
   /** Every compare held, and `then` ran; else `otherwise` did. */
   readonly succeeded: boolean
-  /** This is the first reply to an earlier request of the same idempotency key. */
+  /** This is the stored reply to an earlier request with the same idempotency key. */
   readonly replayed: boolean
   /** Position of the first compare that did not hold; -1 when all did. */
   readonly failedCompare: number
-  /** The revision that this command made; when it changed nothing, that of the state it saw. */
+  /** The revision that this command created or, if it changed nothing, the revision that it read. */
   readonly revision: number
-  /** The time the command ran at: what keys with an expiry have left is counted from here. */
+  /** The time at which the command ran. Remaining TTLs are relative to it. */
   readonly timeMs: number
   readonly results: readonly KvResult[]
 }
@@ -85,7 +85,7 @@ const HAS_CONTENT_TYPE = 1
 const HAS_VALUE = 2
 const IS_COLLECTION = 4
 const NOTHING = Buffer.alloc(0)
-/** Where the flags lie behind the bulk string's head. */
+/** The offset of the flags after the bulk string's header. */
 const FLAGS_AT = 1
 
 /** The RESP bytes of a reply. */
@@ -136,7 +136,7 @@ function encodeCollection({ type, members }: KvCollection): Buffer {
   return writer.finish()
 }
 
-/** Reads a reply of the KV command, an error too; values are views of `reply`. */
+/** Decodes a reply of the KV command, which may be an error. Values are views of `reply`. */
 export function decodeKvReply(reply: Buffer): KvReply | KvFailure {
   if (isErrorReply(reply)) {
     const text = reply.toString('utf8', 1, reply.length - 2)
@@ -200,7 +200,7 @@ const BEGINNINGS = Object.entries(errors)
   )
   .sort((a, b) => b.start.length - a.start.length)
 
-/** The row of the error table that an error line (without '-') was made from; the longest that it begins with. */
+/** The error code of an error line (without '-'): that of the longest text in the error table that is its prefix. */
 export function errorCodeOf(text: string): ErrorCode | null {
   // Redis has several texts for it.
   if (text.startsWith('NOPERM ')) return 'FORBIDDEN'

@@ -1,4 +1,4 @@
-/** The bytes of the KV command and of its reply. */
+/** Tests of the encoding of the KV command and its reply. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
@@ -90,7 +90,7 @@ test('R7: what is told of a string has the bytes that every version gave it; a c
   const endOf = (told: KvItem): string => {
     const results = [{ found: true, item: told, previous: null }]
     const reply = { succeeded: true, replayed: false, failedCompare: -1, revision: 1, timeMs: 2, results }
-    // Behind what is always eight bytes long.
+    // Skip the fixed-width fields.
     return encodeKvReply(reply).subarray(80, -2).toString('hex')
   }
   assert.equal(endOf({ ...item, value: Buffer.from('v'), contentType: 'a/b' }), '0303612f620100000076')

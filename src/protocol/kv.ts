@@ -1,25 +1,27 @@
 /**
- * The one command behind native APIs: compares, then one of two lists of operations, all at one moment and with one
- * revision. What a door builds, and its bytes as a command's arguments (the reply is in kv-reply.ts). Arguments:
+ * The KV command, on which the native APIs are built: a list of compares, then one of two lists of operations, applied
+ * atomically with one revision. This file defines the request that a frontend builds and its encoding as command
+ * arguments. The reply is in kv-reply.ts. Arguments:
  *
- *   0   the program: u8 format (1), idempotency (text key, bytes fingerprint; an empty key = none), then three lists,
+ *   0   the header: u8 format (1), idempotency (text key, bytes fingerprint; an empty key = none), then three lists,
  *       each u32 count and rows: compares, operations of `then`, operations of `otherwise`
  *         compare    u8 target, u8 operator, u8 count, count x u64 (revisions; `value` has none)
  *         operation  u8 kind, u8 flags, u8 expiry, u64 amount, u8 content type's length, content type;
- *                    under a lease, whose id is the amount, also text who asks
- *   1…  in the order of the rows: each row's key; behind it the value of a compared value, or of a put
+ *                    with a lease, the amount is its id, and the requesting user follows as text
+ *   1…  in the order of the rows: each row's key, followed by the value for a value compare or a put
  */
 import { assert, must } from '../lib/assert.ts'
 import { ByteReader } from '../lib/byte-reader.ts'
 import { ByteWriter } from '../lib/byte-writer.ts'
 import { limits } from './limits.ts'
 
-/** What a compare looks at. Of an absent or due key every number is 0. */
+/** The numbers that a compare can test. All of them are 0 for a missing or expired key. */
 export type KvNumber = 'modRevision' | 'createRevision' | 'version'
 
 /**
- * One condition. `exists`: whether the key is there. A number: '=' holds when it is one of `values`, '!=' when it is
- * none of them; '<' and '>' take exactly one. `value`: the stored bytes; an absent key has none and equals nothing.
+ * One condition. `exists` tests whether the key exists. For a number, '=' holds if it is one of `values` and '!=' if it
+ * is none of them; '<' and '>' take exactly one value. `value` tests the stored bytes, and a missing key equals
+ * nothing.
  */
 export type KvCompare =
   | { readonly target: 'exists'; readonly key: Buffer; readonly exists: boolean }
@@ -33,8 +35,8 @@ export type KvCompare =
   | { readonly target: 'value'; readonly key: Buffer; readonly operator: '=' | '!='; readonly value: Buffer }
 
 /**
- * When a key goes: `keep` what it has, `none` = never, `ttl` = ms from the log's time of the write, `at` = ms since
- * 1970. A time that is not in the future deletes the key (`update`) or leaves it due at once (`put`).
+ * When a key expires: `keep` = unchanged, `none` = never, `ttl` = ms after the log time of the write, `at` = Unix
+ * milliseconds. A time that is not in the future deletes the key (`update`) or leaves it already expired (`put`).
  */
 export type KvExpiry =
   | { readonly kind: 'keep' }
@@ -42,20 +44,18 @@ export type KvExpiry =
   | { readonly kind: 'ttl'; readonly ms: number }
   | { readonly kind: 'at'; readonly ms: number }
 
-/**
- * A key that is put so has no time of its own, and goes with the lease. `asker`: the owner of an account; '' is root.
- */
+/** A key put under a lease has no TTL and is deleted with the lease. `asker` is an account's owner; '' is root. */
 export interface KvLease {
   readonly kind: 'lease'
   readonly id: number
   readonly asker: string
 }
 
-/** One operation. Those behind it in the list see what it did. A key may come more than once. */
+/** One operation. Later operations in the list see its effects. A key may appear more than once. */
 export type KvOperation =
   /** `metadataOnly`: the item comes without its value. */
   | { readonly kind: 'get'; readonly key: Buffer; readonly metadataOnly: boolean }
-  /** Creates or replaces. `contentType` null = none, whatever it had. `previous`: the reply has what it replaced. */
+  /** Creates or replaces a key. A null `contentType` clears it. With `previous`, the reply has the replaced item. */
   | {
       readonly kind: 'put'
       readonly key: Buffer
@@ -64,28 +64,28 @@ export type KvOperation =
       readonly expiry: KvExpiry | KvLease
       readonly previous: boolean
     }
-  /** Changes what is known of a key and keeps its value; nothing when it is absent. */
+  /** Changes a key's metadata and keeps its value. It does nothing if the key is missing. */
   | {
       readonly kind: 'update'
       readonly key: Buffer
-      /** 'keep', or the new one; null = none from now on. */
+      /** 'keep', or the new content type; null clears it. */
       readonly contentType: { readonly set: string | null } | 'keep'
       readonly expiry: KvExpiry
     }
   | { readonly kind: 'delete'; readonly key: Buffer; readonly previous: boolean }
 
 /**
- * Makes a write with the same key and fingerprint take effect once: later ones get the first reply, flagged as
- * replayed. The memory of it is replicated and bounded (limits.idempotencyMs, idempotencyKeys, idempotencyBytes).
+ * Makes writes with the same key and fingerprint take effect once: later ones get the first reply, flagged as replayed.
+ * The stored replies are replicated and bounded (limits.idempotencyMs, idempotencyKeys, idempotencyBytes).
  */
 export interface KvIdempotency {
   /** 1 to limits.idempotencyKeyBytes bytes. */
   readonly key: Buffer
-  /** What tells one request from another, e.g. a SHA-256; at most limits.idempotencyKeyBytes bytes. */
+  /** Distinguishes one request from another, e.g. a SHA-256; at most limits.idempotencyKeyBytes bytes. */
   readonly fingerprint: Buffer
 }
 
-/** `then` runs when every compare holds, else `otherwise`. All of it is one command: one revision, or none of it. */
+/** `then` runs if every compare holds, else `otherwise`. The request is atomic and creates at most one revision. */
 export interface KvRequest {
   readonly compares: readonly KvCompare[]
   readonly then: readonly KvOperation[]
@@ -108,7 +108,7 @@ const KEEP: KvExpiry = { kind: 'keep' }
 /** The longest content type, in bytes. */
 const CONTENT_TYPE_BYTES_MAX = 255
 
-/** What is wrong with a request that a client asked for, or null: counts, sizes and ranges (R20). */
+/** Validates the counts, sizes and ranges of a client's request (R20). Returns the problem, or null. */
 export function checkKv({ compares, then, otherwise, idempotency }: KvRequest): string | null {
   const count = compares.length + then.length + otherwise.length
   if (count > limits.kvOperations) return `${count} compares and operations, limit is ${limits.kvOperations}`
@@ -227,7 +227,7 @@ function flagsOf(operation: KvOperation): number {
   }
 }
 
-/** Reads what encodeKv() wrote: keys and values are views of `args`. Asserts that the bytes are whole. */
+/** The inverse of encodeKv(). Keys and values are views of `args`. Asserts that the encoding is complete. */
 export function decodeKv(args: readonly Buffer[]): KvRequest {
   const program = new ByteReader(must(args[0], 'KV program'))
   const rest = new Arguments(args)
@@ -287,7 +287,7 @@ function decodeExpiry(
   return kind === 'ttl' || kind === 'at' ? { kind, ms: amount } : { kind }
 }
 
-/** The arguments behind the program, taken in order. */
+/** A cursor over the arguments after the header. */
 class Arguments {
   readonly #args: readonly Buffer[]
   #next = 1

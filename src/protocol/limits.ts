@@ -1,6 +1,6 @@
 /**
- * The one table of limits (R20). Every queue, buffer and cache is bounded by a number from here;
- * docs/internals/limits.md explains them and a test compares the two.
+ * The table of limits (R20). Every queue, buffer and cache is bounded by a number from here. The table in
+ * docs/internals/limits.md is generated from these comments, and a test compares the two.
  */
 const KiB = 1024
 const MiB = 1024 * KiB
@@ -18,7 +18,7 @@ export const limits = {
   inlineBytes: 64 * KiB,
   /** A line of the text protocols (--inline json or plain), in bytes: verb, key and value. */
   textLineBytes: 16 * MiB + 65 * KiB,
-  /** Lines of text clients that are larger than 64 KiB and not complete yet, of all connections together, in bytes. */
+  /** Incomplete lines of text clients that exceed 64 KiB, summed over all connections, in bytes. */
   textUnfinishedBytes: 128 * MiB,
   /** Commands and bytes queued in one MULTI. */
   multiCommands: 10_000,
@@ -39,8 +39,8 @@ export const limits = {
   /** The largest entry a node accepts from a peer: one command of the largest request plus its framing. */
   entryBytesMax: 68 * MiB,
   /**
-   * R1: commands wait for others for this many milliseconds at most, at their node and then at the leader; for 1 ms
-   * where their way takes longer than this.
+   * R1: the longest batching delay, at the gateway node and again at the leader, in milliseconds. It is 1 ms if the
+   * round trip takes longer than this.
    */
   entryDelayMs: 4,
   /** Bytes of entries that the leader has proposed and not yet committed; beyond it the proposer is paused. */
@@ -54,16 +54,19 @@ export const limits = {
   entryCacheBytes: 32 * MiB,
   /** One log segment, in bytes. */
   segmentBytes: 64 * MiB,
-  /** The first log segment; each further one is twice as large, up to segmentBytes: a new node starts at once. */
+  /** The first log segment. It is small so that a new node starts quickly; sizes then double up to segmentBytes. */
   firstSegmentBytes: 4 * MiB,
-  /** One write of the log: appends gathered beyond it wait for the next write (one larger append is written alone). */
+  /** One group commit of the log. Further appends wait for the next write; one larger append is written alone. */
   logBatchBytes: 4 * MiB,
-  /** R9: a memtable is sealed at this size, or when the log it stands for reaches logBytes. */
+  /** R9: a memtable is sealed at memtableBytes, or when the log that it covers reaches memtableLogBytes. */
   memtableBytes: 64 * MiB,
   memtableLogBytes: 256 * MiB,
-  /** R9: or when applying that log took as long: a start does it again, and scripts write little for their work. */
+  /**
+   * R9: a memtable is also sealed when its log took this long to apply. A restart replays that log, and scripts can do
+   * much work while writing little.
+   */
   memtableApplyMs: 5_000,
-  /** Trailing log kept behind the last flush for followers, in bytes. */
+  /** Log before the last flush that is retained for followers, in bytes. */
   trailingLogBytes: 64 * MiB,
   /** The block cache of a node, in bytes. */
   blockCacheBytes: 128 * MiB,
@@ -71,54 +74,54 @@ export const limits = {
   sessionWindow: 8_192,
   /** R13: replies up to this size are kept for a retry. */
   keptReplyBytes: 4 * KiB,
-  /** R13: kept replies of one session, in bytes. */
+  /** R13: replies of one session that are kept for retries, in bytes. */
   keptRepliesBytes: 4 * MiB,
-  /** C18: larger replies of one session that tell what a command took away, in bytes; beyond it such commands wait. */
+  /** C18: one session's larger replies with data that a command removed, in bytes; beyond it such commands wait. */
   keptRowsBytes: 512 * MiB,
   /** Unresolved commands of one node (held and forwarded), in bytes; beyond it its clients are paused. */
   originBytes: 64 * MiB,
-  /** Reads waiting for their round on one node. */
+  /** Reads waiting for a ReadIndex round on one node. */
   pendingReads: 100_000,
-  /** R15: how long a command is held for a leader, in milliseconds. */
+  /** R15: how long a command waits for a leader, in milliseconds. */
   holdMs: 5_000,
-  /** What a node holds for its clients, in bytes: commands, lines and bodies that arrive, replies, answers. */
+  /** Memory that a node holds for all clients, in bytes: incoming commands, lines and bodies, and outgoing replies. */
   clientBytes: 1024 * MiB,
-  /** Replies waiting for one client's socket, in bytes; beyond it the client is not read, then closed. */
+  /** Replies queued for one client, in bytes. At the first limit reading pauses; at the second the client is closed. */
   replyQueueBytes: 8 * MiB,
   replyQueueBytesMax: 256 * MiB,
-  /** The same of all clients of one node, messages included; beyond it the client with the most is closed. */
+  /** Replies and messages queued for all clients of one node; beyond it the client with the most is closed. */
   unsentBytes: 512 * MiB,
-  /** What a subscriber or MONITOR has not taken yet, in bytes; beyond it the client is closed. */
+  /** Messages queued for one subscriber or MONITOR, in bytes; beyond it the client is closed. */
   pushBytes: 32 * MiB,
-  /** The same when it stays above for `pushSoftMs`. */
+  /** A soft limit on the same queue: the client is closed if it stays above it for `pushSoftMs`. */
   pushSoftBytes: 8 * MiB,
   pushSoftMs: 60_000,
   /** Messages or invalidated keys of one command, times their receivers on one node. */
   commandDeliveries: 8_000_000,
   /** Channels and patterns of one connection. */
   subscriptions: 65_536,
-  /** Names of all subscriptions of one node, each with 64 bytes more, in bytes. */
+  /** The names of all subscriptions of one node, plus 64 bytes each, in bytes. */
   subscriptionBytes: 64 * MiB,
-  /** CLIENT TRACKING: keys remembered by one node, and these with their readers, in bytes (the oldest go first). */
+  /** CLIENT TRACKING: keys tracked by one node, and their bytes with their readers (the oldest are evicted). */
   trackedKeys: 1_000_000,
   trackingBytes: 128 * MiB,
-  /** Pipelined commands of one connection in execution; beyond it the client is not read. */
+  /** Pipelined commands of one connection in execution; beyond it reading from the client pauses. */
   pipelineCommands: 4_096,
   /** Client connections of one node. */
   clientConnections: 10_000,
-  /** Entries of the slow log of one node, at most, whatever slowlog-max-len says. */
+  /** Entries in the slow log of one node, regardless of slowlog-max-len. */
   slowLogEntries: 10_000,
-  /** SCAN cursors remembered by one node (the oldest goes first). */
+  /** SCAN cursors remembered by one node (the oldest is evicted). */
   scanCursors: 16_384,
-  /** Keys that one page of SCAN looks at, whatever COUNT says. */
+  /** Keys that one page of SCAN examines, regardless of COUNT. */
   scanRows: 1_000,
-  /** Entries that RESTORE reads, that XREAD gives of several streams, or that a command draws with repetition. */
+  /** Entries that RESTORE reads, that XREAD returns from several streams, or that a command samples with repetition. */
   commandEntries: 65_536,
   /** The reply of MGET, and of all commands of one transaction, in bytes. */
   multipleReplyBytes: 256 * MiB,
   /** The text of a script, in bytes. */
   scriptBytes: 128 * KiB,
-  /** Scripts that EVALSHA knows, and what they take, in bytes (the one stored first goes first). */
+  /** Scripts cached for EVALSHA, and their size in bytes (the oldest is evicted). */
   scripts: 4_096,
   scriptCacheBytes: 64 * MiB,
   /** The reply of a script, in bytes. */
@@ -128,29 +131,29 @@ export const limits = {
   /** The text of one SQL request, in bytes, and its parameters. */
   sqlBytes: 1 * MiB,
   sqlParameters: 65_535,
-  /** What one query keeps while it sorts, groups and answers, and all of one node, in bytes. */
+  /** Memory for sorting, grouping and results, of one query and of all queries on one node, in bytes. */
   queryBytes: 64 * MiB,
   queriesBytes: 256 * MiB,
-  /** Parts of an SQL expression that stand more than once in what is executed: x BETWEEN 1 AND 2 compares x twice. */
+  /** Duplicated nodes in an SQL expression after rewriting: x BETWEEN 1 AND 2 evaluates x twice. */
   sqlExpressionCopies: 10_000,
-  /** The longest text that an SQL expression makes, in characters. */
+  /** The longest text that an SQL expression produces, in characters. */
   sqlTextLength: 16 * 1024 * 1024,
-  /** How deep JSON values of SQL nest. */
+  /** The nesting depth of JSON values in SQL. */
   sqlJsonDepth: 1_000,
-  /** Parts that one @> or <@ of SQL compares. */
+  /** JSON elements that one @> or <@ compares. */
   sqlJsonSteps: 100_000,
   /** The encoded primary key of a row of a table, and the columns of an index row, in bytes. */
   sqlKeyBytes: 4 * KiB,
-  /** Statements, and words, signs and values of one SQL request, and how deep its expressions and queries nest. */
+  /** Statements and tokens in one SQL request, and the nesting depth of its expressions and queries. */
   sqlStatements: 10_000,
   sqlTokens: 250_000,
   sqlNesting: 500,
-  /** Parsed statements that a node remembers, and the length up to which it does. */
+  /** Parsed statements that a node caches, and the longest statement text that it caches. */
   sqlShapes: 2_048,
   sqlShapeLength: 2_048,
   /**
-   * Namespaces and tables of a cluster, and their definitions with those before them, in bytes. Users fill half of
-   * them.
+   * Namespaces and tables of a cluster, and the size of their definitions including earlier versions, in bytes. Role
+   * `user` can use half of the tables and of the bytes.
    */
   sqlNamespaces: 1_000,
   sqlTables: 10_000,
@@ -170,38 +173,36 @@ export const limits = {
   sqlAlterActions: 5_000,
   /** Names of namespaces, tables, columns, indexes and constraints, in characters. */
   sqlNameLength: 64,
-  /** Jobs that are over and still shown in system.jobs; the oldest go first. */
+  /** Finished jobs that system.jobs still shows; the oldest are evicted. */
   sqlJobs: 1_000,
-  /** Storages of a cluster. */
+  /** Storages (Parquet export destinations) of a cluster. */
   storages: 1_000,
-  /** Folders of dropped tables whose numbers of files go on, should a table of that name come again. */
+  /** Directories of dropped tables whose file numbering continues if a table of the same name is created again. */
   formerFolders: 10_000,
-  /** Manifests that system.manifest shows at one node, in characters; of more it shows all but their text. */
+  /** Manifest text that system.manifest shows on one node, in characters. Further manifests are listed without text. */
   manifestBytes: 8 * MiB,
-  /**
-   * What one file of a flushed table holds at most: rows, and bytes as they are stored (one larger row has its own).
-   */
+  /** Rows and stored bytes in one Parquet file of a flushed table (one larger row gets its own file). */
   fileRows: 200_000,
   fileBytes: 16 * MiB,
-  /** Files of a flushed table, beside those that its rows need: beyond it they are written anew, as few. */
+  /** Files of a flushed table beyond those that its rows need; above it they are rewritten into fewer files. */
   tableFiles: 1_000,
-  /** Owners of rows in a USER table whose files are written and begin to count together. */
+  /** Row owners of a USER table whose files are written and committed in one batch. */
   fileOwners: 250,
-  /** What one SQL statement or transaction may change: rows, and bytes of them with their keys. */
+  /** Rows that one SQL statement or transaction may change, and their size with keys, in bytes. */
   sqlChangedRows: 5_000,
   sqlChangedBytes: 16 * MiB,
-  /** Rows that an SQL statement searches for to change or read them where it is applied, in bytes. */
+  /** The matching rows that an SQL statement changes or reads when it is applied, in bytes. */
   sqlFoundBytes: 64 * MiB,
   /**
    * Below cluster version 10: the steps that the functions and operators of one SQL write may take. A call takes 120 or
-   * more, and each character that it is given 2 or more.
+   * more, and each input character 2 or more.
    */
   sqlSteps: 150_000_000,
-  /** What one function may cost with one text: it takes none that is longer. */
+  /** The steps that one function call may take on one text. A text that would cost more is rejected. */
   sqlCallSteps: 64 * MiB,
-  /** Changes of a table between the search for rows and their change; beyond it the search is brought up to date. */
+  /** Changes to a table between searching for rows and changing them; beyond it the search is refreshed. */
   sqlChangesSince: 2_000,
-  /** Changes that a search is brought up to date with at once. */
+  /** Changes that one refresh of a search may process. */
   sqlFollowedChanges: 1_000_000,
   /** A frame between nodes, in bytes. */
   frameBytes: 72 * MiB,
@@ -213,29 +214,29 @@ export const limits = {
   peerConnections: 256,
   /** Addresses of other nodes that are taken from DNS. */
   discoveredAddresses: 64,
-  /** TLS handshakes under way on one port; beyond it the oldest is closed. */
+  /** TLS handshakes in progress on one port; beyond it the oldest is closed. */
   tlsHandshakes: 1_024,
-  /** Addresses whose wrong passwords are counted; beyond it the one that is quiet for longest is forgotten. */
+  /** Addresses whose failed logins are counted; beyond it the least recently active one is evicted. */
   authAddresses: 4_096,
   /** The access rules of one user, in bytes. */
   aclBytes: 16 * KiB,
   /** Passwords of one account. */
   accountPasswords: 16,
-  /** Accounts that a node remembers beside those in use. */
+  /** Accounts that a node caches in addition to those in use. */
   knownAccounts: 10_000,
-  /** Right passwords that a node need not work on again for minutes. */
+  /** Verified passwords that a node caches, so that it need not hash them again for some minutes. */
   knownPasswords: 10_000,
-  /** Passwords that wait to be checked or made: beyond them logins are refused for now. */
+  /** Passwords waiting to be verified or hashed; beyond it logins are temporarily refused. */
   passwordWork: 1_000,
-  /** Records and bytes of the audit log about what admins did, and as many about others: beyond them the oldest go. */
+  /** Audit log records and bytes, counted separately for admins and for others; beyond them the oldest are deleted. */
   auditRecords: 100_000,
   auditBytes: 64 * MiB,
-  /** The same about one user who is no admin. */
+  /** Audit log records and bytes for one user who is not an admin. */
   auditUserRecords: 1_000,
   auditUserBytes: 640 * KiB,
   /** A chunk of a snapshot file, in bytes. */
   snapshotChunkBytes: 1 * MiB,
-  /** The largest chunk that a receiver may ask for over a fast way to a node far away, in bytes. */
+  /** The largest chunk that a receiver may request over a fast, high-latency link, in bytes. */
   snapshotChunkBytesMax: 4 * MiB,
   /** Compares and operations of one KV command. */
   kvOperations: 10_000,
@@ -253,22 +254,22 @@ export const limits = {
   idempotencyKeyBytes: 255,
   /** Idempotency keys are remembered this long, in milliseconds of the log's time. */
   idempotencyMs: 24 * 60 * 60 * 1000,
-  /** Idempotency keys remembered by a cluster, and what they and their replies take, in bytes (the oldest go first). */
+  /** Idempotency keys remembered by a cluster, and their size with replies, in bytes (the oldest are evicted). */
   idempotencyKeys: 1_000_000,
   idempotencyBytes: 256 * MiB,
-  /** Listings of the HTTP API that wait for their next page at one node; the one unused for longest goes first. */
+  /** Open listing cursors of the HTTP API on one node; the least recently used is evicted. */
   listingCursors: 128,
-  /** How long one waits, in milliseconds. */
+  /** How long a listing cursor stays open between pages, in milliseconds. */
   cursorLeaseMs: 60_000,
-  /** Large answers of the HTTP API and events of watches, from being made to being taken, of one node, in bytes. */
+  /** Large HTTP responses and watch events that one node has built and clients have not read yet, in bytes. */
   httpReplyBytes: 192 * MiB,
-  /** The same of answers from 16 KiB to 256 KiB. */
+  /** HTTP responses of 16 KiB to 256 KiB that one node has built and clients have not read yet, in bytes. */
   httpSmallReplyBytes: 64 * MiB,
-  /** Large answers that wait for their turn at one node; beyond it they are refused. */
+  /** Large HTTP responses waiting for memory on one node; beyond it they are refused. */
   httpWaitingAnswers: 1_000,
-  /** HTTP requests that wait for room for their bodies, or until less is in execution, of one node. */
+  /** HTTP requests on one node that wait for memory for their bodies, or for the load to drop. */
   httpWaitingRequests: 10_000,
-  /** Bodies of all HTTP requests under way at one node, in bytes; beyond it senders of more than 16 KiB are paused. */
+  /** Bodies of all HTTP requests in progress on one node, in bytes; beyond it senders of over 16 KiB are paused. */
   httpBodiesBytes: 512 * MiB,
   /** A JSON body of the HTTP API (/v1/batch, /v1/txn, /v1/command), in bytes. */
   jsonBodyBytes: 32 * MiB,
@@ -276,35 +277,35 @@ export const limits = {
   pageBytes: 4 * MiB,
   /** Pinned snapshots for listings open on one node. */
   openSnapshots: 256,
-  /** Backups that are taken from one node at a time. */
+  /** Concurrent backups from one node. */
   openBackups: 4,
-  /** What one read of a backup gives, in bytes. */
+  /** The data that one read of a backup returns, in bytes. */
   backupReadBytes: 1 * MiB,
-  /** A backup of which nothing is read for this long ends, in milliseconds: the place it goes to may be slow. */
+  /** The idle timeout of a backup, in milliseconds. It is long because the backup destination may be slow. */
   backupIdleMs: 600_000,
-  /** Log that a leader keeps for its archive, in bytes; beyond it the log goes, and a new backup is made instead. */
+  /** Log that a leader retains for its archive, in bytes; beyond it the log is dropped and a new backup is taken. */
   backupLogBytes: 512 * MiB,
-  /** Memory that only pinned snapshots still hold, in bytes; beyond it the oldest snapshot goes. */
+  /** Memory that only pinned snapshots still hold, in bytes; beyond it the oldest snapshot is evicted. */
   snapshotMemoryBytes: 256 * MiB,
-  /** Keys that one page of a listing may give. */
+  /** Keys in one page of a listing. */
   pageKeys: 10_000,
-  /** The file of one backup: a manifest and what it is of, in bytes. */
+  /** The file that describes one backup (its manifest and metadata), in bytes. */
   backupFileBytes: 1024 * MiB,
   /** Recent changes kept on a node for watches, in bytes; the newest is kept however large it is. */
   watchHistoryBytes: 64 * MiB,
-  /** Keys that one client waits for in BLPOP and its like, and what all who wait at one node take, in bytes. */
+  /** Keys that one client may block on (BLPOP and similar), and the bytes of all blocked clients of a node. */
   waitingKeys: 1_024,
   waitingBytes: 64 * MiB,
   /** Watchers open on one node. */
   watchers: 10_000,
-  /** Messages of one WebSocket client, in bytes; its subscriptions; and clients that have not logged in yet. */
+  /** The size of a WebSocket message in bytes; the subscriptions of one client; and unauthenticated clients. */
   socketMessageBytes: 64 * KiB,
   socketSubscriptions: 1_000,
   socketStrangers: 1_024,
-  /** Live queries open on one node, and changed rows that wait to be told to them, in bytes. */
+  /** Live queries open on one node, and the changed rows queued for them, in bytes. */
   liveQueries: 100_000,
   liveQueueBytes: 32 * MiB,
-  /** The text of one live query, and of all of a node, in bytes: they are kept for as long as these are open. */
+  /** The text of one live query and of all on one node, in bytes. The text is kept while the query is open. */
   liveTextBytes: 8 * KiB,
   liveTextsBytes: 32 * MiB,
 } as const

@@ -1,10 +1,10 @@
 /**
- * Who is in a cluster: names, incarnations, addresses and the Raft peer ids made from them. Carried by configuration
- * entries, the manifest and hellos.
+ * Cluster membership: node names, incarnations, addresses, and the Raft peer ids derived from them. Configuration
+ * entries, the manifest and hellos carry these.
  */
 import { crc32 } from '../lib/crc32.ts'
 
-/** What a node may be called: it becomes part of the names of files. */
+/** Valid node names. They are restricted because they become part of file names. */
 export const NODE_NAME = /^[A-Za-z0-9._-]{1,64}$/
 
 /** A Raft peer: a hash of (name, incarnation), 1 .. 2^48. A wiped node is another peer (R8). */
@@ -14,9 +14,9 @@ export interface Member {
   readonly peerId: PeerId
   /** The operator's name of the node, e.g. 'node1': 1-64 of A-Z a-z 0-9 . _ - */
   readonly name: string
-  /** 16 random bytes as hex, made and synced when a data folder is first used. */
+  /** 16 random bytes in hex, generated and synced when a data directory is first used. */
   readonly incarnation: string
-  /** host:port where other nodes reach its peer door. */
+  /** The host:port at which other nodes reach its peer listener. */
   readonly peerAddress: string
 }
 

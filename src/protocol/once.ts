@@ -1,11 +1,11 @@
 /**
- * A command that takes effect once, however often it comes: one command around another. Arguments:
+ * The idempotency wrapper: a command that makes another take effect once, however often it is sent. Arguments:
  *
- *   0   u32 length, idempotency key, u32 length, fingerprint of the request (kv.ts says what they are)
+ *   0   u32 length, idempotency key, u32 length, fingerprint of the request (see kv.ts)
  *   1   the encoded command (commands.ts)
  *
- * Its reply is an array of two: 1 when the rest is the kept reply of an earlier one, else 0; then the command's reply.
- * An error of the cluster, or of the key, stands alone.
+ * The reply is an array of two elements: 1 if it is the stored reply to an earlier request, else 0; then the inner
+ * command's reply. An error from the cluster or about the idempotency key is not wrapped.
  */
 import { ByteReader } from '../lib/byte-reader.ts'
 import { ByteWriter } from '../lib/byte-writer.ts'
@@ -25,7 +25,7 @@ export function encodeOnce(idempotency: KvIdempotency, command: Command): Buffer
   return [encodeIdempotency(idempotency), encodeCommand(command.spec.code, command.database, command.args)]
 }
 
-/** Views of the bytes of `args`. */
+/** The result holds views of `args`. */
 export function decodeOnce([head, inner]: readonly Buffer[]): Once {
   return { idempotency: decodeIdempotency(head as Buffer), command: decodeCommand(inner as Buffer, 0) }
 }

@@ -1,12 +1,13 @@
 /**
- * How many subscribers the client's node has: what PUBLISH tells scripts. They run on every node and must end alike
- * there, so a transaction brings the numbers along, as its first command, with the arguments:
+ * Subscriber counts for PUBLISH in scripts. PUBLISH returns the number of subscribers on the gateway node, but a script
+ * runs on every node and must give the same result on each. A transaction therefore carries the counts as its first
+ * command, with these arguments:
  *
- *   0   '1' when channels that are not named have no subscriber, else '0'
- *   …   for each channel its key (channelKey) and the number, in decimal
+ *   0   '1' if all channels that are not listed have no subscribers, else '0'
+ *   …   for each channel its key (channelKey) and the count, in decimal
  *
- * A script that publishes to another channel ends the transaction without effect, with an error that names it: the door
- * counts there and sends it again.
+ * A script that publishes to a channel without a count aborts the transaction with an error that names the channel. The
+ * frontend then counts its subscribers and resends the transaction.
  */
 import { errorReply } from './reply.ts'
 
@@ -19,7 +20,7 @@ export interface ReceiverCounts {
   readonly counts: ReadonlyMap<string, number>
 }
 
-/** Names a channel among those of SUBSCRIBE, or of SSUBSCRIBE. */
+/** Identifies a channel. SUBSCRIBE and SSUBSCRIBE have separate namespaces. */
 export function channelKey(channel: Buffer, isSharded: boolean): string {
   return `${isSharded ? 's' : 'c'}${channel.toString('latin1')}`
 }
@@ -44,12 +45,12 @@ export function decodeReceivers([whole, ...pairs]: readonly Buffer[]): ReceiverC
   return { isWhole: whole?.toString() === '1', counts }
 }
 
-/** The error that names the channels. No script can give it: what scripts reply stands within EXEC's array. */
+/** The error that names the missing channels. A script cannot forge it: its replies are inside EXEC's array. */
 export function wantedReply(keys: readonly string[]): Buffer {
   return errorReply(`RECEIVERS ${keys.map((key) => Buffer.from(key, 'latin1').toString('hex')).join(' ')}`)
 }
 
-/** The channels that EXEC's reply asks for; null when it is another reply. */
+/** The channels whose counts EXEC's reply asks for, or null for any other reply. */
 export function wantedChannels(reply: Buffer): string[] | null {
   if (reply.toString('latin1', 0, WANTED.length) !== WANTED) return null
   const words = reply.toString('latin1', WANTED.length).trimEnd().split(' ')

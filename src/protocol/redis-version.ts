@@ -1,5 +1,2 @@
-/**
- * The Redis version whose commands and replies the RESP door speaks; clients and scripts decide by it what they may
- * send.
- */
+/** The Redis version that the RESP frontend implements. Clients and scripts use it to decide what they may send. */
 export const REDIS_VERSION = '7.4.0'

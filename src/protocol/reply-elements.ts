@@ -1,6 +1,6 @@
 /**
- * Takes canonical replies apart: the elements of an array, the integer of a reply. For replies of our own
- * engine; anything else is a bug.
+ * Accessors for canonical replies: the elements of an array, the value of an integer or bulk string. They are only for
+ * replies of our own engine, so malformed input is a bug.
  */
 import { assert } from '../lib/assert.ts'
 
@@ -41,7 +41,7 @@ export function bulkOf(reply: Buffer): Buffer | null {
   return reply.subarray(header + 2, header + 2 + numberAt(reply, 1, header))
 }
 
-/** The offset behind the value at `start`. */
+/** The offset after the value at `start`. */
 function valueEnd(reply: Buffer, start: number): number {
   let open = 1
   let at = start

@@ -1,4 +1,4 @@
-/** What is written in one buffer is what reply.ts builds of pieces. */
+/** Tests that ReplyWriter produces the same bytes as the functions in reply.ts. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { arrayReply, bulkReply, integerReply, mapReply } from './reply.ts'

@@ -1,4 +1,4 @@
-/** Replies of many elements, built in one buffer (their form is that of reply.ts). */
+/** ReplyWriter: builds a reply of many elements in a single buffer, in the format of reply.ts. */
 
 const CR = 0x0d
 const LF = 0x0a
@@ -7,12 +7,12 @@ const DOLLAR = 0x24
 const COMMA = 0x2c
 /** A type, 16 digits and a line end. */
 const HEADER_BYTES = 19
-/** What a string of a reply takes besides its own bytes, about. */
+/** The approximate framing overhead of a string in a reply. */
 export const FRAME_BYTES = 8
 /** Shorter strings are copied faster byte by byte. */
 const SHORT_BYTES = 24
 
-/** Is told of memory before it is allocated, and throws to refuse it. */
+/** Is notified before memory is allocated, and throws to refuse it. */
 export interface Allocations {
   allocate(bytes: number): void
 }
@@ -22,7 +22,7 @@ export class ReplyWriter {
   #bytes: Buffer
   #size = 0
 
-  /** `bytes`: about what it will take, or less. */
+  /** `bytes` is the initial capacity. It may be an underestimate. */
   constructor(bytes: number, allocations: Allocations | null = null) {
     this.#allocations = allocations
     allocations?.allocate(bytes + HEADER_BYTES)
@@ -34,7 +34,7 @@ export class ReplyWriter {
     return this.#size
   }
 
-  /** What follows: `count` elements ('*', '~'), or pairs ('%', '&', or '@' with '^' and 2 in front of each). */
+  /** Starts `count` elements ('*', '~') or pairs ('%', '&', or '@', where each pair starts with '^' and 2). */
   header(type: '*' | '~' | '%' | '&' | '@' | '^', count: number): void {
     this.#reserve(HEADER_BYTES)
     this.#line(type.charCodeAt(0), count)
@@ -54,7 +54,7 @@ export class ReplyWriter {
     this.#size = at + length + 2
   }
 
-  /** A double, as it is shown. */
+  /** Writes a double that is already formatted. */
   double(text: string): void {
     const { length } = text
     this.#reserve(length + 3)
@@ -67,14 +67,14 @@ export class ReplyWriter {
     this.#size = at
   }
 
-  /** A reply that is complete in itself. */
+  /** Appends a complete reply. */
   reply(reply: Buffer): void {
     this.#reserve(reply.length)
     reply.copy(this.#bytes, this.#size)
     this.#size += reply.length
   }
 
-  /** All of it; the writer must not be used afterwards. */
+  /** Returns the reply. The writer must not be used afterwards. */
   finish(): Buffer {
     return this.#bytes.subarray(0, this.#size)
   }

@@ -1,10 +1,13 @@
 /**
- * The one internal form of a reply: RESP3 bytes, built once where a command executes and kept in the dedupe table.
- * Four additions keep what RESP2 distinguishes and RESP3 does not, or the other way round: a null array is `*-1\r\n`,
- * a null string `$-1\r\n`, and `&n\r\n` with 2n strings or numbers behind it is n pairs, each an array of its own in
- * RESP3 and all in one array in RESP2. `@n\r\n` is a map with `^2\r\n` in front of each name and its value, of any
- * type: in RESP2 an array of these pairs. The RESP3 door turns both nulls into `_\r\n`, the RESP2 door turns maps,
- * sets, doubles, booleans… into what Redis answers there. HTTP and text doors parse the bytes.
+ * The canonical reply format: RESP3 bytes, built once where a command executes and kept in the dedupe table. Four
+ * extensions preserve distinctions that only one of RESP2 and RESP3 makes:
+ *
+ * - `*-1\r\n` is a null array, and `$-1\r\n` is a null string.
+ * - `&n\r\n`, followed by 2n strings or numbers, is n pairs: nested arrays in RESP3, and one flat array in RESP2.
+ * - `@n\r\n` is a map with `^2\r\n` before each name and its value of any type. In RESP2 it is an array of pairs.
+ *
+ * The RESP3 frontend turns both nulls into `_\r\n`. The RESP2 frontend converts maps, sets, doubles, booleans and so on
+ * as Redis does. The HTTP and text frontends parse the bytes.
  */
 import { copyInto } from '../lib/bytes.ts'
 import { type ErrorCode, errors } from './errors.ts'
@@ -85,7 +88,7 @@ export function setReply(items: readonly Buffer[]): Buffer {
   return Buffer.concat([Buffer.from(`~${items.length}\r\n`), ...items])
 }
 
-/** text with an encoding of 3 characters ('txt', 'mkd'), RESP3's verbatim string. */
+/** A RESP3 verbatim string, with a three-character format ('txt', 'mkd'). */
 export function verbatimReply(encoding: string, text: string): Buffer {
   const bytes = Buffer.from(text)
   return Buffer.concat([Buffer.from(`=${bytes.length + 4}\r\n${encoding}:`), bytes, CRLF])

@@ -1,6 +1,6 @@
 /**
- * The payload of a `commands` entry: the leader's time stamp, then runs. A run is a stretch of consecutive sequences
- * of one session, encoded by the origin node; the leader copies its bytes from the forwarded frame into the entry.
+ * The payload of a `commands` entry: the leader's timestamp, then runs. A run is a stretch of consecutive sequences of
+ * one session, encoded by the gateway node; the leader copies its bytes from the forwarded frame into the entry.
  *
  * Entry payload:            Run:
  *    0  8  stamp, ms           0  8  session (log index of its opening entry)
@@ -21,7 +21,7 @@ export interface RunHeader {
   readonly firstSequence: number
   readonly floor: number
   readonly count: number
-  /** Offset of the first encoded command and the offset behind the last one, in the buffer it was read from. */
+  /** The offsets of the first encoded command and of the end of the last one, in the source buffer. */
   readonly start: number
   readonly end: number
 }
@@ -62,7 +62,7 @@ export function runCommands(bytes: Buffer, offset: number): number {
   return readU32(bytes, offset + 24)
 }
 
-/** The offset behind the run at `offset`, whose header must be there; beyond the bytes when the run is cut off. */
+/** The offset after the run at `offset`, whose header must be present. A truncated run ends past the buffer. */
 export function runEnd(bytes: Buffer, offset: number): number {
   return offset + RUN_HEADER_SIZE + readU32(bytes, offset + 28)
 }

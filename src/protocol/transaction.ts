@@ -17,7 +17,7 @@ const ABSENT = 0x80
 /** A key as it was when it was watched. */
 export interface WatchedKey {
   readonly database: number
-  /** Above 0: what it had. Else it was absent, when the state's revision was the negated value. */
+  /** If positive, the key's modRevision. Otherwise the key was absent, and this is the state's revision, negated. */
   readonly modRevision: number
   readonly key: Buffer
 }

@@ -1,4 +1,4 @@
-/** Warrants byte for byte, and where they stand in a command. */
+/** Tests of the encoding of authorization stamps and of their position in a command. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { decodeCommand, encodeCommand, skipCommand, withWarrant } from './commands.ts'

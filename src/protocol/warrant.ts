@@ -1,6 +1,7 @@
 /**
- * On whose behalf a command is given, beside it in the log (commands.ts): it takes effect only while the account is as
- * it was when the command was judged. Commands of root have none, unless a record of them is wanted.
+ * Authorization stamp: records in the log, next to a command (commands.ts), the account that it runs for. The command
+ * takes effect only if the account has not changed since the command was authorized. Root's commands have no stamp
+ * unless they are audited.
  *
  *   u8 format (1), text account ('' = root), u64 revision of the account, bytes note
  */
@@ -14,7 +15,7 @@ export interface Warrant {
   /** '' = root. */
   readonly account: string
   readonly revision: number
-  /** What the audit log is to hold once the command has changed something; empty = nothing. */
+  /** The audit record to write if the command changes something; empty = none. */
   readonly note: Buffer
 }
 

@@ -99,9 +99,7 @@ export function restore(context: CommandContext, args: readonly Buffer[]): Buffe
   return OK_REPLY
 }
 
-/**
- * Converts field expiry times from wall-clock time to log time and drops expired fields. Returns null if none remain.
- */
+/** Converts field expiry times to log time and drops expired fields. Returns null if none remain. */
 function withoutDue({ wallTime, nowMs }: CommandContext, whole: Whole): Whole | null {
   if (whole.type !== 'hash') return whole
   const toLog = (ms: number): number => Math.min(wallTime.toLog(ms), FIELD_TIME_MAX)

@@ -1,6 +1,4 @@
-/**
- * Tests of the geospatial commands: the examples in Redis' documentation, and cases that the differential tests miss.
- */
+/** Tests of the geospatial commands: examples from Redis' manual, and cases that the differential tests miss. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { limits } from '../../../protocol/limits.ts'

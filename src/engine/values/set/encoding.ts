@@ -1,6 +1,4 @@
-/**
- * The encoding that OBJECT ENCODING reports for a set. It follows Redis' rules and never reverts to a smaller one (C5).
- */
+/** The encoding that OBJECT ENCODING reports for a set. It follows Redis' rules and never shrinks (C5). */
 import { parseInteger } from '../../../protocol/integers.ts'
 import type { CommandContext } from '../../context.ts'
 import { Encoding } from '../../keyspace/collections/head.ts'

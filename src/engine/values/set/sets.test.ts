@@ -1,6 +1,4 @@
-/**
- * Tests of set behaviour that the differential tests miss: encodings, keyspace notifications, limits and randomness.
- */
+/** Tests of sets beyond the differential tests: encodings, keyspace notifications, limits and randomness. */
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { must } from '../../../lib/assert.ts'

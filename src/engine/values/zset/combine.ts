@@ -204,9 +204,7 @@ function parseWanted(
   return wrong ?? wanted
 }
 
-/**
- * Parses the options after the keys into `query`; returns an error reply or null. The last of a repeated option wins.
- */
+/** Parses the options into `query` and returns an error reply or null. The last of a repeated option wins. */
 function readWords(wanted: Wanted, args: readonly Buffer[], words: Words): Buffer | null {
   const { withWeights = false, withScores = false, withLimit = false } = words
   const count = wanted.sources.length

@@ -32,9 +32,7 @@ export interface Source {
   page(cursor: number, count: number): { readonly next: number; readonly members: Scored[] }
 }
 
-/**
- * Opens each key, giving null if it is missing and the same object if it repeats. A wrong type gives an error reply.
- */
+/** Opens each key: null if it is missing, the same object if it repeats. A wrong type gives an error reply. */
 export function openSources(
   context: CommandContext,
   keys: readonly Buffer[],

@@ -56,9 +56,7 @@ export class ListpackWriter {
   }
 }
 
-/**
- * The length that follows each element: 7 bits per byte, big-endian, with the top bit set in all but the first byte.
- */
+/** The length that follows each element: 7 bits per byte, big-endian, top bit set in all bytes but the first. */
 function lengthBehind(length: number): Buffer {
   // Redis uses one byte more than necessary for 16 383 and 2 097 151, and its readers depend on that.
   const bytes = Buffer.allocUnsafe(sizeOfLength(length))
