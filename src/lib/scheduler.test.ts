@@ -1,51 +1,39 @@
-/** Queries take turns of the loop with everybody else, and with each other. */
+/** The scheduler's time budget and fairness. */
+
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { Clock } from './clock.ts'
 import { Scheduler, type Task } from './scheduler.ts'
 import type { Slice } from './slice.ts'
 
-/** A loop whose time passes only where a test says so. */
-class Loop implements Clock {
+/** An event loop whose time advances only when the test advances it. */
+class Loop {
   nowMs = 1_000
   readonly #deferred: (() => void)[] = []
-  /** How long each turn of queries took. */
-  readonly turns: number[] = []
+  /** The duration of each iteration of the scheduler. */
+  readonly iterations: number[] = []
 
   monotonicMs(): number {
     return this.nowMs
-  }
-
-  wallMs(): number {
-    return this.nowMs
-  }
-
-  uptimeMs(): number {
-    return this.nowMs
-  }
-
-  setTimer(): never {
-    throw new Error('No timer is wanted')
   }
 
   defer(fn: () => void): void {
     this.#deferred.push(fn)
   }
 
-  /** Runs turns while there are any; others take `otherMs` between them. */
-  run(otherMs: number, turns = Number.POSITIVE_INFINITY): void {
-    for (let left = turns; left > 0; left--) {
+  /** Runs until nothing is scheduled. Other work takes `otherMs` between two iterations. */
+  run(otherMs: number, count = Number.POSITIVE_INFINITY): void {
+    for (let left = count; left > 0; left--) {
       const next = this.#deferred.shift()
       if (next === undefined) return
       const beganMs = this.nowMs
       next()
-      this.turns.push(this.nowMs - beganMs)
+      this.iterations.push(this.nowMs - beganMs)
       this.nowMs += otherMs
     }
   }
 }
 
-/** So many steps of so many ms. */
+/** A task with a fixed number of steps of equal duration. */
 class Steps implements Task {
   readonly #loop: Loop
   readonly #stepMs: number
@@ -67,7 +55,7 @@ class Steps implements Task {
   }
 }
 
-test('Q11: queries take 3 ms of a turn while nobody else has work, and 0.5 ms when others have', () => {
+test('Q11: queries take 3 ms of an iteration while the event loop is idle, and 0.5 ms while it is busy', () => {
   for (const [otherMs, mostMs] of [
     [0.01, 3],
     [1, 0.5],
@@ -78,23 +66,23 @@ test('Q11: queries take 3 ms of a turn while nobody else has work, and 0.5 ms wh
     for (const task of tasks) scheduler.wake(task)
     loop.run(otherMs)
     assert(tasks.every(({ left }) => left === 0))
-    const longest = Math.max(...loop.turns.slice(1))
+    const longest = Math.max(...loop.iterations.slice(1))
     assert(longest <= mostMs + 0.2 && longest > mostMs / 2, `${longest} ms`)
   }
 })
 
-test('Q11: steps that suddenly take long end the turn nearly as soon as others', () => {
+test('Q11: steps that suddenly take long overrun the budget only slightly', () => {
   const loop = new Loop()
   const scheduler = new Scheduler(loop)
-  const [cheap, dear] = [new Steps(loop, 100_000, 0.0001), new Steps(loop, 500, 0.1)]
+  const [cheap, expensive] = [new Steps(loop, 100_000, 0.0001), new Steps(loop, 500, 0.1)]
   scheduler.wake(cheap)
-  scheduler.wake(dear)
+  scheduler.wake(expensive)
   loop.run(0.01)
-  assert.deepEqual([cheap.left, dear.left], [0, 0])
-  assert(Math.max(...loop.turns) < 4.5, `${Math.max(...loop.turns)} ms`)
+  assert.deepEqual([cheap.left, expensive.left], [0, 0])
+  assert(Math.max(...loop.iterations) < 4.5, `${Math.max(...loop.iterations)} ms`)
 })
 
-test('Q11: large rows count as many', () => {
+test('Q11: large rows count as many steps', () => {
   const loop = new Loop()
   const scheduler = new Scheduler(loop)
   let left = 3_000
@@ -111,7 +99,7 @@ test('Q11: large rows count as many', () => {
   })
   loop.run(0.01)
   assert.equal(left, -1)
-  assert(Math.max(...loop.turns) < 3.5, `${Math.max(...loop.turns)} ms`)
+  assert(Math.max(...loop.iterations) < 3.5, `${Math.max(...loop.iterations)} ms`)
 })
 
 test('Q11: a short query does not wait for the end of a long one', () => {
@@ -127,7 +115,7 @@ test('Q11: a short query does not wait for the end of a long one', () => {
   assert(long.left > 900_000)
 })
 
-test('a turn ends even where time stands still', () => {
+test('an iteration ends even if the clock does not advance', () => {
   const loop = new Loop()
   const scheduler = new Scheduler(loop)
   const task = new Steps(loop, 1_000_000, 0)
@@ -136,4 +124,67 @@ test('a turn ends even where time stands still', () => {
   assert(task.left > 0 && task.left < 1_000_000)
   loop.run(0)
   assert.equal(task.left, 0)
+})
+
+test('Q11: callbacks and tasks of both priorities share one budget, and none of them starves', () => {
+  for (const otherMs of [0.01, 1]) {
+    const loop = new Loop()
+    const scheduler = new Scheduler(loop)
+    const high = Array.from({ length: 4 }, () => new Steps(loop, 100_000, 0.001))
+    const low = Array.from({ length: 4 }, () => new Steps(loop, 100_000, 0.001))
+    for (const task of high) scheduler.wake(task, 'high')
+    for (const task of low) scheduler.wake(task)
+    for (let i = 0; i < 100; i++) scheduler.enqueue(() => (loop.nowMs += 0.5))
+    loop.run(otherMs, 40)
+    assert(Math.max(...loop.iterations) < 3.3, `${Math.max(...loop.iterations)} ms`)
+    // Four tasks share 40 iterations: 2 ms of each at high priority, and 0.5 ms at low priority.
+    for (const { left } of high) assert(100_000 - left > 17_000, `${left} steps left`)
+    for (const { left } of low) assert(100_000 - left > 4_500, `${left} steps left`)
+  }
+})
+
+test('Q11: steps that overrun the budget do not starve the other priority', () => {
+  for (const [slow, other] of [
+    ['high', 'low'],
+    ['low', 'high'],
+  ] as const) {
+    const loop = new Loop()
+    const scheduler = new Scheduler(loop)
+    const task = new Steps(loop, 4_000, 0.001)
+    scheduler.wake(new Steps(loop, 1_000, 10), slow)
+    scheduler.wake(task, other)
+    loop.run(1, 10)
+    assert.equal(task.left, 0)
+  }
+})
+
+test('callbacks run in order, one per iteration', () => {
+  const loop = new Loop()
+  const scheduler = new Scheduler(loop)
+  const ran: string[] = []
+  scheduler.enqueue(() => {
+    ran.push('a')
+    scheduler.enqueue(() => ran.push('c'))
+  })
+  scheduler.enqueue(() => ran.push('b'))
+  for (const expected of ['a', 'ab', 'abc']) {
+    loop.run(0, 1)
+    assert.equal(ran.join(''), expected)
+  }
+})
+
+test('wake() queues a task once, and is not lost while the task runs', () => {
+  const loop = new Loop()
+  const scheduler = new Scheduler(loop)
+  let steps = 0
+  const task: Task = {
+    step: () => {
+      if (++steps === 1) scheduler.wake(task)
+      return 'waiting'
+    },
+  }
+  for (let i = 0; i < 3; i++) scheduler.wake(task)
+  assert.equal(steps, 0)
+  loop.run(0)
+  assert.equal(steps, 2)
 })

@@ -8,19 +8,6 @@ export interface Slice {
   weigh?(bytes: number): void
 }
 
-/** Allows a fixed number of steps, regardless of their cost. */
-export class CountedSlice implements Slice {
-  #left: number
-
-  constructor(steps: number) {
-    this.#left = steps
-  }
-
-  goesOn(): boolean {
-    return this.#left > 0 && this.#left-- > 0
-  }
-}
-
 /** Allows steps until they have reported this many bytes. */
 export class WeighedSlice implements Slice {
   #left: number

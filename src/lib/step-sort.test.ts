@@ -1,8 +1,8 @@
 /** Tests of StepSort against the built-in sort. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { CountedSlice } from '../testing/counted-slice.ts'
 import { SeededRandom } from './random.ts'
-import { CountedSlice } from './slice.ts'
 import { StepSort } from './step-sort.ts'
 
 test('any number of items is sorted in slices of any length, equal ones in the order in which they came', () => {

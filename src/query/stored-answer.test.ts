@@ -1,12 +1,12 @@
 /** Bytes that cluster version 10 put into logs and stores. Every later version must read them. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { CountedSlice } from '../lib/slice.ts'
 import { Answer } from '../sql/executor/answer.ts'
 import { Pipeline } from '../sql/executor/pipeline.ts'
 import type { Moment } from '../sql/expression/expression.ts'
 import { parse } from '../sql/parser/parse.ts'
 import { decodeResultQuery } from '../sql/write-plan/result-query.ts'
+import { CountedSlice } from '../testing/counted-slice.ts'
 import { RowList } from '../testing/queries/sql-node.ts'
 import { replayed } from './stored-answer.ts'
 

@@ -1,6 +1,9 @@
 /**
  * Time slices for work that shares the event loop with heartbeats: applying entries and running reads (R1). A command
  * cannot be interrupted, and any command can be slow, so its caller checks the slice between every two commands.
+ *
+ * These slices are separate from the node's Scheduler (lib/scheduler.ts), which always defers its tasks and gives way
+ * to commands. A command must run in the iteration in which it becomes ready, however many queries are running.
  */
 import type { Clock } from '../lib/clock.ts'
 

@@ -7,6 +7,7 @@ import { commandTable } from '../engine/commands/command-table.ts'
 import { must } from '../lib/assert.ts'
 import { limits } from '../protocol/limits.ts'
 import { FakeExecutor } from '../testing/frontends/fake-executor.ts'
+import { realClock } from '../testing/frontends/real-clock.ts'
 
 const EVERYTHING: PageOptions = {
   from: Buffer.alloc(0),
@@ -16,6 +17,10 @@ const EVERYTHING: PageOptions = {
   maxBytes: 1_000_000,
   keysOnly: false,
 }
+
+/** page() runs the deferred callbacks itself, so that the tests need not wait. */
+const deferred: (() => void)[] = []
+const clock = { ...realClock, defer: (callback: () => void) => void deferred.push(callback) }
 
 function optionsOf(executor: FakeExecutor): ExecuteOptions {
   const session = executor.openSession()
@@ -40,6 +45,7 @@ type Found = ListingPage | 'gone' | 'damaged'
 function page(snapshot: PinnedSnapshot, options: Partial<PageOptions> = {}): Found {
   const found: Found[] = []
   snapshot.page({ ...EVERYTHING, ...options }, (one) => found.push(one))
+  while (deferred.length > 0) deferred.shift()?.()
   return must(found[0], 'page')
 }
 
@@ -62,7 +68,7 @@ function pages(snapshot: PinnedSnapshot, options: Partial<PageOptions>): string[
 }
 
 test('pages go through one moment in the order of bytes, up or down, while others write', () => {
-  const executor = new FakeExecutor()
+  const executor = new FakeExecutor({ clock })
   for (const key of ['b', 'a', 'd', 'c', 'a\xff', 'e']) run(executor, 'SET', key, `value of ${key}`)
   const snapshot = open(executor)
   assert.equal(snapshot.revision, 6)
@@ -88,7 +94,7 @@ test('pages go through one moment in the order of bytes, up or down, while other
 })
 
 test('a page ends with the entry that reaches its bytes, and one entry always fits', () => {
-  const executor = new FakeExecutor()
+  const executor = new FakeExecutor({ clock })
   for (const key of ['a', 'b', 'c']) run(executor, 'SET', key, 'v'.repeat(9))
   const snapshot = open(executor)
   assert.deepEqual(pages(snapshot, { maxBytes: 1 }), [['a'], ['b'], ['c']])
@@ -101,7 +107,7 @@ test('a page ends with the entry that reaches its bytes, and one entry always fi
 })
 
 test('R12: keys that are due when the snapshot is opened are left out', () => {
-  const executor = new FakeExecutor()
+  const executor = new FakeExecutor({ clock })
   run(executor, 'SET', 'a', 'v')
   run(executor, 'SET', 'due', 'v', 'PX', '1')
   run(executor, 'SET', 'later', 'v', 'PX', '1000')
@@ -109,7 +115,7 @@ test('R12: keys that are due when the snapshot is opened are left out', () => {
 })
 
 test('R12: all pages tell times by the clocks of one moment, whatever is set meanwhile', () => {
-  const executor = new FakeExecutor()
+  const executor = new FakeExecutor({ clock })
   for (const key of ['a', 'b']) run(executor, 'SET', key, 'v', 'PX', '1000')
   const snapshot = open(executor)
   const timesLeft = (): number[] => {
@@ -124,7 +130,7 @@ test('R12: all pages tell times by the clocks of one moment, whatever is set mea
 })
 
 test('databases are apart, and a flush afterwards changes nothing', () => {
-  const executor = new FakeExecutor()
+  const executor = new FakeExecutor({ clock })
   run(executor, 'SET', 'a', 'v')
   const [zero, one] = [open(executor), open(executor, 1)]
   run(executor, 'FLUSHALL')
@@ -132,7 +138,7 @@ test('databases are apart, and a flush afterwards changes nothing', () => {
 })
 
 test('a released snapshot is gone, and its place in the limit is free', () => {
-  const executor = new FakeExecutor()
+  const executor = new FakeExecutor({ clock })
   const snapshots = Array.from({ length: limits.openSnapshots }, () => open(executor))
   let refusal = ''
   executor.openSnapshot({ ...optionsOf(executor), database: 0 }, (snapshot, error) => {

@@ -21,12 +21,14 @@ import type { Engine } from '../engine/types.ts'
 import { assert } from '../lib/assert.ts'
 import { fromByteString, toByteString } from '../lib/bytes.ts'
 import { errorCode } from '../lib/coded-error.ts'
+import type { Scheduler } from '../lib/scheduler.ts'
 import type { Command } from '../protocol/commands.ts'
 import { decodeKvReply, isKvFailure } from '../protocol/kv-reply.ts'
 import { limits } from '../protocol/limits.ts'
 import type { PinnedState, Row, ScanRange, Store } from '../storage/store/types.ts'
 
 export interface ListingsOptions {
+  readonly scheduler: Scheduler
   readonly engine: Engine
   readonly store: Pick<Store, 'pin'>
   /** R12: log time as this node knows it. */
@@ -68,7 +70,7 @@ export class Listings {
   }
 
   #pin({ database, consistency }: SnapshotOptions): PinnedSnapshot {
-    const { engine, store } = this.#options
+    const { scheduler, engine, store } = this.#options
     const { stampMs } = engine
     // All pages tell times by one clock, whatever is set meanwhile.
     const wallTime = engine.wallTime.copy()
@@ -81,7 +83,9 @@ export class Listings {
     return {
       revision: engine.revision,
       timeMs: wallTime.toWall(nowMs),
-      page: (page, done) => new Page(page, hiddenMs, wallTime).read(pinned, physicalDatabase, done),
+      // Frontends encode a page outside the scheduler's budget, so only one page begins per event-loop iteration.
+      page: (page, done) =>
+        scheduler.enqueue(() => new Page(page, hiddenMs, wallTime).read(pinned, physicalDatabase, done)),
       release: () => {
         if (!isOpen) return
         isOpen = false

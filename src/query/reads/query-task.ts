@@ -1,6 +1,6 @@
 /**
- * Work of one statement in turns of the loop. It ends at once when its client is gone or out of time, and with whatever
- * it throws: what users write must not end a node.
+ * The scheduler task that executes one statement. It ends as soon as the client has disconnected or the deadline has
+ * passed. Exceptions become the statement's error, because no SQL text may crash a node.
  */
 
 import type { Clock } from '../../lib/clock.ts'
@@ -10,20 +10,20 @@ import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { Moment } from '../../sql/expression/expression.ts'
 import type { StatementCall } from '../host.ts'
 
-/** Who wants the work: how long, and who hears of the time that it took this node. */
+/** The statement's session and deadline, and the callback that receives its execution time. */
 export type Caller = Pick<StatementCall, 'options' | 'worked'>
 
-/** What is done in slices; an error is GONE or CORRUPT. May throw. */
+/** A part of a statement that runs in time slices. step() may throw; a returned error is GONE or CORRUPT. */
 export interface QueryExecution {
   step(slice: Slice): 'again' | 'waiting' | 'done' | Error
 }
 
-/** `work`, whose time slices are told what its expressions cost. */
-export function weighed(work: QueryExecution, moment: Moment): QueryExecution {
+/** Wraps `execution` so that the cost of its expressions is reported to each time slice. */
+export function weighed(execution: QueryExecution, moment: Moment): QueryExecution {
   return {
     step: (slice) => {
       moment.beginSlice?.(slice)
-      return work.step(slice)
+      return execution.step(slice)
     },
   }
 }
@@ -33,9 +33,9 @@ export class QueryTask implements Task {
   readonly #clock: Clock
   readonly #caller: Caller
   readonly #done: (error: Error | null) => void
-  #work: QueryExecution | null = null
+  #execution: QueryExecution | null = null
 
-  /** `done` gets what went wrong, or null. */
+  /** `done` gets the error, or null on success. */
   constructor(scheduler: Scheduler, clock: Clock, caller: Caller, done: (error: Error | null) => void) {
     this.#scheduler = scheduler
     this.#clock = clock
@@ -43,10 +43,10 @@ export class QueryTask implements Task {
     this.#done = done
   }
 
-  /** `begin` makes the work, now; the work calls `ready` when it can go on after 'waiting'. */
+  /** Calls `begin` at once. The execution that it returns calls `ready` when it can continue after 'waiting'. */
   start(begin: (ready: () => void) => QueryExecution): void {
     try {
-      this.#work = begin(this.#ready)
+      this.#execution = begin(this.#ready)
     } catch (error) {
       return this.#done(error as Error)
     }
@@ -58,7 +58,7 @@ export class QueryTask implements Task {
     const outcome = this.#step(slice, beganMs)
     this.#caller.worked(this.#clock.monotonicMs() - beganMs)
     if (outcome === 'again' || outcome === 'waiting') return outcome
-    this.#work = null
+    this.#execution = null
     this.#done(outcome === 'done' ? null : outcome)
     return 'done'
   }
@@ -67,14 +67,14 @@ export class QueryTask implements Task {
     const { session, deadlineMs } = this.#caller.options
     if (session.closed || nowMs >= deadlineMs) return new SqlFailure('QUERY_TIMEOUT')
     try {
-      return (this.#work as QueryExecution).step(slice)
+      return (this.#execution as QueryExecution).step(slice)
     } catch (error) {
       return error as Error
     }
   }
 
-  /** Blocks may come when nobody waits for them any more. */
+  /** A block may finish loading after the statement has ended. */
   readonly #ready = (): void => {
-    if (this.#work !== null) this.#scheduler.wake(this)
+    if (this.#execution !== null) this.#scheduler.wake(this)
   }
 }

@@ -1,6 +1,6 @@
 /**
- * Finds the next event for watches that stand somewhere back in the history: one walk for all of them, in slices,
- * asking the index about each event. So looking for a thousand watches costs about what it costs for one.
+ * Catch-up scan: a scheduler task that finds the next event for watches that lag behind the end of the history. One
+ * scan serves all of them and looks each event up in the index, so a thousand watches cost about as much as one.
  */
 import type { Scheduler, Task } from '../../lib/scheduler.ts'
 import type { Slice } from '../../lib/slice.ts'
@@ -11,10 +11,10 @@ import type { WatchIndex } from './watch-index.ts'
 export class WatchSweep implements Task {
   readonly #scheduler: Scheduler
   readonly #index: WatchIndex<HistoryWatch>
-  /** Watches that stand at or behind the walk's place, and those that stand before it: the next walk is theirs. */
+  /** The watches at or after the scan's position, and those before it, which have to wait for the next scan. */
   #current = new Set<HistoryWatch>()
   #later = new Set<HistoryWatch>()
-  /** The next event; null between walks. */
+  /** The next event; null between scans. */
   #place: HistoryPlace | null = null
 
   constructor(scheduler: Scheduler, index: WatchIndex<HistoryWatch>) {
@@ -45,7 +45,7 @@ export class WatchSweep implements Task {
     return this.#place !== null || this.#later.size > 0 ? 'again' : 'waiting'
   }
 
-  /** From the lowest place of all that wait; those whose place is gone are told. */
+  /** Starts a scan at the lowest position of any waiting watch. Watches whose position was evicted are notified. */
   #begin(): void {
     const waiting = [...this.#current, ...this.#later]
     this.#current = new Set()

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { must } from '../../lib/assert.ts'
-import { CountedSlice } from '../../lib/slice.ts'
+import { CountedSlice } from '../../testing/counted-slice.ts'
 import { fixedMoment } from '../../testing/sql/expressions.ts'
 import { accumulators } from '../expression/accumulate.ts'
 import type { Expression } from '../expression/expression.ts'

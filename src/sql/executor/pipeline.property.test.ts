@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { SeededRandom } from '../../lib/random.ts'
-import { CountedSlice } from '../../lib/slice.ts'
+import { CountedSlice } from '../../testing/counted-slice.ts'
 import { MODEL_COLUMNS, randomQuery, randomRows } from '../../testing/queries/query-model.ts'
 import { fixedMoment } from '../../testing/sql/expressions.ts'
 import { tableOf } from '../../testing/sql/tables.ts'

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { CountedSlice } from '../../lib/slice.ts'
+import { CountedSlice } from '../../testing/counted-slice.ts'
 import { boundExpression, frameOf } from '../../testing/sql/expressions.ts'
 import type { Aggregate } from '../functions/aggregate.ts'
 import type { SqlType } from '../types/sql-type.ts'

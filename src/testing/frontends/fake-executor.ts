@@ -23,6 +23,7 @@ import type { SettingName } from '../../engine/cluster/settings.ts'
 import { commandTable } from '../../engine/commands/command-table.ts'
 import { KvEngine } from '../../engine/engine.ts'
 import { ENGINE_LEVEL } from '../../engine/level.ts'
+import type { Clock } from '../../lib/clock.ts'
 import { codedError } from '../../lib/coded-error.ts'
 import { Histogram } from '../../lib/histogram.ts'
 import { SeededRandom } from '../../lib/random.ts'
@@ -51,6 +52,8 @@ export interface FakeExecutorOptions {
   readonly isHolding?: boolean
   readonly watchHistoryBytes?: number
   readonly engineLevel?: number
+  /** By default time does not advance. */
+  readonly clock?: Clock
 }
 
 export class FakeExecutor implements Executor {
@@ -94,7 +97,7 @@ export class FakeExecutor implements Executor {
     this.engine.raiseLevel(options.engineLevel ?? ENGINE_LEVEL)
     this.engine.openSession(1, 1, 'boot')
     this.effects = new EffectsHub(this.engine)
-    const clock = {
+    const clock = options.clock ?? {
       monotonicMs: () => 0,
       wallMs: () => 0,
       uptimeMs: () => 0,
@@ -109,6 +112,7 @@ export class FakeExecutor implements Executor {
     })
     this.effects.listen(this.watches)
     const reading: ListingsOptions = {
+      scheduler: this.scheduler,
       engine: this.engine,
       store: this.store,
       nowMs: () => this.engine.stampMs,
@@ -119,7 +123,6 @@ export class FakeExecutor implements Executor {
     this.accounts = new AccountDesk({
       ...reading,
       clock,
-      scheduler: this.scheduler,
       random: new SeededRandom(1),
       work: quickPasswords(clock),
     })
@@ -128,7 +131,6 @@ export class FakeExecutor implements Executor {
       ...reading,
       store: this.store,
       clock,
-      scheduler: this.scheduler,
       accounts: this.accounts,
       status: () => this.status(),
       files: () => null,

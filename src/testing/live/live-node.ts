@@ -1,17 +1,25 @@
 /** Live queries on one node, without a cluster. */
 
 import assert from 'node:assert/strict'
-import { ROOT } from '../../api/execute.ts'
+import { type ExecuteOptions, ROOT } from '../../api/execute.ts'
 import type { LiveRequest, LiveSubscription } from '../../api/live.ts'
-import type { FakeExecutor } from '../frontends/fake-executor.ts'
+import type { FakeExecutor, FakeExecutorOptions } from '../frontends/fake-executor.ts'
 import { SqlNode } from '../queries/sql-node.ts'
 import { Mirror } from './mirror.ts'
 
 export class LiveNode {
-  readonly #node = new SqlNode()
+  readonly #node: SqlNode
+
+  constructor(options: FakeExecutorOptions = {}) {
+    this.#node = new SqlNode(options)
+  }
 
   get executor(): FakeExecutor {
     return this.#node.executor
+  }
+
+  options(): ExecuteOptions {
+    return this.#node.options()
   }
 
   rows(text: string): ReturnType<SqlNode['rows']> {

@@ -7,8 +7,8 @@ import assert from 'node:assert/strict'
 import type { ByteString } from '../../lib/bytes.ts'
 import { errorCode } from '../../lib/coded-error.ts'
 import { type Random, SeededRandom } from '../../lib/random.ts'
-import { CountedSlice } from '../../lib/slice.ts'
 import { MISS, type Pin, type PinnedState, type Row, type StoreOptions } from '../../storage/store/types.ts'
+import { CountedSlice } from '../counted-slice.ts'
 import { StoreFixture, type StoreFixtureOptions } from './store-fixture.ts'
 
 type Change =

@@ -1,30 +1,30 @@
 /**
- * Commands that look at many values, one at a time at a node: together they would be executed in one turn, and
- * everybody else would wait for all of them.
+ * Serial queue for the commands of one node that read many values. If they were started together, they would all
+ * execute in the same event-loop iteration, and every other request would wait for all of them.
  */
 
-/** Begins the work; it calls `over` once when the next one may begin. */
-export type Work = (over: () => void) => void
+/** Starts a command, and calls `finished` once when the next one may start. */
+type Start = (finished: () => void) => void
 
 export class OneAtATime {
-  readonly #later: (run: () => void) => void
-  readonly #queue: Work[] = []
+  readonly #enqueue: (run: () => void) => void
+  readonly #queue: Start[] = []
   #isBusy = false
 
-  /** `later` runs a function in a turn of its own. */
-  constructor(later: (run: () => void) => void) {
-    this.#later = later
+  /** `enqueue` runs a function in an event-loop iteration of its own. */
+  constructor(enqueue: (run: () => void) => void) {
+    this.#enqueue = enqueue
   }
 
-  /** `work` begins in a later turn, behind those that were added before it. */
-  add(work: Work): void {
-    this.#queue.push(work)
+  /** Calls `start` in a later iteration, after the commands that were added earlier have finished. */
+  add(start: Start): void {
+    this.#queue.push(start)
     if (!this.#isBusy) this.#next()
   }
 
   readonly #next = (): void => {
-    const work = this.#queue.shift()
-    this.#isBusy = work !== undefined
-    if (work !== undefined) this.#later(() => work(this.#next))
+    const start = this.#queue.shift()
+    this.#isBusy = start !== undefined
+    if (start !== undefined) this.#enqueue(() => start(this.#next))
   }
 }
