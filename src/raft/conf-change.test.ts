@@ -1,4 +1,4 @@
-/** The configuration codecs: round trips, golden bytes, damage. */
+/** Tests of the configuration codecs: round trips, golden bytes and damaged input. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'

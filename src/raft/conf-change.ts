@@ -1,5 +1,5 @@
 /**
- * The payload of a configuration entry, and ConfState as snapshots and manifests carry it. Little-endian.
+ * Codecs for ConfChange (a configuration entry's payload) and ConfState (in snapshots and manifests). Little-endian.
  *
  *   ConfChange:  u8 version (1) · u8 steps · u16 members
  *                per step:   u8 kind (1 addVoter, 2 addLearner, 3 remove) · u64 peer
@@ -54,7 +54,7 @@ function encodeMember(member: Member): Buffer {
   ])
 }
 
-/** Reads what encodeConfChange wrote. The bytes come from a checksummed entry: a flaw is a bug and asserts. */
+/** Decodes the output of encodeConfChange(). The entry is checksummed, so invalid bytes are a bug and assert. */
 export function decodeConfChange(bytes: Buffer): ConfChange {
   assert(bytes[0] === VERSION, () => `Configuration change has version ${bytes[0]}, expected ${VERSION}`)
   const stepCount = bytes[1] as number

@@ -1,6 +1,4 @@
-/**
- * Elections told step by step: PreVote, CheckQuorum and their combinations, votes and durability, hints, learners.
- */
+/** Scripted tests of elections: PreVote, CheckQuorum, durability of votes, failure hints and learners. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { Script } from '../testing/core-sim/script.ts'
@@ -347,7 +345,7 @@ test('ticks ahead of the next that is due only count, on a leader, on followers 
       script.ready(id)
       script.persist(id)
     }
-    // For a while in every forty steps nothing arrives, so that leaders step down and followers campaign.
+    // Messages are dropped for part of every forty steps, so that leaders step down and followers campaign.
     if (step % 40 > 20) script.drop()
     script.stabilize()
   }

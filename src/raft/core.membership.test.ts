@@ -1,6 +1,4 @@
-/**
- * Membership changes and transfer of leadership told step by step.
- */
+/** Scripted tests of membership changes and leadership transfer. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { Script } from '../testing/core-sim/script.ts'

@@ -1,6 +1,4 @@
-/**
- * Linearizable reads told step by step (R3).
- */
+/** Scripted tests of linearizable reads with ReadIndex (R3). */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { Script } from '../testing/core-sim/script.ts'

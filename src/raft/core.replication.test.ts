@@ -1,6 +1,4 @@
-/**
- * Replication told step by step: pipelines, windows, conflicts, commit, persistence, snapshots.
- */
+/** Scripted tests of replication: pipelining, flow control, conflicts, commit, persistence and snapshots. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { must } from '../lib/assert.ts'
@@ -11,7 +9,7 @@ import type { AppendEntries, Message } from './messages.ts'
 const appends = (messages: readonly Message[]): AppendEntries[] =>
   messages.filter((message) => message.kind === 'appendEntries')
 
-/** Three nodes, 1 leads; 2 and 3 have everything. */
+/** Three nodes. Node 1 is the leader, and nodes 2 and 3 are up to date. */
 function led(limits = {}): Script {
   const script = new Script({ voters: [1, 2, 3], limits })
   script.elect(1)

@@ -1,6 +1,7 @@
 /**
- * One Raft replica as a pure step machine: messages, ticks and acknowledgements in, numbered Ready objects out. No I/O,
- * no clock, no randomness of its own. docs/internals/raft.md has the contract; the role modules have the rules.
+ * Raft core: one replica as a pure state machine. It takes messages, ticks and acknowledgements, and produces numbered
+ * Ready objects. It has no I/O, clock or randomness of its own. docs/internals/raft.md has the contract, and the role
+ * modules have the rules.
  */
 import { assert, must } from '../lib/assert.ts'
 import type { Entry } from '../protocol/entry.ts'
@@ -82,18 +83,18 @@ export class RaftCore {
     return this.#state.log.stableIndex
   }
 
-  /** The configuration in force: as applied. */
+  /** The active configuration, which is the last one applied. */
   get confState(): ConfState {
     return this.#state.tracker.conf
   }
 
-  /** What the next synced batch must leave durable. */
+  /** The hard state that the next synced batch must make durable. */
   get hardState(): HardState {
     const { term, votedFor, log } = this.#state
     return { term, votedFor, commitIndex: log.commitIndex }
   }
 
-  /** Some follower has not been told the newest commit index: call broadcastCommit() if nothing follows within 1 ms. */
+  /** A follower lacks the newest commit index. Call broadcastCommit() if nothing else is sent within 1 ms. */
   get commitBroadcastDue(): boolean {
     return this.#state.isLeader && commitIsBehind(this.#state)
   }
@@ -106,17 +107,17 @@ export class RaftCore {
     return coreStatus(this.#state)
   }
 
-  /** R6, on the leader: what a member last said of its space; 0 of those that said nothing since it leads. */
+  /** R6, on the leader: the disk space state that a member last reported, or 0 if it has reported none. */
   spaceOf(peer: PeerId): number {
     return this.#state.tracker.get(peer)?.space ?? 0
   }
 
-  /** How many calls of tick(), at least 1, until one may do more than count; a message may change that. */
+  /** How many tick() calls (at least 1) until one may do more than count. A message may change the result. */
   get ticksAhead(): number {
     return this.#state.isLeader ? leader.ticksAhead(this.#state) : followerTicksAhead(this.#state)
   }
 
-  /** 10 ms have passed. After a pause of the process call it once or twice, not once per tick missed. */
+  /** Advances time by 10 ms. After a process pause, call it once or twice, not once for each missed tick. */
   tick(): void {
     if (this.#state.isLeader) leader.tickLeader(this.#state)
     else tickFollower(this.#state)
@@ -141,7 +142,7 @@ export class RaftCore {
       if (state.hasLiveLeader && !transfer) return false
     }
     if (kind === 'requestPreVote') {
-      // Asking costs nothing: neither side changes its term.
+      // A PreVote request changes neither side's term.
       answerPreVote(state, message)
       return false
     }
@@ -189,12 +190,12 @@ export class RaftCore {
     }
   }
 
-  /** True when takeReady() has something to say. */
+  /** True when takeReady() has work for the host. */
   hasReady(): boolean {
     return this.#ready.isDue()
   }
 
-  /** What the host must do now; see Ready. One object and its arrays are reused: valid until the next call. */
+  /** Returns the host's next work; see Ready. The object and its arrays are reused, and valid until the next call. */
   takeReady(): Ready<Message> {
     const state = this.#state
     if (state.sendDue) {
@@ -205,7 +206,7 @@ export class RaftCore {
     return this.#ready.make()
   }
 
-  /** Every Ready up to `number` is durable. Numbers without mustSync need no call of their own. */
+  /** Reports that every Ready up to `number` is durable. A Ready without mustSync needs no call of its own. */
   persisted(number: number): void {
     const state = this.#state
     state.log.stableTo(state.persistence.acknowledge(number))
@@ -214,7 +215,7 @@ export class RaftCore {
     if (state.isLeader) leader.countOwnCopy(state)
   }
 
-  /** Entries up to `index` are in the state machine; a configuration entry only after applyConfChange(). */
+  /** Reports that entries up to `index` are applied. A configuration entry needs applyConfChange() first. */
   appliedTo(index: Index): void {
     this.#state.log.appliedTo(index)
     leader.leaveJointIfDue(this.#state)
@@ -226,14 +227,14 @@ export class RaftCore {
     return leader.propose(this.#state, entry)
   }
 
-  /** Leader: encodes and appends a configuration entry. 'pending': another one is not applied yet. */
+  /** Leader: encodes and appends a configuration entry. Returns 'pending' if another one is not applied yet. */
   proposeConfChange(change: ConfChange): leader.ConfProposal {
     return leader.proposeConfChange(this.#state, change)
   }
 
   /**
-   * The host applies the configuration entry that carries `change`: it is in force from here. Afterwards the host
-   * calls appliedTo() with that entry's index before it applies anything behind it.
+   * Activates `change` when the host applies its configuration entry. The host must then call appliedTo() with that
+   * entry's index before it applies any later entry.
    */
   applyConfChange(change: ConfChange): ConfState {
     const conf = changeConf(this.#state.tracker.conf, change)
@@ -257,21 +258,22 @@ export class RaftCore {
   }
 
   /**
-   * R3: a position for one linearizable read, strictly increasing; null when this node does not lead or too many reads
-   * wait. The answer comes in Ready.reads, or Ready.readsLostTo reaches the position when leadership is lost.
+   * ReadIndex (R3): queues a linearizable read and returns its strictly increasing position, or null if this node is
+   * not the leader or too many reads are waiting. The answer comes in Ready.reads. If leadership is lost,
+   * Ready.readsLostTo reaches the position instead.
    */
   readIndex(): number | null {
     return this.#state.isLeader ? this.#state.reads.queue() : null
   }
 
-  /** Hands leadership to `target`; given up after one election timeout. Proposals are refused meanwhile. */
+  /** Transfers leadership to `target`, giving up after one election timeout. Proposals are refused meanwhile. */
   transferLeadership(target: PeerId): 'ok' | 'notLeader' | 'invalid' {
     return leader.transferLeadership(this.#state, target)
   }
 
   /**
-   * A hint that the leader died (its connection is gone): forget it and campaign after a short random delay unless it
-   * is heard again. PreVote makes a wrong hint harmless. Nothing happens on the leader.
+   * Hints that the leader died (its connection closed). This node forgets the leader and campaigns after a short random
+   * delay, unless it hears from it again. PreVote makes a wrong hint harmless. It has no effect on the leader.
    */
   forgetLeader(): void {
     const state = this.#state
@@ -280,7 +282,7 @@ export class RaftCore {
     campaignShortly(state)
   }
 
-  /** The hint still stands: without a leader the next campaign begins in at most `ticks` (>= 1) ticks. */
+  /** Repeats that hint: if there is no leader, the next campaign begins within `ticks` (>= 1) ticks. */
   campaignSoon(ticks: number): void {
     const state = this.#state
     if (state.isLeader || state.role === 'candidate' || state.leader !== NO_PEER) return
@@ -288,8 +290,8 @@ export class RaftCore {
   }
 
   /**
-   * The ways between the members are longer or shorter than thought: counts from now on, as electionTicks of the
-   * options does. Must exceed the longest round trip, or no leader could keep its quorum.
+   * Changes the electionTicks option at run time, when the latency between members has changed. It must exceed the
+   * longest round trip, or no leader could keep its quorum.
    */
   setElectionTicks(ticks: number): void {
     const state = this.#state
@@ -299,20 +301,22 @@ export class RaftCore {
     if (!isShort) state.electionTimeout = state.randomTicks(ticks)
   }
 
-  /** R4: while set, a leader sends nothing that makes it look alive, except to the one it hands over to. */
+  /** R4: while set, a leader sends nothing that shows it is alive, except to the target of a leadership transfer. */
   setHeartbeatsWithheld(withheld: boolean): void {
     const state = this.#state
     state.heartbeatsWithheld = withheld
     if (!withheld && state.isLeader) state.sendDue = true
   }
 
-  /** False: this node (damaged, or full) never campaigns. A leader stays leader until it hands over. */
+  /** If false, this node (damaged, or full) never campaigns. A leader stays leader until it transfers leadership. */
   setPromotable(promotable: boolean): void {
     this.#state.promotable = promotable
     this.#stopCampaignUnless(promotable)
   }
 
-  /** R6: one byte that travels with every acknowledgement; the leader shows it in status(). */
+  /**
+   * R6: sets the disk space state, one byte that is sent with every acknowledgement and shown by the leader's status().
+   */
   setSpace(space: number): void {
     assert(space >= 0 && space < 256, () => `Space state ${space} does not fit into a byte`)
     this.#state.space = space
@@ -324,13 +328,13 @@ export class RaftCore {
     if (this.#state.isLeader && progress?.state === 'replicate') progress.becomeProbe()
   }
 
-  /** Leader: the transfer of the offered snapshot to `peer` ended. The peer's own acknowledgement works as well. */
+  /** Leader: reports that the snapshot transfer to `peer` ended. The peer's own acknowledgement works as well. */
   reportSnapshot(peer: PeerId, ok: boolean): void {
     const progress = this.#state.tracker.get(peer)
     if (!this.#state.isLeader || progress?.state !== 'snapshot') return
     if (!ok) progress.pendingSnapshot = 0
     progress.becomeProbe()
-    // Wait for a sign of life: right after a transfer the peer may still be installing.
+    // Wait for a response first, because the peer may still be installing the snapshot.
     progress.probeSent = true
   }
 
@@ -344,10 +348,7 @@ export class RaftCore {
     this.#state.sendDue = this.#state.isLeader
   }
 
-  /**
-   * Follower: the snapshot of Ready.installSnapshot, or a newer one, is durable; the log of LogReader begins after
-   * it.
-   */
+  /** Follower: the snapshot of Ready.installSnapshot, or a newer one, is durable, and the log now begins after it. */
   snapshotInstalled(meta: SnapshotMeta): void {
     const state = this.#state
     const { index } = must(state.installing, 'offered snapshot').meta
@@ -365,12 +366,12 @@ export class RaftCore {
     this.#state.log.thaw()
   }
 
-  /** Leader: tells the commit index to every follower that has not heard it, or to those among `only`. */
+  /** Leader: sends the commit index to every follower that lacks it, or to those among `only`. */
   broadcastCommit(only: readonly PeerId[] | null = null): void {
     if (this.#state.isLeader && !this.#state.heartbeatsWithheld) broadcastCommitIndex(this.#state, only)
   }
 
-  /** Sends heartbeats at once, if this node leads: ticks do not make up for time in which the caller was blocked. */
+  /** Leader: sends heartbeats immediately, because ticks do not make up for time in which the caller was blocked. */
   heartbeatNow(): void {
     if (this.#state.isLeader) broadcastHeartbeats(this.#state, false)
   }

@@ -1,7 +1,7 @@
 /**
- * Campaigns: PreVote first (Raft thesis 9.6), then the vote of a new term. Requests claim only what is durable here,
- * so that a crash between asking and winning cannot leave grants for a log that is gone. A node's own vote counts
- * when it is durable, like any other.
+ * Leader election: PreVote first (Raft thesis 9.6), then a vote in a new term. Requests claim only entries that are
+ * durable here, so a crash during the election cannot leave votes granted for a log that was lost. A node's own vote
+ * counts only once it is durable, like any other.
  */
 
 import { becomeLeader } from './leader.ts'
@@ -14,25 +14,25 @@ import { NO_PEER } from './types.ts'
 export function tickFollower(state: CoreState): void {
   state.electionElapsed++
   if (state.electionElapsed < state.electionTimeout) return
-  // Whoever led is silent for longer than it may be, also in the eyes of a node that cannot campaign itself.
+  // The leader has been silent for too long. Forget it, even if this node cannot campaign.
   state.electionElapsed = 0
   state.leader = NO_PEER
   campaign(state, false)
 }
 
 /**
- * See RaftCore.ticksAhead. From half an election timeout of silence on each tick counts: how long the leader has been
- * silent decides about the votes of others, too.
+ * See RaftCore.ticksAhead. After half an election timeout of silence every tick matters, because the length of the
+ * silence also decides whether this node votes for others.
  */
 export function followerTicksAhead(state: CoreState): number {
   if (state.role !== 'follower' || state.leader === NO_PEER) return 1
   return Math.max(1, Math.floor(state.electionTicks / 2) - state.electionElapsed)
 }
 
-/** Starts an election unless this node must not win one. `transfer`: the leader asked for it, PreVote is skipped. */
+/** Starts an election if this node is eligible. With `transfer` the leader requested it, and PreVote is skipped. */
 export function campaign(state: CoreState, transfer: boolean): void {
   if (state.role === 'leader' || !state.canCampaign) return
-  // With a committed configuration unapplied this node would count by an outdated one.
+  // With a committed configuration still unapplied, this node would count votes by an outdated one.
   if (state.log.hasUnappliedConfig) {
     state.campaignWhenApplied = transfer
     return
@@ -41,7 +41,7 @@ export function campaign(state: CoreState, transfer: boolean): void {
   else requestPreVotes(state)
 }
 
-/** Something was applied: a campaign may have waited for it. */
+/** Starts a campaign that was waiting for a configuration entry to be applied. */
 export function campaignIfWaiting(state: CoreState): void {
   if (!state.campaignWhenApplied || state.log.hasUnappliedConfig) return
   state.campaignWhenApplied = false
@@ -86,14 +86,14 @@ function durableClaim(state: CoreState): { lastIndex: number; lastTerm: number }
   return { lastIndex: state.log.stableIndex, lastTerm: state.log.stableTerm }
 }
 
-/** Answers to this node's requests; answers to an earlier role or term are ignored. */
+/** Handles responses to this node's vote requests. Those for an earlier role or term are ignored. */
 export function stepCandidate(state: CoreState, message: Message): void {
   if (message.kind === 'preVoteResponse' && state.role === 'preCandidate') pollPreVote(state, message)
   else if (message.kind === 'voteResponse' && state.role === 'candidate') pollVote(state, message)
 }
 
 function pollPreVote(state: CoreState, message: PreVoteResponse): void {
-  // A grant carries the term asked for; one for another term belongs to an earlier attempt.
+  // A grant carries the requested term, so one with another term belongs to an earlier attempt.
   if (!message.reject && message.term !== state.term + 1) return
   const result = poll(state, message)
   if (result === 'won') requestVotes(state, false)
@@ -105,7 +105,7 @@ function pollVote(state: CoreState, message: VoteResponse): void {
   if (result === 'won' && state.ownVoteDurable) becomeLeader(state)
   else if (result === 'lost') {
     becomeFollower(state, state.term, NO_PEER)
-    // A split vote, most likely: the full timeout would only add to the outage.
+    // This is probably a split vote, and waiting the full timeout would only lengthen the outage.
     campaignShortly(state)
   }
 }

@@ -1,6 +1,6 @@
 /**
- * What a follower does with its leader's messages, and answers to vote requests in any role. Acknowledgements are
- * promises about the disk and wait for it; heartbeats are answered at once, so that a slow disk costs no election.
+ * Follower: handles the leader's messages, and answers vote requests in any role. Acknowledgements promise durability,
+ * so they wait for the disk. Heartbeats are answered immediately, so that a slow disk causes no election.
  */
 import { assert } from '../lib/assert.ts'
 import type { PeerId } from '../protocol/members.ts'
@@ -9,7 +9,7 @@ import type { CoreState } from './state.ts'
 import { becomeFollower, waitForElection } from './transitions.ts'
 import { type Index, NO_PEER } from './types.ts'
 
-/** A message that only the leader of this term sends: it is followed from now on. */
+/** Follows the sender of a message that only the leader of this term can send. */
 export function hearLeader(state: CoreState, leader: PeerId): void {
   assert(state.role !== 'leader', () => `Peer ${leader} leads term ${state.term} as well as this node`)
   if (state.role !== 'follower' || state.leader !== leader) becomeFollower(state, state.term, leader)
@@ -48,7 +48,7 @@ function rejectAppend(state: CoreState, message: AppendEntries): void {
   })
 }
 
-/** Tells `leader` that everything up to `index` is durable here; leaves when it is. */
+/** Acknowledges the log up to `index` to `leader`, once it is durable here. */
 export function acknowledge(state: CoreState, leader: PeerId, index: Index): void {
   state.outbox.sendWhenDurable({
     kind: 'appendResponse',
@@ -82,7 +82,7 @@ export function receiveHeartbeat(state: CoreState, message: Heartbeat): void {
   })
 }
 
-/** An offer is taken only when the log cannot be continued without it, and one at a time. */
+/** Accepts a snapshot offer only if the log cannot continue without it, and only one at a time. */
 export function receiveSnapshotOffer(state: CoreState, message: InstallSnapshot): void {
   const { meta } = message
   if (state.installing !== null) return
@@ -94,7 +94,7 @@ export function receiveSnapshotOffer(state: CoreState, message: InstallSnapshot)
   }
 }
 
-/** A leader of an older term learns that it is not the leader any more: it cannot find out by itself with PreVote. */
+/** Tells the leader of an older term about the current term. With PreVote it would not find out otherwise. */
 export function deposeStaleLeader(state: CoreState, leader: PeerId): void {
   state.outbox.sendWhenDurable({
     kind: 'appendResponse',
@@ -109,12 +109,12 @@ export function deposeStaleLeader(state: CoreState, leader: PeerId): void {
   })
 }
 
-/** One vote per term, and none for another once its leader is known. */
+/** A node votes once per term, and for no new candidate once the term's leader is known. */
 function isFreeFor(state: CoreState, candidate: PeerId): boolean {
   return state.votedFor === candidate || (state.votedFor === NO_PEER && state.leader === NO_PEER)
 }
 
-/** Raft 5.2, 5.4.1. Every node that is asked votes, learners too: it may have been promoted without knowing yet. */
+/** Raft 5.2, 5.4.1. Every node that is asked votes, even a learner, which may have been promoted without knowing. */
 export function answerVote(state: CoreState, message: RequestVote): void {
   const reject = !isFreeFor(state, message.from) || !state.log.isUpToDate(message.lastIndex, message.lastTerm)
   if (!reject) {
@@ -131,9 +131,9 @@ export function answerVote(state: CoreState, message: RequestVote): void {
 }
 
 /**
- * Another one campaigns and may win. Without this, nodes that lose their leader together would ask for votes in the
- * same term again and again when messages take longer than their random delays differ: one that has not begun gives the
- * other an election timeout to win, and of two that have begun the one with the lower id gives up.
+ * Yields to another node's campaign. Otherwise nodes that lose their leader together would keep splitting the vote when
+ * the message delay exceeds the difference between their random timeouts. A node that is not campaigning gives the
+ * other an election timeout to win; of two pre-candidates, the one with the lower id gives up.
  */
 function makeWay(state: CoreState, other: PeerId): void {
   if (state.role === 'preCandidate' && other > state.peerId) becomeFollower(state, state.term, NO_PEER)
@@ -141,8 +141,8 @@ function makeWay(state: CoreState, other: PeerId): void {
 }
 
 /**
- * Raft thesis 9.6: the answer to "would you?". Refusals carry this node's term, so that a campaigner that is behind
- * catches up; a request from an older term is refused and never ignored, or two sides could wait for each other.
+ * Answers a PreVote request (Raft thesis 9.6). A rejection carries this node's term, so that a lagging candidate
+ * catches up. A request from an older term is rejected rather than ignored, or both sides could wait for each other.
  */
 export function answerPreVote(state: CoreState, message: RequestPreVote): void {
   const mayVote = message.term > state.term || (message.term === state.term && isFreeFor(state, message.from))

@@ -1,4 +1,4 @@
-/** The inflight window against a plain list. */
+/** Tests that compare the inflight window with a plain list. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'

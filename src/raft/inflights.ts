@@ -1,6 +1,6 @@
 /**
- * The window of appendEntries sent to one follower and not yet acknowledged, bounded in messages and in bytes. A ring
- * of (last index, bytes) that grows on demand, since most groups are idle.
+ * Inflight window: the unacknowledged appendEntries sent to one follower, bounded in messages and bytes. It is a ring
+ * buffer of (last index, bytes) that grows on demand, since most groups are idle.
  */
 import { assert } from '../lib/assert.ts'
 import type { Index } from './types.ts'
@@ -34,7 +34,7 @@ export class Inflights {
     return this.#count >= this.#maxMessages || (this.#count > 0 && this.#bytes >= this.#maxBytes)
   }
 
-  /** Adds a message whose last entry is `index`; indexes grow. */
+  /** Adds a message whose last entry is `index`. Indexes must increase. */
   add(index: Index, bytes: number): void {
     assert(!this.full, 'Cannot add to a full inflight window')
     if (this.#count === this.#indexes.length) this.#grow()

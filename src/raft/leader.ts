@@ -1,6 +1,4 @@
-/**
- * The leader: takes proposals, counts acknowledgements, keeps its quorum, confirms reads, hands leadership over.
- */
+/** Leader: accepts proposals, counts acknowledgements, checks its quorum, confirms reads and transfers leadership. */
 import { assert, must } from '../lib/assert.ts'
 import { ENTRY_HEADER_SIZE, type Entry, EntryKind, encodeEntry } from '../protocol/entry.ts'
 import type { PeerId } from '../protocol/members.ts'
@@ -16,13 +14,13 @@ import { type ConfChange, type ConfState, NO_PEER } from './types.ts'
 export type ProposeResult = 'ok' | 'notLeader' | 'transferring' | 'full'
 export type ConfProposal = 'ok' | 'notLeader' | 'transferring' | 'pending' | 'invalid'
 
-/** Raft 5.2 and 8: announces itself with an empty entry, whose commit makes everything before it committed too. */
+/** Raft 5.2 and 8: a new leader appends an empty entry, whose commit also commits everything before it. */
 export function becomeLeader(state: CoreState): void {
   assert(state.role === 'candidate', () => `A ${state.role} cannot become leader`)
   assert(state.tracker.selfIsVoter, 'Only a voter can lead')
   enterRole(state, 'leader', state.term)
   state.tracker.reset(state.log.lastIndex)
-  // What is uncommitted may hold a configuration entry: none is proposed before all of it is applied.
+  // The uncommitted entries may include a configuration entry, so none is proposed until all are applied.
   state.pendingConfIndex = state.log.lastIndex
   traceRole(state)
   appendOwn(state, EntryKind.empty, [])
@@ -63,9 +61,9 @@ export function stepLeader(state: CoreState, message: Message): void {
 }
 
 /**
- * Nothing is put behind a configuration entry before that is applied here. So whoever holds anything behind it knows
- * that it is committed (the commit index travels with entries), and nobody's log grows past those who may still count
- * by the old configuration: that could leave both sides unable to elect.
+ * Nothing is appended after a configuration entry until that is applied here. So any node with a later entry knows that
+ * the change is committed (the commit index travels with entries), and no log grows past those of nodes that may still
+ * use the old configuration, which could leave both sides unable to elect a leader.
  */
 export function propose(state: CoreState, entry: Entry): ProposeResult {
   if (state.role !== 'leader') return 'notLeader'
@@ -105,7 +103,7 @@ function appendEntry(state: CoreState, entry: Entry): void {
   state.sendDue = true
 }
 
-/** Leaves a joint configuration as soon as entering it is applied; also one that an earlier leader left behind. */
+/** Leaves a joint configuration as soon as entering it is applied, even if an earlier leader entered it. */
 export function leaveJointIfDue(state: CoreState): void {
   const conf = state.tracker.conf
   if (state.role !== 'leader' || !isJoint(conf) || !conf.autoLeave) return
@@ -139,7 +137,7 @@ function receiveAppendResponse(state: CoreState, message: AppendResponse): void 
   else receiveAcknowledgement(state, progress, message)
 }
 
-/** The logs differ at prevIndex. The hints let both sides skip a whole term per probe (Raft 5.3, last paragraphs). */
+/** The logs differ at prevIndex. The hints let both sides skip a whole term per probe (end of Raft 5.3). */
 function receiveReject(state: CoreState, progress: Progress, message: AppendResponse): void {
   const { hintIndex, hintTerm } = message
   const match = hintTerm > 0 ? state.log.findConflict(hintIndex, hintTerm).index : hintIndex
@@ -172,12 +170,12 @@ function receiveHeartbeatResponse(state: CoreState, message: HeartbeatResponse):
 }
 
 /**
- * The follower answers but has acknowledged nothing new for a while: what was sent may be lost. It is asked without
- * entries: on a slow link they would be sent again and again behind the first ones.
+ * The follower responds but has acknowledged nothing new for a while, so appends may have been lost. The probe has no
+ * entries, because on a slow link the resent copies would keep queueing up after the originals.
  */
 function checkProgress(state: CoreState, progress: Progress): void {
   if (progress.state === 'probe') {
-    // Without entries: what was sent may be large and on its way. The answer tells, and brings what is missing.
+    // Probe without entries: a large append may still be in transit. The response shows what is missing.
     progress.probeSent = false
     sendProbe(state, progress)
   } else if (progress.state === 'replicate' && progress.match < state.log.lastIndex) {
@@ -191,12 +189,12 @@ function confirmReads(state: CoreState, message: HeartbeatResponse): void {
   confirmRounds(state)
 }
 
-/** Oldest first: who answered a later round answered it, too. */
+/** Confirms the oldest round first. An acknowledgement of a later round also counts for earlier ones. */
 function confirmRounds({ reads, tracker, readVoteOf }: CoreState): void {
   while (reads.inFlight && tracker.tally(readVoteOf) === 'won') reads.confirm()
 }
 
-/** R3: a round begins when reads wait, and none is in flight or the newest left a tick ago. */
+/** R3: a ReadIndex round starts when reads are waiting, and no round is in flight or the newest is a tick old. */
 export function readRoundIsDue(state: CoreState): boolean {
   return state.reads.isDue && state.canStartReads
 }
@@ -207,7 +205,7 @@ export function startReadRound(state: CoreState): void {
   if (state.reads.inFlight) broadcastHeartbeats(state, false)
 }
 
-/** Raft thesis 3.10. The target is a voter other than this node; proposals stop until it is done or given up. */
+/** Raft thesis 3.10. The target must be another voter. Proposals stop until the transfer ends or times out. */
 export function transferLeadership(state: CoreState, target: PeerId): 'ok' | 'notLeader' | 'invalid' {
   if (state.role !== 'leader') return 'notLeader'
   const progress = state.tracker.get(target)
@@ -221,8 +219,8 @@ export function transferLeadership(state: CoreState, target: PeerId): 'ok' | 'no
 }
 
 /**
- * Raft thesis 4.2.2: this node's removal is committed. One that has everything campaigns at once, under the old
- * configuration if it must; failing that, at least the commit index goes out before this node falls silent.
+ * Raft thesis 4.2.2: this node's removal is committed. An up-to-date voter is told to campaign immediately, under the
+ * old configuration if necessary. If there is none, the commit index is at least sent before this node steps down.
  */
 function handOver(state: CoreState): void {
   const { tracker, log } = state
@@ -236,7 +234,7 @@ function handOver(state: CoreState): void {
   sendTimeoutNow(state)
 }
 
-/** A configuration has been applied on the leader. */
+/** Called on the leader after a configuration was applied. */
 export function leadUnderConf(state: CoreState, conf: ConfState): void {
   if (!isVoter(conf, state.peerId)) {
     handOver(state)

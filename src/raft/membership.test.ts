@@ -1,6 +1,4 @@
-/**
- * Configuration arithmetic: worked examples, and invariants over random histories of changes.
- */
+/** Tests of configuration changes: worked examples, and invariants over random histories. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
@@ -88,7 +86,7 @@ function majorities(voters: readonly number[]): number[][] {
   return subsets.filter((subset) => subset.length * 2 > voters.length)
 }
 
-/** Sets of peers that can decide alone under `conf`. */
+/** The quorums of `conf`. */
 function quorums(conf: ConfState): number[][] {
   if (!isJoint(conf)) return majorities(conf.voters)
   return majorities(conf.voters).flatMap((a) => majorities(conf.votersOutgoing).map((b) => [...a, ...b]))

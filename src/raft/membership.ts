@@ -1,13 +1,13 @@
 /**
- * Configuration arithmetic (Raft 6, thesis 4.3): what a ConfChange makes of a ConfState. One step that moves at most
- * one voter is applied directly; anything larger enters a joint configuration that is left automatically. A voter
- * that is demoted while joint stays a voter of the outgoing set and becomes a learner on leaving (learnersNext).
+ * Membership changes (Raft 6, thesis 4.3): applies a ConfChange to a ConfState. A single step that changes at most one
+ * voter applies directly. Anything larger uses joint consensus, which is left automatically. A voter that is demoted in
+ * a joint configuration stays in the outgoing set, and becomes a learner on leaving (learnersNext).
  */
 import { assert } from '../lib/assert.ts'
 import type { PeerId } from '../protocol/members.ts'
 import type { ConfChange, ConfChangeStep, ConfState } from './types.ts'
 
-/** A node that belongs to nothing yet. */
+/** The configuration of a node that has not joined a cluster. */
 export const EMPTY_CONF: ConfState = {
   voters: [],
   votersOutgoing: [],
@@ -25,7 +25,7 @@ export function isJoint(conf: ConfState): boolean {
   return conf.votersOutgoing.length > 0
 }
 
-/** Counts in elections and commits, in either set. */
+/** Whether `peer` counts in elections and commits, in either voter set. */
 export function isVoter(conf: ConfState, peer: PeerId): boolean {
   return conf.voters.includes(peer) || conf.votersOutgoing.includes(peer)
 }
@@ -42,7 +42,7 @@ export function changeConf(conf: ConfState, change: ConfChange): ConfState | str
   const draft = new Draft(conf)
   for (const step of change.steps) draft.apply(step)
   if (draft.voters.size === 0) return 'no voter would be left'
-  // The first configuration replaces nothing, so there is no majority it could conflict with.
+  // The first configuration replaces nothing, so there is no old majority to conflict with.
   const isFirst = conf.voters.length === 0
   const joint = !isFirst && (change.steps.length > 1 || draft.votersMoved(conf) > 1)
   const next = draft.finish(conf, joint)
@@ -74,7 +74,7 @@ class Draft {
     else if (step.kind === 'addLearner') this.learners.add(step.peer)
   }
 
-  /** Voters that come or go. */
+  /** The number of voters added or removed. */
   votersMoved(before: ConfState): number {
     let moved = 0
     for (const voter of this.voters) if (!before.voters.includes(voter)) moved++
@@ -96,7 +96,7 @@ class Draft {
   }
 }
 
-/** Asserts what holds for every configuration; called on results and on what comes from outside. */
+/** Asserts the invariants of a configuration. Called on results and on input. */
 export function assertConf(conf: ConfState): void {
   const flaw = confFlaw(conf)
   assert(flaw === null, () => `Configuration is not valid: ${flaw}`)

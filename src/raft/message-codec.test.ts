@@ -1,4 +1,4 @@
-/** The message codec: round trips, no copies, damaged input. */
+/** Tests of the message codec: round trips, zero-copy entries and damaged input. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'

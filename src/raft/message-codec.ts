@@ -1,10 +1,10 @@
 /**
- * Raft messages as bytes. Little-endian; entries follow as their frames, verbatim, so neither side copies them.
+ * Wire format of Raft messages. Little-endian; entries follow as their frames, verbatim, so neither side copies them.
  *
  *   offset size
  *        0    1  version (1)
  *        1    1  kind
- *        2    1  flags (1 = reject, 2 = transfer, 4 = news: no answer is wanted)
+ *        2    1  flags (1 = reject, 2 = transfer, 4 = commit index only, needs no response)
  *        3    1  space
  *        4    4  body size; newer versions may add fields at the end of a body, older readers skip them
  *        8   24  from, to, term
@@ -52,7 +52,7 @@ const KINDS = [
 
 const KIND_NUMBER = new Map<Message['kind'], number>(KINDS.map((kind, i) => [kind, i + 1]))
 
-/** The message as chunks to be sent one after the other; the first is the head, the rest are entry frames. */
+/** Encodes a message as chunks to send in order: the header, followed by the entry frames. */
 export function encodeMessage(message: Message): Buffer[] {
   const conf = message.kind === 'installSnapshot' ? encodeConfState(message.meta.confState) : null
   const fields = bodyOf(message)

@@ -1,6 +1,6 @@
 /**
- * The messages cores exchange, after the Raft paper and thesis. `term` is the sender's term, except that a pre-vote
- * request and its granting response carry the term the election would have. Message objects are never changed.
+ * Raft messages, following the Raft paper and thesis. `term` is the sender's term, except that a PreVote request and
+ * its grant carry the term of the proposed election. Message objects are immutable.
  */
 import type { Entry } from '../protocol/entry.ts'
 import type { PeerId } from '../protocol/members.ts'
@@ -12,15 +12,15 @@ interface Envelope {
   readonly term: Term
 }
 
-/** Would you vote for me in `term`? Changes nothing at the receiver (Raft thesis 9.6). */
+/** Asks whether the receiver would grant its vote in `term`, without changing its state (Raft thesis 9.6). */
 export interface RequestPreVote extends Envelope {
   readonly kind: 'requestPreVote'
-  /** The last entry that is durable at the sender: a claim that a crash cannot take back. */
+  /** The sender's last durable entry, which a crash cannot take back. */
   readonly lastIndex: Index
   readonly lastTerm: Term
 }
 
-/** Raft 5.2. `transfer`: the old leader asked for this election, so nobody protects it (Raft thesis 3.10). */
+/** Raft 5.2. With `transfer` the old leader requested the election, so voters do not protect it (Raft thesis 3.10). */
 export interface RequestVote extends Envelope {
   readonly kind: 'requestVote'
   readonly lastIndex: Index
@@ -38,7 +38,7 @@ export interface VoteResponse extends Envelope {
   readonly reject: boolean
 }
 
-/** Raft 5.3. No entries = a probe, or news of the commit index alone. */
+/** Raft 5.3. Without entries it is a probe, or only announces the commit index. */
 export interface AppendEntries extends Envelope {
   readonly kind: 'appendEntries'
   readonly prevIndex: Index
@@ -50,7 +50,7 @@ export interface AppendEntries extends Envelope {
 
 export interface AppendResponse extends Envelope {
   readonly kind: 'appendResponse'
-  /** Accepted: everything up to here is durable and equal to the leader's log. Rejected: the refused prevIndex. */
+  /** If accepted, the log is durable and matches the leader's up to here. If rejected, the refused prevIndex. */
   readonly index: Index
   readonly reject: boolean
   /**
@@ -59,7 +59,7 @@ export interface AppendResponse extends Envelope {
    */
   readonly hintIndex: Index
   readonly hintTerm: Term
-  /** R6: the sender's space state, as its host set it. */
+  /** R6: the sender's disk space state, as set by its host. */
   readonly space: number
 }
 
@@ -67,27 +67,27 @@ export interface Heartbeat extends Envelope {
   readonly kind: 'heartbeat'
   /** Never beyond what the receiver acknowledged. */
   readonly commitIndex: Index
-  /** The newest read round begun before this left (R3). */
+  /** The position of the newest ReadIndex round that began before this was sent (R3). */
   readonly position: number
-  /** It tells the commit index, and that is all: no answer is wanted. Older programs answer. */
+  /** The heartbeat only announces the commit index and needs no response. Older versions respond anyway. */
   readonly isNews: boolean
 }
 
 export interface HeartbeatResponse extends Envelope {
   readonly kind: 'heartbeatResponse'
-  /** That of the heartbeat it answers. */
+  /** The position of the heartbeat being answered. */
   readonly position: number
   /** R6, as in AppendResponse. */
   readonly space: number
 }
 
-/** An offer: the receiver's host fetches the snapshot from the sender. */
+/** Offers a snapshot, which the receiver's host then fetches from the sender. */
 export interface InstallSnapshot extends Envelope {
   readonly kind: 'installSnapshot'
   readonly meta: SnapshotMeta
 }
 
-/** Campaign at once: leadership is handed to you (Raft thesis 3.10). */
+/** Tells the target of a leadership transfer to campaign immediately (Raft thesis 3.10). */
 export interface TimeoutNow extends Envelope {
   readonly kind: 'timeoutNow'
 }
@@ -104,7 +104,7 @@ export type Message =
   | InstallSnapshot
   | TimeoutNow
 
-/** Messages that may be large travel apart from those that keep a leader alive or elect one. */
+/** Messages that may be large use a separate connection from heartbeats and votes. */
 export function isBulk(message: Message): boolean {
   return message.kind === 'appendEntries' || message.kind === 'installSnapshot'
 }

@@ -1,11 +1,11 @@
 /**
- * Messages on their way out. Requests leave with the next Ready. Responses to votes and appends are promises about
- * the disk: they wait until everything that was to be persisted when they were made is durable.
+ * Outbox of Raft messages. Requests are sent with the next Ready. Responses to votes and appends promise durability, so
+ * they wait until everything that was pending when they were created is durable.
  */
 import type { PeerId } from '../protocol/members.ts'
 import type { AppendResponse, Message } from './messages.ts'
 
-/** The number of the Ready that a message waits for, while that Ready has not been taken. */
+/** A placeholder for the number of the Ready that a message waits for, until that Ready is taken. */
 const UNTAGGED = Number.POSITIVE_INFINITY
 
 interface Waiting {
@@ -18,14 +18,14 @@ export class Outbox {
   #given: Message[] = []
   #waiting: Waiting[] = []
 
-  /** May leave at once. */
+  /** Queues a message that may be sent immediately. */
   send(message: Message): void {
     this.#ready.push(message)
   }
 
   /**
-   * Leaves when the state it speaks of is durable. One acknowledgement per sync is enough: a later one of the same
-   * term to the same leader says everything the earlier one did.
+   * Queues a message until the state that it reports is durable. One acknowledgement per sync is enough, because a
+   * later one to the same leader in the same term supersedes the earlier one.
    */
   sendWhenDurable(message: Message): void {
     const last = this.#waiting.at(-1)
@@ -45,12 +45,12 @@ export class Outbox {
     return this.#ready.length === 0
   }
 
-  /** Some message was made since the last Ready was taken and waits for the next one. */
+  /** A message was created since the last Ready was taken, and waits for the next one. */
   get hasUntagged(): boolean {
     return this.#waiting.at(-1)?.number === UNTAGGED
   }
 
-  /** What was made since the last Ready waits for `number`. */
+  /** Makes the messages created since the last Ready wait for `number`. */
   tag(number: number): void {
     for (let i = this.#waiting.length - 1; i >= 0; i--) {
       const waiting = this.#waiting[i] as Waiting
@@ -59,7 +59,7 @@ export class Outbox {
     }
   }
 
-  /** Moves what waited for numbers up to `number` to the outgoing messages, and returns what `self` sent to itself. */
+  /** Releases the messages that waited for numbers up to `number`, and returns those that `self` sent to itself. */
   release(number: number, self: PeerId): readonly Message[] {
     const own: Message[] = []
     let done = 0
@@ -73,7 +73,7 @@ export class Outbox {
     return own
   }
 
-  /** Forgets responses to appends: the log they speak of has been replaced by a snapshot. */
+  /** Discards append responses, because a snapshot has replaced the log that they refer to. */
   dropAppendResponses(): void {
     this.#waiting = this.#waiting.filter((waiting) => waiting.message.kind !== 'appendResponse')
   }

@@ -1,8 +1,8 @@
 /**
- * The bookkeeping of asynchronous log writes. Every Ready has a number; the host acknowledges numbers in order. What
- * a number attests (log entries up to an index) is remembered from the moment it is handed out, and lowered when a
- * later truncation replaces part of it: a late acknowledgement can then never make stable what was overwritten since,
- * not even when the same entry came back in between (the ABA case).
+ * Tracking of asynchronous log writes. Every Ready has a number, and the host acknowledges numbers in order. The last
+ * index that each write covers is recorded when it is issued, and lowered if a later truncation replaces part of it. So
+ * a late acknowledgement never marks overwritten entries as stable, even if the same entry came back meanwhile (the ABA
+ * problem).
  */
 import { assert } from '../lib/assert.ts'
 import type { Index } from './types.ts'
@@ -11,7 +11,7 @@ interface PendingWrite {
   readonly number: number
   /** The log is durable up to here once this number is; 0 when the write carried no entries. */
   attests: Index
-  /** The commit index that is durable then. */
+  /** The commit index that this write makes durable. */
   readonly commitIndex: Index
 }
 
@@ -52,13 +52,13 @@ export class Persistence {
     return this.#lastNumber
   }
 
-  /** The log is replaced from `index` on (0: as a whole). */
+  /** Records that the log is replaced from `index` on, or entirely for 0. */
   truncated(index: Index): void {
     const bound = Math.max(index - 1, 0)
     for (const write of this.#pending) if (write.attests > bound) write.attests = bound
   }
 
-  /** Numbers up to `number` are durable; returns the index up to which the log now is, 0 when it says nothing. */
+  /** Records that writes up to `number` are durable. Returns the last log index that they cover, or 0 if none. */
   acknowledge(number: number): Index {
     assert(
       number <= this.#lastNumber,

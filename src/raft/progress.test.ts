@@ -1,4 +1,4 @@
-/** The sender's view of one follower. */
+/** Tests of the leader's replication progress for one follower. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { Progress } from './progress.ts'

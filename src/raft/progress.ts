@@ -1,11 +1,11 @@
 /**
- * What the leader knows of one follower and how it sends to it:
+ * Progress: the leader's replication state for one follower. It is one of:
  *
  *   probe      one appendEntries at a time, until the follower's log is known to match somewhere
  *   replicate  a pipeline: `next` runs ahead optimistically, bounded by the inflight window
  *   snapshot   nothing is appended until the follower has caught up to the leader's log
  *
- * Invariant: match < next, always. `match` never falls while the leader leads.
+ * Invariant: match < next, always. `match` never decreases within a term.
  */
 import { assert } from '../lib/assert.ts'
 import type { PeerId } from '../protocol/members.ts'
@@ -21,26 +21,26 @@ export interface WindowLimits {
 
 export class Progress {
   readonly peer: PeerId
-  /** The highest index known to be durable and equal there. */
+  /** The highest index known to be durable on the follower and to match the leader's log. */
   match: Index = 0
   /** The next index to send. */
   next: Index = 1
   state: ProgressState = 'probe'
-  /** probe: a message is out and nothing more is sent before an answer or a heartbeat's answer. */
+  /** probe: a message is in flight, and nothing more is sent until an append or heartbeat response arrives. */
   probeSent = false
   /** snapshot: the index of the snapshot it was offered. */
   pendingSnapshot: Index = 0
   /** snapshot: ticks since it was offered; an offer may get lost and is repeated. */
   offerAge = 0
-  /** The highest commit index it was told. */
+  /** The highest commit index sent to the follower. */
   sentCommit: Index = 0
-  /** It was heard since the last quorum check. */
+  /** The follower has responded since the last quorum check. */
   recentActive = false
-  /** R6: its last reported space state. */
+  /** R6: its last reported disk space state. */
   space = 0
-  /** `match` at the last heartbeat tick; unchanged a tick later, what is in flight may have been lost. */
+  /** `match` at the last heartbeat tick. If it is unchanged at the next one, appends may have been lost. */
   matchAtTick: Index = 0
-  /** Set by a heartbeat tick, cleared by the answer that makes the leader look for lost appends. */
+  /** Set by a heartbeat tick, and cleared by the response that triggers the check for lost appends. */
   checkDue = false
   readonly inflights: Inflights
 
@@ -50,7 +50,7 @@ export class Progress {
     this.inflights = new Inflights(limits.inflightMessages, limits.inflightBytes)
   }
 
-  /** Forgets everything but who it is and its space state; the start of a term. */
+  /** Resets everything except the peer id and the disk space state, at the start of a term. */
   reset(next: Index): void {
     this.match = 0
     this.next = next
@@ -104,7 +104,7 @@ export class Progress {
     }
   }
 
-  /** An acknowledgement of everything up to `index`; false when it says nothing new. */
+  /** Handles an acknowledgement up to `index`. Returns false if it is not new. */
   acknowledge(index: Index): boolean {
     if (index <= this.match) return false
     this.match = index
@@ -114,8 +114,8 @@ export class Progress {
   }
 
   /**
-   * A rejection of prevIndex `rejected` with the leader's idea of where the logs may match. False when it is stale:
-   * answered already, or contradicted by a later acknowledgement.
+   * Handles a rejection of prevIndex `rejected`; `matchHint` is where the logs may match. Returns false if it is stale,
+   * because it was already handled or a later acknowledgement contradicts it.
    */
   reject(rejected: Index, matchHint: Index): boolean {
     if (this.state === 'replicate') {

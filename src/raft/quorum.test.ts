@@ -1,6 +1,4 @@
-/**
- * Majority arithmetic against the definition: an index is committed when more than half have reached it.
- */
+/** Tests of quorum arithmetic against the definition: an index is committed when more than half have reached it. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'

@@ -1,6 +1,6 @@
 /**
- * Majority arithmetic for plain and joint configurations (Raft 6): a joint decision needs a majority of both voter
- * sets, so commit is a minimum and voting a conjunction. An empty set agrees with everything.
+ * Quorum arithmetic for simple and joint configurations (Raft 6). A joint decision needs a majority of both voter sets,
+ * so the commit index is the minimum and a vote must win in both. An empty set agrees with everything.
  */
 import type { PeerId } from '../protocol/members.ts'
 import type { Index } from './types.ts'
@@ -24,7 +24,7 @@ export function majorityIndex(voters: readonly PeerId[], indexOf: (peer: PeerId)
   return sorted[count >>> 1] as Index
 }
 
-/** Keeps `sorted` in descending order; a handful of voters makes this the fastest sort there is. */
+/** Inserts into `sorted` in descending order. Insertion sort is the fastest for a handful of voters. */
 function insert(index: Index): void {
   let at = sorted.length
   sorted.push(index)

@@ -1,6 +1,4 @@
-/**
- * The log and the bookkeeping of its writes: against an array, and the cases that asynchronous writes make hard.
- */
+/** Tests of the Raft log and its write tracking: an array model, and the hard cases of asynchronous writes. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
@@ -43,7 +41,7 @@ class Fixture {
     this.writes.push({ number, entries })
   }
 
-  /** The oldest write becomes durable; `acknowledged` = the core hears of it. */
+  /** Makes the oldest write durable and acknowledges it. */
   persist(): void {
     const write = this.writes.shift()
     if (write === undefined) return

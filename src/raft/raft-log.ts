@@ -1,13 +1,13 @@
 /**
- * The log as the core sees it: the durable part behind a LogReader and, above it, the tail that is in memory only.
+ * Raft log as the core sees it: the durable part, read through a LogReader, followed by an unstable tail in memory.
  *
  *     durable (reader)            in memory
  *   ... stableIndex | stableIndex + 1 ... takenIndex | ... lastIndex
  *                                  handed to the host    not yet
  *
  * Invariants: applied <= commitIndex <= lastIndex; stableIndex <= takenIndex <= lastIndex; nothing at or below
- * commitIndex is ever replaced. After a truncation the disk may hold more than stableIndex for a while: whatever is
- * above stableIndex is asked from memory only, so the old suffix is invisible.
+ * commitIndex is ever replaced. After a truncation the disk may briefly hold entries above stableIndex. Those indexes
+ * are read only from memory, so the old suffix is invisible.
  */
 import { assert, must } from '../lib/assert.ts'
 import type { Entry } from '../protocol/entry.ts'
@@ -25,13 +25,13 @@ export class RaftLog {
   #appliedIndex: Index
   /** Configuration entries above the applied index, ascending. */
   readonly #configs: Index[] = []
-  /** What was in the log at the start, up to here, may be configuration entries. */
+  /** The entries up to here were in the log at startup, so any of them may be a configuration entry. */
   #unknownTo: Index
   /** The commit index that is on disk. */
   #durableCommit: Index
-  /** The last term while a snapshot is on its way: the reader may have replaced its log already. */
+  /** The last term, saved while a snapshot is being installed, because the reader may have replaced its log already. */
   #frozenTerm: Term | null = null
-  /** Told of every truncation: nothing from `index` on that was handed out before is attested by its write any more. */
+  /** Called on every truncation: earlier writes no longer make the entries from `index` on stable. */
   readonly #onTruncate: (index: Index) => void
 
   constructor(
@@ -105,9 +105,9 @@ export class RaftLog {
   }
 
   /**
-   * Entries may be sent up to here: usually before they are durable here (Raft thesis 10.2.1). While a configuration
-   * entry waits, only what is durable: if this node crashed, someone who is no voter any more could be left with the
-   * longest log and refuse everyone else.
+   * Entries may be sent up to here, usually before they are durable locally (Raft thesis 10.2.1). While a configuration
+   * entry is pending, only durable entries are sent. Otherwise a crash of this node could leave a former voter with the
+   * longest log, and it would reject every candidate.
    */
   get sendableTo(): Index {
     return this.hasPendingConfig ? this.#stableIndex : this.lastIndex
@@ -128,7 +128,7 @@ export class RaftLog {
     return this.#tail.slice(from, to)
   }
 
-  /** The leader's own entry; it extends the log. */
+  /** Appends an entry that this leader created. */
   append(entry: Entry): void {
     assert(
       entry.index === this.lastIndex + 1,
@@ -139,8 +139,8 @@ export class RaftLog {
   }
 
   /**
-   * Raft 5.3, the receiver's side: entries that follow (prevIndex, prevTerm). Null when that point is not in this
-   * log; else the index of the last entry, up to which the log now equals the sender's.
+   * Raft 5.3, on the receiver: appends entries after (prevIndex, prevTerm). Returns null if this log lacks that entry,
+   * and otherwise the index up to which the log now matches the sender's.
    */
   appendAfter(prevIndex: Index, prevTerm: Term, entries: readonly Entry[]): Index | null {
     if (!this.matchTerm(prevIndex, prevTerm)) return null
@@ -193,14 +193,14 @@ export class RaftLog {
     return { index: 0, term: 0 }
   }
 
-  /** Marks entries up to `index` as committed; never goes back. */
+  /** Marks entries up to `index` as committed. The commit index never decreases. */
   commitTo(index: Index): void {
     if (index <= this.#commitIndex) return
     assert(index <= this.lastIndex, () => this.#lost(index))
     this.#commitIndex = index
   }
 
-  /** Raft 5.4.2: a leader commits by counting only what carries its own term. True when the commit index moved. */
+  /** Raft 5.4.2: a leader commits by counting replicas only for entries of its own term. Returns true on progress. */
   commitInTerm(index: Index, term: Term): boolean {
     if (index <= this.#commitIndex || !this.matchTerm(index, term)) return false
     this.commitTo(index)
@@ -215,8 +215,9 @@ export class RaftLog {
   }
 
   /**
-   * Committed and on this disk: the state machine can never be ahead of the durable log. A configuration entry must
-   * also be known as committed on this disk: a node that counted by it once never counts by the one before again.
+   * The last index that may be applied: committed and durable here, so the state machine is never ahead of the log. For
+   * a configuration entry the commit index must be durable too, so a node that has used a configuration never reverts
+   * to the previous one.
    */
   applicable(): Index {
     const index = Math.min(this.#commitIndex, this.#stableIndex)
@@ -232,7 +233,7 @@ export class RaftLog {
     return null
   }
 
-  /** The commit index on disk is `index`; it never falls. */
+  /** Records that commit index `index` is durable. It never decreases. */
   commitDurable(index: Index): void {
     if (index > this.#durableCommit) this.#durableCommit = index
   }
@@ -251,7 +252,7 @@ export class RaftLog {
     return this.#takenIndex < this.lastIndex
   }
 
-  /** The entries not yet handed to the host; from now on they are. */
+  /** Returns the entries not yet handed to the host, and marks them as taken. */
   take(): readonly Entry[] {
     if (!this.hasUntaken) return NO_ENTRIES
     const entries = this.#tail.slice(this.#takenIndex - this.#stableIndex)
@@ -259,7 +260,7 @@ export class RaftLog {
     return entries
   }
 
-  /** Everything up to `index` is durable: the reader has it, memory lets go of it. */
+  /** Records that the log is durable up to `index`, and drops those entries from the in-memory tail. */
   stableTo(index: Index): void {
     if (index <= this.#stableIndex) return
     assert(
@@ -271,8 +272,8 @@ export class RaftLog {
   }
 
   /**
-   * From here until thaw() or restore() nothing is appended, and votes are judged by the log as it was: the host may
-   * put a snapshot into the reader at any moment before it says so.
+   * Until thaw() or restore(), nothing is appended and votes are decided by the log as it is now, because the host may
+   * install a snapshot in the reader at any time before it reports that.
    */
   freeze(): void {
     this.#frozenTerm = this.lastTerm

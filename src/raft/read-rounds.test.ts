@@ -1,4 +1,4 @@
-/** R3 on the queue alone: rounds, positions, late answers. */
+/** Tests of the ReadIndex queue (R3): rounds, positions and late responses. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { ReadRounds } from './read-rounds.ts'

@@ -1,9 +1,9 @@
 /**
- * Linearizable reads by read index (Raft thesis 6.4; R3). Every read gets a position, which is never used again. A
- * round covers all reads queued before its heartbeats leave; its index is the commit index at that moment, and it is
- * confirmed when a quorum has answered a heartbeat of this term with a position at or beyond the round's. The next one
- * gathers meanwhile; when the answers come from far away it leaves a tick later, so that a read waits for one round and
- * not for those before it. Invariant: answered <= started <= given.
+ * ReadIndex: linearizable reads without a log entry (Raft thesis 6.4; R3). Every read gets a position that is never
+ * reused. A round covers all reads queued before its heartbeats are sent, and its index is the commit index at that
+ * time. It is confirmed when a quorum has answered a heartbeat of this term with a position at or beyond the round's.
+ * Later reads are batched into the next round. If responses are slow, that round starts after one tick, so a read waits
+ * only for its own round. Invariant: answered <= started <= issued.
  */
 import type { PeerId } from '../protocol/members.ts'
 import type { Index, ReadState } from './types.ts'
@@ -15,7 +15,7 @@ interface Round {
 
 export class ReadRounds {
   readonly #limit: number
-  /** The newest position given out. */
+  /** The newest position issued. */
   #given = 0
   /** The last position of the newest round begun; heartbeats carry it. */
   #started = 0
@@ -23,9 +23,9 @@ export class ReadRounds {
   #answered = 0
   /** In flight, oldest first. */
   readonly #rounds: Round[] = []
-  /** A tick has passed since the newest of them began. */
+  /** A tick has passed since the newest round began. */
   #isSpaced = false
-  /** The highest position that each peer answered: it stands for every round before it, and for none behind it. */
+  /** The highest position that each peer acknowledged. It counts for every round up to there, and no later one. */
   readonly #acks = new Map<PeerId, number>()
   #lostTo = 0
   #confirmed: ReadState[] = []
@@ -36,7 +36,7 @@ export class ReadRounds {
     this.#limit = limit
   }
 
-  /** A position for one more read, or null when too many wait. */
+  /** Queues a read and returns its position, or null if too many are waiting. */
   queue(): number | null {
     if (this.#given - this.#answered >= this.#limit) return null
     this.#given++
@@ -52,12 +52,12 @@ export class ReadRounds {
     return this.#answered < this.#given
   }
 
-  /** A round could begin. */
+  /** A new round may begin. */
   get isDue(): boolean {
     return this.#started < this.#given && (!this.inFlight || this.#isSpaced)
   }
 
-  /** What heartbeats carry. */
+  /** The position that heartbeats carry. */
   get position(): number {
     return this.#started
   }
@@ -66,14 +66,14 @@ export class ReadRounds {
     this.#isSpaced = true
   }
 
-  /** Begins a round for everything queued; its heartbeats leave now. */
+  /** Begins a round for all queued reads. The caller sends its heartbeats. */
   start(commitIndex: Index): void {
     this.#started = this.#given
     this.#isSpaced = false
     this.#rounds.push({ last: this.#started, index: commitIndex })
   }
 
-  /** A heartbeat's answer in this term; false when it says nothing about a round in flight. */
+  /** Records a heartbeat response of this term. Returns false if it covers no round in flight. */
   acknowledge(peer: PeerId, position: number): boolean {
     const [oldest] = this.#rounds
     if (oldest === undefined || position < oldest.last) return false
@@ -81,13 +81,13 @@ export class ReadRounds {
     return true
   }
 
-  /** Of the oldest round in flight. */
+  /** Whether `peer` has acknowledged the oldest round in flight. */
   hasAcknowledged(peer: PeerId): boolean {
     const [oldest] = this.#rounds
     return oldest !== undefined && (this.#acks.get(peer) ?? 0) >= oldest.last
   }
 
-  /** A quorum answered: the reads of the oldest round in flight are confirmed. */
+  /** Confirms the reads of the oldest round in flight, which a quorum has acknowledged. */
   confirm(): void {
     const round = this.#rounds.shift()
     if (round === undefined) return
@@ -97,7 +97,7 @@ export class ReadRounds {
     this.#answered = round.last
   }
 
-  /** Leadership is lost: nothing that waits will be answered. */
+  /** Drops all waiting reads, because leadership was lost. */
   drop(): void {
     if (this.#answered < this.#given) this.#lostTo = this.#given
     this.#started = this.#given

@@ -1,5 +1,5 @@
 /**
- * Makes Ready objects: numbers them, diffs the hard state, hands out what is new exactly once.
+ * Builder of Ready objects: numbers them, detects hard state changes, and hands out each piece of work exactly once.
  */
 import { assert } from '../lib/assert.ts'
 import { readRoundIsDue } from './leader.ts'
@@ -9,7 +9,7 @@ import type { HardState, Index, Ready } from './types.ts'
 
 export class ReadyMaker {
   readonly #state: CoreState
-  /** The hard state last handed out, and the commit index of the one that was last handed out to be synced. */
+  /** The hard state last handed out, and the commit index last handed out with mustSync. */
   #given: HardState
   #syncedCommit: Index
   #applyTo: Index
@@ -34,7 +34,7 @@ export class ReadyMaker {
     }
   }
 
-  /** A changed commit index is no reason of its own, unless it covers a configuration: it travels with the next one. */
+  /** A new commit index alone waits for the next Ready, unless it covers a configuration entry. */
   isDue(): boolean {
     const { log, outbox, reads } = this.#state
     return (
@@ -60,7 +60,7 @@ export class ReadyMaker {
     return log.configAfter(this.#syncedCommit, log.commitIndex) !== null
   }
 
-  /** While a snapshot is being installed the state machine stands still. */
+  /** Nothing is applied while a snapshot is being installed. */
   get #nextApplyTo(): Index {
     return this.#state.installing === null ? this.#state.log.applicable() : this.#applyTo
   }
@@ -87,8 +87,8 @@ export class ReadyMaker {
   }
 
   /**
-   * The commit index is written lazily, but never later than entries: whoever holds an entry durably must also know
-   * durably what its sender knew to be committed, or it could campaign under a configuration that is too old.
+   * The commit index is written lazily, but never later than entries. A node with a durable entry must also durably
+   * know what its sender had committed, or it could campaign under an outdated configuration.
    */
   #takeHardState(mustSync: boolean): HardState | null {
     const { term, votedFor, log } = this.#state

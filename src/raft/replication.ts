@@ -1,6 +1,6 @@
 /**
- * The leader's sending side: appendEntries, snapshot offers, heartbeats. Appends leave before the entries are durable
- * here (Raft thesis 10.2.1); only the count of this node's own copy waits for its disk.
+ * Log replication on the leader: sends appendEntries, snapshot offers and heartbeats. Entries are sent before they are
+ * durable locally (Raft thesis 10.2.1); only the leader's own acknowledgement waits for its disk.
  */
 import type { Entry } from '../protocol/entry.ts'
 import type { PeerId } from '../protocol/members.ts'
@@ -10,7 +10,7 @@ import { type Index, NO_PEER } from './types.ts'
 
 const NO_ENTRIES: readonly Entry[] = []
 
-/** R4: while heartbeats are withheld nothing leaves that would look like a live leader, except to the successor. */
+/** R4: while heartbeats are withheld, messages go only to the target of a leadership transfer. */
 function maySendTo(state: CoreState, progress: Progress): boolean {
   return !state.heartbeatsWithheld || progress.peer === state.transferTarget
 }
@@ -19,12 +19,12 @@ function maySendTo(state: CoreState, progress: Progress): boolean {
 export function sendDueAppends(state: CoreState): void {
   for (const progress of state.tracker.others) {
     while (sendAppend(state, progress)) {
-      // One message per round, until nothing is left or the window is full.
+      // Each iteration sends one message, until nothing is left or the window is full.
     }
   }
 }
 
-/** Notes when something is held back, so that it follows as soon as it is durable here. */
+/** Also notes when entries are held back, so that they are sent as soon as they are durable here. */
 function hasSendable(state: CoreState, progress: Progress): boolean {
   if (progress.next <= state.log.sendableTo) return true
   if (progress.next <= state.log.lastIndex) state.heldBack = true
@@ -44,8 +44,8 @@ export function sendAppend(state: CoreState, progress: Progress): boolean {
 }
 
 /**
- * An appendEntries without entries: finds out whether what was sent before arrived, and tells the commit index.
- * False when the follower needs a snapshot or may not be sent to.
+ * Sends an empty appendEntries, which checks whether earlier appends arrived and carries the commit index. Returns
+ * false if nothing could be sent, for example during a snapshot transfer.
  */
 export function sendProbe(state: CoreState, progress: Progress): boolean {
   if (progress.state === 'snapshot' || !maySendTo(state, progress)) return false
@@ -80,7 +80,7 @@ function noteCommitSent(progress: Progress, commitIndex: Index): void {
   if (commitIndex > progress.sentCommit) progress.sentCommit = commitIndex
 }
 
-/** The follower needs entries that are gone. An inactive one is not offered anything: it could not fetch it. */
+/** The follower needs compacted entries. An inactive follower gets no offer, since it could not fetch the snapshot. */
 function offerSnapshot(state: CoreState, progress: Progress): boolean {
   if (!progress.recentActive) return false
   const meta = state.log.snapshot()
@@ -96,7 +96,7 @@ function offerSnapshot(state: CoreState, progress: Progress): boolean {
   return true
 }
 
-/** An offer may have been lost, or its receiver was busy with another: it is repeated every election timeout. */
+/** Repeats the offer every election timeout, because it may have been lost or the follower may have been busy. */
 function repeatOffer(state: CoreState, progress: Progress, ticks: number): void {
   if (progress.state !== 'snapshot') return
   progress.offerAge += ticks
@@ -104,7 +104,7 @@ function repeatOffer(state: CoreState, progress: Progress, ticks: number): void 
   offerSnapshot(state, progress)
 }
 
-/** Heartbeats to everyone; `onTick` when they are the regular ones. */
+/** Sends heartbeats to all followers. `onTick` is set for the periodic ones. */
 export function broadcastHeartbeats(state: CoreState, onTick: boolean): void {
   for (const progress of state.tracker.others) {
     if (onTick) {
@@ -131,7 +131,7 @@ function sendHeartbeat(state: CoreState, progress: Progress, isNews: boolean): v
   noteCommitSent(progress, commitIndex)
 }
 
-/** Some follower that could know the newest commit index has not been told. */
+/** Whether a follower could be sent a newer commit index than it has. */
 export function commitIsBehind(state: CoreState): boolean {
   for (const progress of state.tracker.others) if (owesCommit(state, progress)) return true
   return false
@@ -142,7 +142,7 @@ function owesCommit(state: CoreState, progress: Progress): boolean {
   return progress.sentCommit < Math.min(state.log.commitIndex, progress.next - 1)
 }
 
-/** Tells the commit index to those who are behind: by heartbeat where it suffices, else behind the entries sent. */
+/** Sends the commit index to followers that lack it: by heartbeat if possible, else after the entries in flight. */
 export function broadcastCommitIndex(state: CoreState, only: readonly PeerId[] | null = null): void {
   for (const progress of state.tracker.others) {
     if (only?.includes(progress.peer) === false || !owesCommit(state, progress)) continue
@@ -151,7 +151,7 @@ export function broadcastCommitIndex(state: CoreState, only: readonly PeerId[] |
   }
 }
 
-/** Raft thesis 3.10: the successor has everything and may campaign. */
+/** Raft thesis 3.10: tells the transfer target, which is up to date, to campaign. */
 export function sendTimeoutNow(state: CoreState): void {
   if (state.transferTarget === NO_PEER) return
   state.outbox.send({

@@ -1,6 +1,6 @@
 /**
- * Everything one core remembers, shared by the role modules. Only code in this folder touches it; the outside sees
- * RaftCore. Fields are grouped by who writes them.
+ * State of one Raft core, shared by the role modules. Only code in this directory uses it; other code sees RaftCore.
+ * Fields are grouped by the role that writes them.
  */
 import type { Random } from '../lib/random.ts'
 import { limits as defaultLimits } from '../protocol/limits.ts'
@@ -16,14 +16,14 @@ import { type ConfState, type HardState, type Index, type LogReader, NO_PEER, ty
 import { Uncommitted } from './uncommitted.ts'
 
 export interface CoreLimits {
-  /** appendEntries in flight to one follower. */
+  /** The most appendEntries in flight to one follower. */
   readonly inflightMessages: number
   readonly inflightBytes: number
-  /** Entries of one appendEntries, in bytes; one larger entry travels alone. */
+  /** The most entry bytes in one appendEntries. A larger entry is sent alone. */
   readonly appendBytes: number
-  /** Proposed and not yet committed, in bytes; beyond it propose() says 'full'. */
+  /** The most bytes proposed but not committed. Beyond that, propose() returns 'full'. */
   readonly uncommittedBytes: number
-  /** Reads waiting for their round; beyond it readIndex() gives null. */
+  /** The most reads waiting for a ReadIndex round. Beyond that, readIndex() returns null. */
   readonly pendingReads: number
 }
 
@@ -66,7 +66,7 @@ export class CoreState {
   readonly readVoteOf = (peer: PeerId): boolean | null =>
     peer === this.peerId || this.reads.hasAcknowledged(peer) ? true : null
 
-  /** Invariant: never falls; votedFor belongs to it. */
+  /** Invariant: the term never decreases, and votedFor belongs to it. */
   term: Term
   votedFor: PeerId
   role: Role = 'follower'
@@ -75,23 +75,23 @@ export class CoreState {
 
   /** Ticks since the last sign of a leader, the last campaign, or (leader) the last quorum check. */
   electionElapsed = 0
-  /** Drawn anew on every change of role. */
+  /** Randomized again on every change of role. */
   electionTimeout = 0
   heartbeatElapsed = 0
 
-  /** Leader: whom leadership is being handed to, or NO_PEER. Cleared on every change of role. */
+  /** Leader: the target of a leadership transfer, or NO_PEER. Cleared on every change of role. */
   transferTarget: PeerId = NO_PEER
   transferElapsed = 0
   /** Leader: no configuration may be proposed before this index is applied. */
   pendingConfIndex: Index = 0
   /** Leader: an entry of its term is committed, so its commit index is current and reads may begin (Raft 8). */
   termCommitted = false
-  /** Leader: appends may be due; takeReady() makes them, so that everything of one turn travels together. */
+  /** Leader: appends may be due. takeReady() creates them, which batches one event-loop iteration's entries. */
   sendDue = false
   /** Leader: entries wait to be durable here before they are sent. */
   heldBack = false
 
-  /** Follower: leadership was handed to it while a committed configuration waits to be applied; it campaigns then. */
+  /** Follower: a leadership transfer arrived while a committed configuration was unapplied; campaign after it. */
   campaignWhenApplied = false
 
   /** Set by the host. */
@@ -126,7 +126,7 @@ export class CoreState {
     return this.role === 'leader'
   }
 
-  /** A leader was heard within the shortest election timeout: nobody is helped to replace it (Raft thesis 4.2.3). */
+  /** A leader was heard within the minimum election timeout, so vote requests are ignored (Raft thesis 4.2.3). */
   get hasLiveLeader(): boolean {
     return this.leader !== NO_PEER && this.electionElapsed < this.electionTicks
   }
@@ -137,14 +137,14 @@ export class CoreState {
   }
 
   /**
-   * A candidate's own vote is on its disk. It must be, even when the others suffice: a leader that crashed and forgot
-   * its term could win the same term again and fill it with other entries.
+   * Whether a candidate's own vote is durable. That is required even if the other votes suffice: a leader that crashed
+   * and forgot its term could win the same term again and write different entries in it.
    */
   get ownVoteDurable(): boolean {
     return this.votes.get(this.peerId) === true
   }
 
-  /** R3: a new leader reads nothing before its first commit; a silent one could not confirm anything. */
+  /** R3: a new leader serves no reads before its first commit, and none can be confirmed without heartbeats. */
   get canStartReads(): boolean {
     return this.role === 'leader' && this.termCommitted && !this.heartbeatsWithheld
   }

@@ -1,6 +1,4 @@
-/**
- * A picture of the core for operators, metrics and checkers.
- */
+/** Status of the Raft core, for operators, metrics and checkers. */
 import type { PeerId } from '../protocol/members.ts'
 import type { ProgressState } from './progress.ts'
 import type { CoreState } from './state.ts'
@@ -14,7 +12,7 @@ export interface PeerProgress {
   readonly recentActive: boolean
   readonly inflightMessages: number
   readonly inflightBytes: number
-  /** R6: as the peer last reported it. */
+  /** R6: the disk space state that the peer last reported. */
   readonly space: number
 }
 
@@ -28,7 +26,7 @@ export interface CoreStatus {
   readonly stableIndex: Index
   readonly lastIndex: Index
   readonly confState: ConfState
-  /** Whom leadership is being handed to, or NO_PEER. */
+  /** The target of a leadership transfer, or NO_PEER. */
   readonly transferTarget: PeerId
   /** Leader: a configuration entry is (or may be) unapplied, so another one would be refused. */
   readonly confPending: boolean

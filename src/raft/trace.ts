@@ -1,5 +1,5 @@
 /**
- * What a core tells an observer: simulation checkers, specification traces, debug logs. No event object is built
+ * Trace events of the Raft core, for simulation checkers, specification traces and debug logs. No event object is built
  * without a subscriber, and a subscriber must not call back into the core.
  */
 import type { PeerId } from '../protocol/members.ts'

@@ -1,6 +1,6 @@
 /**
- * The configuration in force (as applied) and the progress of everyone in it, this node included. Answers every
- * question that needs a quorum.
+ * Progress tracker: the active (applied) configuration and the progress of every member, including this node. It
+ * evaluates all quorums.
  */
 import type { PeerId } from '../protocol/members.ts'
 import { allPeers, assertConf, isVoter } from './membership.ts'
@@ -42,10 +42,7 @@ export class Tracker {
     return isVoter(this.#conf, this.#self)
   }
 
-  /**
-   * Puts `conf` in force. Newcomers are probed with the last entry and count as active, so that they get time to
-   * answer.
-   */
+  /** Activates `conf`. New members are probed with the last entry, and count as active to give them time to respond. */
   setConf(conf: ConfState, lastIndex: Index): void {
     assertConf(conf)
     this.#conf = conf
@@ -65,7 +62,7 @@ export class Tracker {
     }
   }
 
-  /** The start of a leader's term: everyone is probed from lastIndex + 1. */
+  /** Resets all members at the start of a leader's term, to be probed from lastIndex + 1. */
   reset(lastIndex: Index): void {
     for (const progress of this.#progress.values()) progress.reset(lastIndex + 1)
   }

@@ -1,12 +1,10 @@
-/**
- * What every change of role has in common, and the one change that any role can make: becoming a follower.
- */
+/** Role transitions: the steps common to every role change, and becoming a follower, which any role can do. */
 import { assert } from '../lib/assert.ts'
 import type { PeerId } from '../protocol/members.ts'
 import type { CoreState } from './state.ts'
 import { NO_PEER, type Role, type Term } from './types.ts'
 
-/** After a lost or split election, and after a hint that the leader died: ticks before the next attempt. */
+/** The delay before a campaign after a lost or split election, or after a hint that the leader died. */
 const SHORT_DELAY_TICKS = 2
 
 /** Enters `role` in `term`; forgets everything that belonged to the old role. */
@@ -47,7 +45,7 @@ export function campaignShortly(state: CoreState): void {
   state.electionTimeout = SHORT_DELAY_TICKS + state.random.below(3 * SHORT_DELAY_TICKS)
 }
 
-/** Another one campaigns: this node does when nothing came of that. */
+/** Restarts the election timer, as when another node campaigns. This node campaigns only if that fails. */
 export function waitForElection(state: CoreState): void {
   state.electionElapsed = 0
   state.electionTimeout = state.randomTicks(state.electionTicks)

@@ -1,6 +1,6 @@
 /**
- * The vocabulary of the Raft core: values that cross its edge. Pure: no I/O, no clock, no randomness of its own.
- * Terms and indexes are integers up to 2^53 - 1; index 0 with term 0 is "before the first entry".
+ * Public types of the Raft core, which is pure: it has no I/O, clock or randomness of its own. Terms and indexes are
+ * integers up to 2^53 - 1. Index 0 with term 0 precedes the first entry.
  */
 import type { Entry } from '../protocol/entry.ts'
 import type { Member, PeerId } from '../protocol/members.ts'
@@ -9,7 +9,7 @@ export type Term = number
 export type Index = number
 export const NO_PEER: PeerId = 0
 
-/** What must be durable before messages that depend on it leave. */
+/** The state that must be durable before messages that depend on it are sent. */
 export interface HardState {
   readonly term: Term
   /** The peer voted for in `term`, or NO_PEER. */
@@ -34,9 +34,9 @@ export type ConfChangeStep =
   | { readonly kind: 'remove'; readonly peer: PeerId }
 
 /**
- * A membership change. No steps = leave the joint configuration. More than one step, or any change of more than one
- * voter, goes through a joint configuration with automatic leave. `members` describes peers that the steps add; the
- * core carries it and does not look at it.
+ * A membership change. With no steps, it leaves the joint configuration. More than one step, or a change of more than
+ * one voter, uses a joint configuration that is left automatically. `members` describes the added peers and is opaque
+ * to the core.
  */
 export interface ConfChange {
   readonly steps: readonly ConfChangeStep[]
@@ -45,7 +45,7 @@ export interface ConfChange {
 
 export type Role = 'follower' | 'preCandidate' | 'candidate' | 'leader'
 
-/** The snapshot a follower would be sent; the host moves the bytes. */
+/** Describes the snapshot that a follower would be sent. The host transfers the data. */
 export interface SnapshotMeta {
   readonly index: Index
   readonly term: Term
@@ -62,18 +62,18 @@ export interface LogReader {
   /** The term of `index`; known for firstIndex - 1 too; null when compacted or beyond lastIndex. */
   term(index: Index): Term | null
   /**
-   * Entries [low, high), at most maxBytes (but at least one). 'compacted' when low < firstIndex; 'pending' when they
-   * are not in memory: the log fetches them and the host then calls core.entriesFetched().
+   * Returns entries [low, high): at most maxBytes, but at least one. The result is 'compacted' if low < firstIndex, or
+   * 'pending' if they are not in memory; the log then fetches them and the host calls core.entriesFetched().
    */
   entries(low: Index, high: Index, maxBytes: number): readonly Entry[] | 'compacted' | 'pending'
   /**
-   * What a follower too far behind would get, or null when none is ready (the host makes one, then calls
-   * core.snapshotReady()).
+   * The snapshot for a lagging follower, or null if none is ready; the host then makes one and calls
+   * core.snapshotReady().
    */
   snapshot(): SnapshotMeta | null
 }
 
-/** A linearizable read's position: `position` was given to readIndex(); serve it when applied >= index. */
+/** A confirmed ReadIndex request. `position` came from readIndex(); serve the read once `index` is applied. */
 export interface ReadState {
   readonly position: number
   readonly index: Index
@@ -90,22 +90,18 @@ export interface Ready<M> {
   hardState: HardState | null
   /** True when entries or a changed term or vote must be synced; a changed commit alone may be written lazily. */
   mustSync: boolean
-  /** To append; entries[0].index <= lastIndex means: discard the durable suffix from there on. */
+  /** Entries to append. If entries[0].index <= lastIndex, they replace the durable log from there on. */
   entries: readonly Entry[]
-  /** May leave at once, in any order relative to the disk. */
+  /** Messages that may be sent immediately, without waiting for the disk. */
   messages: readonly M[]
   /** Entries up to here are committed and durable here: apply them. */
   applyTo: Index
   /** Confirmed reads. */
   reads: readonly ReadState[]
-  /**
-   * Positions up to this one that were not confirmed by now never will be (leadership was lost); 0 when none were
-   * lost.
-   */
+  /** Leadership was lost, so unconfirmed reads up to this position have failed; 0 if none have. */
   readsLostTo: number
   /**
-   * Set when a leader offered a snapshot that is ahead of this log: fetch and install it, then
-   * core.snapshotInstalled().
+   * A leader offered a snapshot that is ahead of this log. Fetch and install it, then call core.snapshotInstalled().
    */
   installSnapshot: { readonly meta: SnapshotMeta; readonly from: PeerId } | null
 }

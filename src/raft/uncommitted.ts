@@ -1,6 +1,6 @@
 /**
- * Bytes of proposals that the leader has appended and not yet committed, so that proposers are refused before memory
- * is. Empty and configuration entries are never counted.
+ * Limit on uncommitted bytes: counts the proposals that the leader has appended but not committed, so that proposals
+ * are refused before memory runs out. Empty and configuration entries are not counted.
  */
 import type { Index } from './types.ts'
 
@@ -19,7 +19,7 @@ export class Uncommitted {
     return this.#bytes
   }
 
-  /** The first proposal of any size is admitted: a limit below it must not block it forever. */
+  /** The first proposal is admitted at any size, so that one larger than the limit is not blocked forever. */
   admits(size: number): boolean {
     return this.#bytes === 0 || this.#bytes + size <= this.#limit
   }

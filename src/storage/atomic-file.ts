@@ -1,13 +1,13 @@
 /**
- * Replacing a small file as a whole: written beside, synced, renamed, the folder synced. After a crash there
- * is the old content or the new one, never a mixture, and after `done` it is the new one.
+ * Atomic replacement of a small file: write a temporary file, sync it, rename it, and sync the directory. After a crash
+ * the file has either the old or the new content, and after `done` it has the new content.
  */
 import type { Callback, Disk, DiskFile } from './disk.ts'
 import { steps } from './steps.ts'
 
 const SUFFIX = '.tmp'
 
-/** The folder of `path`. */
+/** The directory that contains `path`. */
 export function folderOf(path: string): string {
   const slash = path.lastIndexOf('/')
   if (slash < 0) return '.'
@@ -15,8 +15,8 @@ export function folderOf(path: string): string {
 }
 
 /**
- * Makes `path` hold exactly `bytes`, durably. On an error the old content stands. Each writer of a path at one time
- * needs a `suffix` of its own, for what is not whole yet.
+ * Durably replaces the content of `path` with `bytes`. On an error the old content remains. Concurrent writers of one
+ * path each need their own `suffix` for the temporary file.
  */
 export function writeFileAtomically(
   disk: Disk,

@@ -1,18 +1,18 @@
 /**
- * What a node found wrong with its own files: bytes that are not what was written, or that cannot be read any more.
- * Every reader of a stored file reports here, as file and offset; each place is told once and counted.
+ * Damage registry: records the corrupt or unreadable parts of a node's files. Every reader of a stored file reports
+ * here, by file and offset. Each location is logged once and counted.
  */
 import { errorCode } from '../lib/coded-error.ts'
 import type { Logger } from '../lib/logger.ts'
 
-/** `file` is damaged at `offset`. May be called again for the same place. */
+/** Reports that `file` is damaged at `offset`. It may be called repeatedly for one location. */
 export type OnDamage = (file: string, offset: number, what: string) => void
 
-/** A disk that dies has thousands of damaged places: lines in the log, and places that are told apart. */
+/** A failing disk has thousands of damaged locations, so log lines and tracked locations are limited. */
 const LINES_MAX = 20
 const PLACES_MAX = 10_000
 
-/** A failed read with one of these codes says nothing of the medium: this process lacked something, or was closing. */
+/** These read errors do not indicate a bad disk: the process lacked a resource or permission, or was closing. */
 const OWN_FAULTS: ReadonlySet<string> = new Set([
   'EBADF',
   'EMFILE',
@@ -26,7 +26,7 @@ const OWN_FAULTS: ReadonlySet<string> = new Set([
   'CLOSED',
 ])
 
-/** True when a stored file could not be read because the file or its medium is at fault. */
+/** Whether a read failed because of the file or the disk. */
 export function isMediumFault(error: Error): boolean {
   const code = errorCode(error)
   return code !== '' && !OWN_FAULTS.has(code)
@@ -34,7 +34,7 @@ export function isMediumFault(error: Error): boolean {
 
 export interface DamageRegisterOptions {
   readonly logger: Logger
-  /** Files are named relative to it where clients can see them. */
+  /** The data directory. File names that clients can see are relative to it. */
   readonly folder: string
   /** What the operator should do. */
   readonly advice: string
@@ -53,12 +53,12 @@ export class DamageRegister {
     this.advice = advice
   }
 
-  /** Damaged places found since this process started. */
+  /** The number of damaged locations found since this process started. */
   get count(): number {
     return this.#places.size
   }
 
-  /** The first place found, as 'FILE at offset N' with the file's path in the data folder; '' when there is none. */
+  /** The first location found, as 'FILE at offset N' relative to the data directory; '' if there is none. */
   get first(): string {
     return this.#first
   }
@@ -73,7 +73,7 @@ export class DamageRegister {
     this.#logger.error('Stored data is damaged', { file, offset, reason: what, advice: this.advice, ...rest })
   }
 
-  /** An error that names file and offset, as those of store and log do. */
+  /** Reports a CORRUPT error that has a file and offset, like those of the store and the log. */
   report(error: Error): void {
     const { file, offset } = error as { readonly file?: unknown; readonly offset?: unknown }
     if (errorCode(error) !== 'CORRUPT' || typeof file !== 'string' || typeof offset !== 'number') return

@@ -1,4 +1,4 @@
-/** R8: the data folder belongs to one node for ever and to one process at a time. */
+/** Tests of R8: a data directory belongs to one node forever, and to one process at a time. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { must } from '../lib/assert.ts'
@@ -14,10 +14,10 @@ const IDENTITY = `${FOLDER}/IDENTITY`
 class Machine {
   readonly world = new SimWorld(7)
   readonly disk = new SimDisk(this.world, 'disk')
-  /** The newest one. */
+  /** The newest process. */
   process = this.world.spawn('none')
 
-  /** Starts a process and has it open the folder. */
+  /** Starts a process that opens the directory. */
   open(overrides: Partial<DataFolderOptions> = {}): DataFolder | Error {
     let answer: DataFolder | Error | null = null
     this.start(overrides, (result) => {

@@ -1,4 +1,4 @@
-/** The data folder: one process at a time (the disk's lock), one node for ever (IDENTITY). */
+/** Data directory: a lock restricts it to one process at a time, and the IDENTITY file to one node forever. */
 import { must } from '../lib/assert.ts'
 import { codedError } from '../lib/coded-error.ts'
 import { crc32 } from '../lib/crc32.ts'
@@ -8,31 +8,31 @@ import { folderOf, readFileIfPresent, writeFileAtomically } from './atomic-file.
 import type { Callback, Disk, FolderLock } from './disk.ts'
 import { steps } from './steps.ts'
 
-/** The newest that this program knows. */
+/** The newest format version that this binary supports. */
 export const FORMAT_VERSION = 2
-/** Of a whole folder. Version 2 is that of an unfinished one: programs that do not know these refuse it, too. */
+/** A complete directory has version 1. An unfinished one has version 2, so that older binaries also refuse it. */
 const WHOLE_VERSION = 1
 const UNFINISHED_VERSION = 2
 export const IDENTITY = 'IDENTITY'
 const INCARNATION_BYTES = 16
 const MADE_NAME_DIGITS = 8
-/** What a node keeps in its folder; there without IDENTITY, the folder has lost it. */
+/** The node's data. If any of these exists without IDENTITY, that file has been lost. */
 const CONTENTS = ['formation', 'log', 'store']
 
-/** Who this folder belongs to (R8): written once, before anything else is. */
+/** The node that owns this directory (R8). It is written once, before anything else. */
 export interface Identity {
   readonly formatVersion: number
-  /** The operator's name of the node. */
+  /** The node's name, as given by the operator. */
   readonly node: string
-  /** 16 random bytes as hex: another one for every folder that was ever begun. */
+  /** 16 random bytes as hex, different for every directory that was ever initialized. */
   readonly incarnation: string
   /** ISO 8601. */
   readonly created: string
-  /** What has begun to make this folder the beginning of a cluster, and must come to its end before a node starts. */
+  /** A restore or unsafe recovery that was started in this directory and must finish before a node starts. */
   readonly unfinished: Unfinished | null
 }
 
-/** The command of `kvorum` that goes on when it is given again. */
+/** The `kvorum` subcommand, which resumes when it is run again. */
 export interface Unfinished {
   readonly command: 'restore' | 'recover'
 }
@@ -40,7 +40,7 @@ export interface Unfinished {
 export interface DataFolderOptions {
   readonly disk: Disk
   readonly folder: string
-  /** '': whoever the folder belongs to; a new folder's node gets a name of its own. */
+  /** The node's name. '' accepts the directory's owner, or generates a name for a new directory. */
   readonly node: string
   readonly random: Random
   readonly wallMs: number
@@ -48,13 +48,13 @@ export interface DataFolderOptions {
 
 export interface DataFolder {
   readonly identity: Identity
-  /** True when this call made the identity: the folder was new. */
+  /** True if the directory was new and this call created its identity. */
   readonly isNew: boolean
   readonly lock: FolderLock
 }
 
 /**
- * Locks the folder (made when missing) and reads or makes its identity. Errors: LOCKED (says who has it),
+ * Creates the directory if needed, locks it, and reads or creates its identity. Errors: LOCKED (names the holder),
  * CORRUPT, UNSUPPORTED, UNFINISHED, WRONG_NODE, system errors. After an error nothing is locked.
  */
 export function openDataFolder(options: DataFolderOptions, done: Callback<DataFolder>): void {
@@ -109,7 +109,7 @@ function makeIdentity(options: DataFolderOptions, path: string, done: Callback<O
   })
 }
 
-/** Of a folder that begins now; a node without a name gets one. */
+/** Creates the identity of a new directory, generating a node name if none is given. */
 export function newIdentity(
   node: string,
   random: Random,
@@ -126,7 +126,7 @@ export function newIdentity(
   }
 }
 
-/** A node may start in the folder from now on. */
+/** Marks the identity as finished, so that a node may start in the directory. */
 export function finished(identity: Identity): Identity {
   return { ...identity, formatVersion: WHOLE_VERSION, unfinished: null }
 }
@@ -136,7 +136,7 @@ export function writeIdentity(disk: Disk, folder: string, identity: Identity, do
   writeFileAtomically(disk, `${folder}/${IDENTITY}`, encodeIdentity(identity), done)
 }
 
-/** Null: the folder has none. Errors: CORRUPT, UNSUPPORTED, system errors. */
+/** Gives null if the directory has no identity. Errors: CORRUPT, UNSUPPORTED, system errors. */
 export function readIdentity(disk: Disk, folder: string, done: Callback<Identity | null>): void {
   const path = `${folder}/${IDENTITY}`
   readFileIfPresent(disk, path, (error, bytes) => {
@@ -163,7 +163,7 @@ export function encodeIdentity(identity: Identity): Buffer {
   return Buffer.from(`${JSON.stringify({ ...fields, checksum })}\n`)
 }
 
-/** Null when the bytes are not what encodeIdentity() makes. */
+/** Returns null if the bytes are not an output of encodeIdentity(). */
 export function decodeIdentity(bytes: Buffer): Identity | null {
   let fields: unknown
   try {
@@ -198,7 +198,7 @@ function newerFormat({ formatVersion }: Identity, folder: string): Error | null 
   return codedError('UNSUPPORTED', what)
 }
 
-/** Null: the folder is whole. */
+/** Returns null if the directory is complete. */
 export function unfinishedError({ unfinished }: Identity, folder: string): Error | null {
   if (unfinished === null) return null
   const what = `data folder ${folder} holds an unfinished 'kvorum ${unfinished.command}': run the same command again`

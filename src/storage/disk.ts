@@ -1,16 +1,16 @@
 /**
- * The Disk seam: everything the program does to files. Real in server/, simulated in testing/; both pass one
- * conformance suite. Paths are absolute or relative to the node's data folder as the caller composed them; '/'
- * separates. Callbacks run in a later turn, never inside the call. Errors are Error objects with the system's
- * `code` (ENOENT, EIO, ENOSPC…).
+ * Disk seam: the interface for all file I/O. It is real in server/ and simulated in testing/, and both pass one
+ * conformance suite. Paths are absolute or relative to the node's data directory, as the caller built them, with '/' as
+ * separator. Callbacks run in a later event-loop iteration, never inside the call. Errors carry the system's `code`
+ * (ENOENT, EIO, ENOSPC…).
  */
 
 export type Callback<T = void> = (error: Error | null, value: T) => void
 
 /**
- * What came of a read at once. 'warm': the buffer is full. 'cold': it is, too, but reads take long.
- * 'none': the disk declined, failed or had less; the buffer may hold anything, and read() gives the reason.
- * 'stuck': as 'none', but only after a long time.
+ * The result of a synchronous read. 'warm': the buffer is filled. 'cold': it is filled, but reads are slow. 'none': the
+ * read was declined, failed or was short; the buffer is undefined, and read() gives the reason. 'stuck': like 'none',
+ * but after a long wait.
  */
 export type ReadNow = 'warm' | 'cold' | 'none' | 'stuck'
 
@@ -19,20 +19,20 @@ export interface DiskFile {
   /** Reads up to `length` bytes at `offset` into a new buffer; shorter only at the end of the file. */
   read(offset: number, length: number, done: Callback<Buffer>): void
   /**
-   * Fills `into` before it returns: for what the system most likely has in memory, since the loop waits for it.
-   * With `mayBlock` the caller bounds the waiting, and the disk does not decline to spare the loop.
+   * Fills `into` synchronously. It blocks the event loop, so use it for data that is probably in the page cache. With
+   * `mayBlock` the caller limits the waiting, and the disk does not decline to protect the event loop.
    */
   readNow(offset: number, into: Buffer, mayBlock?: boolean): ReadNow
-  /** Has the system read what readNow() will want soon. A hint: nothing may come of it, and nobody is told. */
+  /** Asks the OS to read ahead for a later readNow(). It is only a hint, and has no completion callback. */
   readAhead(offset: number, length: number): void
   write(offset: number, chunks: readonly Buffer[], done: Callback): void
-  /** Writes a few bytes before it returns, so that they outlive the process. For diagnostics: errors are ignored. */
+  /** Writes a few bytes synchronously, so that they survive the process. For diagnostics; errors are ignored. */
   writeNow(offset: number, bytes: Buffer): void
   /** fdatasync. */
   sync(done: Callback): void
   /**
-   * The log's path: write all chunks at `offset`, then fdatasync. Calls on one Disk complete in the order they
-   * were made, one in flight below the seam. The chunks belong to the Disk until `done`.
+   * The log's write path: writes all chunks at `offset`, then calls fdatasync. Calls on one Disk run one at a time and
+   * complete in order. The chunks belong to the Disk until `done`.
    */
   writeSync(offset: number, chunks: readonly Buffer[], done: Callback): void
   truncate(size: number, done: Callback): void
@@ -51,31 +51,31 @@ export interface SpaceReport {
   totalBytes: number
 }
 
-/** What is at a path itself: a link is 'other'. */
+/** A directory entry. Symbolic links are not followed, and have the kind 'other'. */
 export interface DiskEntry {
   readonly kind: 'file' | 'folder' | 'other'
   readonly size: number
 }
 
-/** A folder that no other process can take. */
+/** An exclusive lock on a directory. */
 export interface FolderLock {
-  /** Whom it does not keep out all the same, as a sentence for the operator; '' = nobody on this machine. */
+  /** A sentence for the operator about whom the lock fails to exclude; '' if nobody on this machine. */
   readonly gap: string
   release(done: () => void): void
 }
 
 export interface Disk {
-  /** Much of what readNow() reads comes from the medium: readAhead() pays. */
+  /** Many readNow() calls miss the page cache, so readAhead() is worthwhile. */
   readonly isCold: boolean
-  /** Calls back when what readAhead() was asked for so far is in memory; false: there is nothing to wait for. */
+  /** Calls `done` when all read-ahead requested so far has finished. Returns false if there is none. */
   whenAhead(done: () => void): boolean
   open(path: string, mode: OpenMode, done: Callback<DiskFile>): void
   /** Names of the entries, unsorted. */
   list(folder: string, done: Callback<string[]>): void
   entry(path: string, done: Callback<DiskEntry>): void
-  /** Where a file or folder is when every link on the way is followed. */
+  /** Resolves all symbolic links in the path. */
   realPath(path: string, done: Callback<string>): void
-  /** Makes the folder and its parents; fine when it exists. */
+  /** Creates the directory and its parents. It is no error if it exists. */
   makeFolder(folder: string, done: Callback): void
   /** Replaces `to` when it exists. Durable only after syncFolder of the parent. */
   rename(from: string, to: string, done: Callback): void
@@ -86,21 +86,21 @@ export interface Disk {
   syncFolder(folder: string, done: Callback): void
   space(folder: string, done: Callback<SpaceReport>): void
   /**
-   * Takes an existing folder for this process, until release() or the end of the process, whatever ends it. Of several
-   * that try at once exactly one gets it. LOCKED says who has it.
+   * Locks an existing directory until release(), or until the process ends for any reason. Exactly one of several
+   * concurrent attempts succeeds. A LOCKED error names the holder.
    */
   lock(folder: string, done: Callback<FolderLock>): void
 }
 
 /**
- * The synchronous face of the same disk, for jobs only: a job runs where blocking is allowed (a worker thread,
- * or one step of the simulator's scheduler). Methods throw system errors.
+ * The synchronous interface to the same disk, for jobs only. A job runs where blocking is allowed (a worker thread, or
+ * one step of the simulator's scheduler). Methods throw system errors.
  */
 export interface JobFile {
   readonly path: string
   read(offset: number, length: number): Buffer
   write(offset: number, bytes: Buffer): void
-  /** fdatasync; the milliseconds that it took. */
+  /** Calls fdatasync and returns its duration in milliseconds. */
   sync(): number
   size(): number
   close(): void

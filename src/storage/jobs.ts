@@ -1,9 +1,9 @@
 /**
- * The Jobs seam: work longer than 100 microseconds that can leave the loop. A job is a generator over JobDisk that
- * yields after each bounded slice of work (about 1 MiB or 10 ms): a worker thread hosts it in production, the
- * scheduler runs one slice per event in simulation. Inputs are immutable files and sealed shared arenas; outputs
- * are files named by the caller and a plain value. A job never edits a manifest and never removes a file it did
- * not make. An error discards its output: the caller removes the named files and tries again.
+ * Jobs seam: runs work longer than 100 microseconds off the event loop. A job is a generator over JobDisk that yields
+ * after each bounded slice (about 1 MiB or 10 ms). A worker thread hosts it in production; the simulator runs one slice
+ * per event. Its inputs are immutable files and sealed shared arenas, and its outputs are files named by the caller
+ * plus a plain value. A job never edits a manifest or removes a file that it did not create. After an error the caller
+ * removes the named files and retries.
  */
 import type { Callback, JobDisk } from './disk.ts'
 
@@ -16,7 +16,7 @@ export interface JobSpec {
 
 export type JobFunction = (spec: never, disk: JobDisk) => JobGenerator<unknown>
 
-/** kind -> step function: what a host can run. */
+/** The jobs that a host can run, as step functions by kind. */
 export type JobCatalog = Readonly<Record<string, JobFunction>>
 
 export interface JobHandle {

@@ -1,4 +1,4 @@
-/** Steps one after the other: their order, the first failure, and any number of them. */
+/** Tests of sequential steps: their order, stopping at the first failure, and very long lists. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { inTurn, steps } from './steps.ts'

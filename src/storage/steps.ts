@@ -1,6 +1,6 @@
 /**
- * Runs callback steps one after the other: what storage code uses where others would await. For sequences off
- * the hot path only; each step costs a closure.
+ * Sequential execution of callback steps, which storage code uses instead of `await`. Each step costs a closure, so
+ * this is not for the hot path.
  */
 import type { Callback } from './disk.ts'
 
@@ -11,9 +11,7 @@ export function steps(list: readonly Step[], done: (error: Error | null) => void
   inTurn(list, (step, next) => step(next), done)
 }
 
-/**
- * The same with one step for all items. Those that call back at once take no stack, so there may be any number of them.
- */
+/** Runs `step` for each item in order, like steps(). Synchronous callbacks do not grow the stack. */
 export function inTurn<T>(
   items: readonly T[],
   step: (item: T, next: Callback) => void,
@@ -21,7 +19,7 @@ export function inTurn<T>(
 ): void {
   let at = 0
   let failure: Error | null = null
-  /** The step before has called back. */
+  /** The previous step has called back. */
   let isFree = true
   let isLooping = false
   const loop = (): void => {

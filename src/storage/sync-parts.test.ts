@@ -1,4 +1,4 @@
-/** How much jobs write between two syncs. */
+/** Tests of how much a job writes between two syncs. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { must } from '../lib/assert.ts'

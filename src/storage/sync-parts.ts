@@ -1,14 +1,15 @@
 /**
- * How much a job writes between two syncs of a file. The log's own syncs wait behind each, so parts are small: 0.5 ms
- * then, 2.4 behind 1 MiB. Where a sync takes long whatever it writes, small parts would bound flushes and merges.
+ * Bytes per sync for background jobs. A log sync waits for a job's sync, so the amount is small: the wait is 0.5 ms,
+ * compared with 2.4 ms for 1 MiB. On a disk where every sync is slow, small amounts would throttle flushes and
+ * compactions, so the amount is larger there.
  */
 
-/** Of a sync that takes 10 ms this makes 100 MB/s, and of a small part 25. */
+/** With syncs of 10 ms this allows 100 MB/s, compared with 25 MB/s for the small amount. */
 export const PART_BYTES_MAX = 1024 * 1024
 const PART_BYTES = 256 * 1024
 const SLOW_MS = 5
 
-/** The size of the next part, when the last sync took `syncMs`. */
+/** How much to write before the next sync, given that the last one took `syncMs`. */
 export function partBytes(syncMs: number): number {
   return syncMs > SLOW_MS ? PART_BYTES_MAX : PART_BYTES
 }

@@ -1,6 +1,6 @@
 /**
- * Keeps one outgoing connection (one lane to one address) alive: dials, waits after a failure, dials again.
- * It knows links only by what happens to them.
+ * Dialler: keeps one outgoing connection (one lane to one address) open, and redials with backoff after a failure. Its
+ * owner reports what happens to the link.
  */
 import { backoffMs, withJitter } from '../lib/backoff.ts'
 import type { Clock, Timer } from '../lib/clock.ts'
@@ -25,33 +25,33 @@ export class Dialler {
   #stage: Stage = 'waiting'
   #timer: Timer | null = null
   #link: Link | null = null
-  /** Failures since the last trusted link. */
+  /** Failures since the last authenticated link. */
   #failures = 0
   /** The number of the newest attempt and when it began; only its failure counts. */
   #attempt = 0
   #dialledMs = 0
 
-  /** Dials at once. */
+  /** Dials immediately. */
   constructor(options: DiallerOptions) {
     this.#options = options
     this.#dial()
   }
 
-  /** The connection's link, trusted or not yet; null while there is none. */
+  /** The connection's link, which may not be authenticated yet; null while there is none. */
   get link(): Link | null {
     return this.#link
   }
 
   /**
-   * Something says that the other side can be reached now: ends a wait, and dials beside an attempt that got no answer
-   * so far. That one may have been lost, or is on a long way: who answers first is taken.
+   * Called when the peer appears to be reachable. Ends the backoff, or dials in parallel with an unanswered attempt.
+   * That attempt may be lost or just slow, so the first connection to succeed is used.
    */
   hurry(): void {
     const isStale = this.#options.clock.monotonicMs() - this.#dialledMs > timing.unansweredMs
     if (this.#stage === 'waiting' || (this.#stage === 'dialling' && isStale)) this.#dial()
   }
 
-  /** The link became trusted: the next wait is a short one again. */
+  /** Resets the backoff, because the link was authenticated. */
   trusted(): void {
     this.#failures = 0
   }
@@ -63,7 +63,7 @@ export class Dialler {
     this.#wait(refused)
   }
 
-  /** No dialling any more; the link is dismissed and destroyed. */
+  /** Stops dialling, and dismisses and destroys the link. */
   stop(): void {
     this.#stage = 'stopped'
     this.#timer?.cancel()

@@ -1,13 +1,12 @@
 /**
- * A connection after this process stood still. What it delivers then may have waited in the kernel for as long as
- * that, while the other side closed the connection and told everybody who was waiting that the outcome is not known.
- * So frames that would still have an effect are held back until the peer answers a ping of now: a closed connection
- * never does.
+ * Stall guard: protects a connection from stale requests after this process was paused. Data may have waited in the
+ * kernel for the whole pause, while the peer closed the connection and told its clients that the outcome is unknown. So
+ * frames that would still take effect are held until the peer answers a new ping, which a closed connection never does.
  */
 import { limits } from '../protocol/limits.ts'
 import { FrameType } from './types.ts'
 
-/** What somebody asked for and would not expect to happen minutes later. Everything else can tell by itself. */
+/** Requests that their sender would not expect to run minutes later. Other frames detect staleness themselves. */
 const LASTING: ReadonlySet<number> = new Set([FrameType.forward, FrameType.openSession, FrameType.admin])
 
 export interface HeldFrame {
@@ -17,17 +16,17 @@ export interface HeldFrame {
 }
 
 export class Doubt {
-  /** Stamp of the ping whose answer ends the doubt; null without doubt. */
+  /** The timestamp of the ping whose answer releases the held frames; null if the guard is inactive. */
   #pingUs: number | null = null
   #held: HeldFrame[] = []
   #heldBytes = 0
 
-  /** A ping with this stamp has just left. */
+  /** Activates the guard. A ping with this timestamp has just been sent. */
   begin(pingUs: number): void {
     this.#pingUs = pingUs
   }
 
-  /** The ping with this stamp left before the standstill: how long its answer took says nothing of the way. */
+  /** Whether this ping was sent before the pause, so that its round trip does not measure the network. */
   isBefore(pingUs: number): boolean {
     return this.#pingUs !== null && pingUs < this.#pingUs
   }
@@ -43,7 +42,7 @@ export class Doubt {
     return this.#heldBytes <= 2 * limits.peerQueueBytes
   }
 
-  /** The answer to the ping with this stamp came. Returns what was held back, in order, if that ends the doubt. */
+  /** Handles the answer to a ping. If that deactivates the guard, returns the held frames in order. */
   answered(pingUs: number): readonly HeldFrame[] {
     if (this.#pingUs === null || pingUs < this.#pingUs) return []
     const held = this.#held

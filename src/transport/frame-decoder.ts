@@ -1,26 +1,22 @@
 /**
- * Takes frames (frame.ts) out of a byte stream that arrives in arbitrary chunks. Frames that lie whole in a
- * chunk are views of it; one that spans chunks is gathered in a buffer that grows by doubling, so that the
- * work is linear in the bytes received and a claimed length costs nothing before its bytes arrive. Payloads
- * stay valid while referenced.
+ * Frame decoder: extracts frames (frame.ts) from a byte stream that arrives in arbitrary chunks. A frame within one
+ * chunk is a view of it. One that spans chunks is reassembled in a buffer that doubles as needed, so the work is linear
+ * and a claimed length costs nothing until its bytes arrive. Payloads stay valid while they are referenced.
  */
 import { assert } from '../lib/assert.ts'
 import { readU16, readU32 } from '../lib/bytes.ts'
 import { crc32 } from '../lib/crc32.ts'
 import { CHECKED_FROM, checkedSize, FRAME_HEADER_SIZE, LENGTH_SIZE } from './frame.ts'
 
-/**
- * `frame`: one was taken. `more`: push() the next chunk. `tooLarge`, `damaged`: the stream is of no further
- * use.
- */
+/** `frame`: a frame was decoded. `more`: push() the next chunk. `tooLarge`, `damaged`: the stream is unusable. */
 export type DecodeResult = 'frame' | 'more' | 'tooLarge' | 'damaged'
 
 const EMPTY = Buffer.alloc(0)
-/** A gathering begins with at most this many bytes. */
+/** The largest initial size of the reassembly buffer. */
 const GATHER_BYTES = 1024 * 1024
 
 export class FrameDecoder {
-  /** The frame that next() took last; valid until the next call but for the payload. */
+  /** The frame that next() decoded last. The next call overwrites these fields, but not the payload's bytes. */
   type = 0
   group = 0
   payload: Buffer = EMPTY
@@ -42,7 +38,7 @@ export class FrameDecoder {
     this.#sizeMax = sizeMax
   }
 
-  /** For a connection that became trusted. */
+  /** Raises the limit once the connection is authenticated. */
   setSizeMax(sizeMax: number): void {
     this.#sizeMax = sizeMax
   }
@@ -104,7 +100,7 @@ export class FrameDecoder {
     return this.#take(gathered, 0, size)
   }
 
-  /** The gathering buffer with room for `take` more bytes of a frame of `size` bytes. */
+  /** The reassembly buffer, with room for `take` more bytes of a frame of `size` bytes. */
   #roomFor(size: number, take: number): Buffer {
     const needed = this.#gatheredSize + this.#headSize + take
     const old = this.#gathered

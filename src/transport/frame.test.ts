@@ -1,4 +1,4 @@
-/** The frame format: what goes in comes out, damage and limits are noticed, whatever the chunks. */
+/** Tests of the frame format: round trips, corruption and size limits, however the stream is split. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
@@ -25,7 +25,7 @@ function encode(frames: readonly { type: number; group: number; chunks: Buffer[]
   return out
 }
 
-/** Pushes `bytes` in pieces of the given sizes (repeated) and returns all frames and the last result. */
+/** Pushes `bytes` in chunks of the given sizes (repeated), and returns all frames and the last result. */
 function decode(
   bytes: Buffer,
   sizes: readonly number[],

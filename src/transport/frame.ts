@@ -1,5 +1,5 @@
 /**
- * The frame format between nodes, version 1, and its writer. Integers are little-endian.
+ * Wire format of the frames between nodes (version 1), and its writer. Integers are little-endian.
  *
  *   u32 length           bytes after this field: 12 + extensions + payload
  *   u32 checksum         CRC-32, seeded with `length`, of what follows, as far as checkedSize() says
@@ -11,9 +11,9 @@
  *                        a receiver skips them all by the field above, so a newer sender may add any (R7)
  *   payload
  *
- * The checksum covers headers and small payloads whole. What is larger (entries, snapshot chunks) carries
- * checksums of its own, made once where it was made; checking it again here would cost both ends a pass over
- * all data. Forwarded commands have none before the leader puts them into an entry: they are covered whole.
+ * The checksum fully covers headers and small payloads. Large payloads (entries, snapshot chunks) have their own
+ * end-to-end checksums, and checking them again here would cost both ends a pass over all data. Forwarded commands have
+ * no checksum until the leader puts them into an entry, so they are fully covered.
  */
 import { assert } from '../lib/assert.ts'
 import { writeU16, writeU32 } from '../lib/bytes.ts'
@@ -56,15 +56,14 @@ const COPIED_FRAME_BYTES = 8 * 1024
 const COPIED_CHUNK_BYTES = 1024
 
 /**
- * Turns frames into as few byte ranges as it can: small frames and chunks are copied into a slab that is
- * filled once and then left to the garbage collector; large chunks pass by reference and must not change
- * after the call.
+ * Writes frames as few byte ranges as possible. Small frames and chunks are copied into a slab that is filled once and
+ * then left to the garbage collector. Large chunks pass by reference and must not change after the call.
  */
 export class FrameWriter {
   readonly #out: (bytes: Buffer) => void
   #slab: Buffer = Buffer.alloc(0)
   #used = 0
-  /** Where the bytes begin that were copied and not yet handed over. */
+  /** The start of the bytes that were copied but not yet emitted. */
   #runFrom = 0
 
   constructor(out: (bytes: Buffer) => void) {
@@ -116,7 +115,7 @@ export class FrameWriter {
     this.#flushRun()
   }
 
-  /** Over the header in the slab at `at` and as much of the chunks as is covered. */
+  /** The checksum of the header at `at` in the slab, and of the covered part of the chunks. */
   #checksumOf(at: number, type: number, chunks: readonly Buffer[], size: number): number {
     let checksum = crc32(this.#slab.subarray(at + CHECKED_FROM, at + FRAME_HEADER_SIZE), size - LENGTH_SIZE)
     let left = checkedSize(type, size) - (FRAME_HEADER_SIZE - CHECKED_FROM)
@@ -128,7 +127,7 @@ export class FrameWriter {
     return checksum
   }
 
-  /** Where the next `size` bytes of the run go; a full slab hands over its run and is replaced. */
+  /** Reserves `size` bytes in the slab and returns their offset. A full slab is flushed and replaced. */
   #reserve(size: number): number {
     if (this.#used + size > this.#slab.length) {
       this.#flushRun()

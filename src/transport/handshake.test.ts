@@ -1,4 +1,4 @@
-/** Hellos and the handshake (R7, R8, R19), step by step without connections. */
+/** Tests of hellos and the handshake (R7, R8, R19), step by step without connections. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
@@ -45,7 +45,7 @@ interface Outcome {
   readonly acceptor: HandshakeStep
 }
 
-/** Runs a handshake to its end; `tamper` sees every payload on its way. */
+/** Runs a handshake to its end. `tamper` can change every payload in transit. */
 function run(
   dialler: Handshake,
   acceptor: Handshake,

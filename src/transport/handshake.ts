@@ -1,17 +1,16 @@
 /**
- * The four frames that make a connection trusted (R8, R19), as a step machine for either side:
+ * Handshake: mutual authentication of two nodes in four frames (R8, R19), as a state machine for either side.
  *
  *   dialler  -- hello(nonce) -->    acceptor
  *            <-- welcome(nonce) --
  *            -- proof -->                     the acceptor trusts from here
  *            <-- proof --                     the dialler trusts from here
  *
- * A proof is HMAC-SHA256(secret, side || length of hello || hello || welcome): it binds both nonces,
- * identities, cluster ids and version ranges, and neither side's proof can be played back as the other's. The
- * dialler proves first, so that someone who merely reaches the peer port gets no material to guess the secret
- * from. Without a secret proofs are empty. While the secret is being changed a node has two: it proves both, one
- * behind the other, and takes a proof of either, so that nodes that were told the new one at different times go
- * together.
+ * A proof is HMAC-SHA256(secret, side || length of hello || hello || welcome). It binds both nonces, identities,
+ * cluster ids and version ranges, and neither side's proof can be replayed as the other's. The dialler proves first, so
+ * someone who can merely reach the peer port gets no material for guessing the secret. Without a secret, proofs are
+ * empty. During secret rotation a node has two secrets. It sends a proof of each and accepts a proof of either, so
+ * nodes that learn the new secret at different times can still connect.
  */
 import { createHmac, timingSafeEqual } from 'node:crypto'
 import { must } from '../lib/assert.ts'
@@ -30,11 +29,11 @@ export type HandshakeStep =
 
 export interface HandshakeOptions {
   readonly side: Side
-  /** What this node says; its nonce is fresh. */
+  /** This node's hello, with a fresh nonce. */
   readonly own: Hello
-  /** The cluster secret, and while it changes the one before it; none = no proofs. */
+  /** The cluster secret, followed by the previous one during rotation. If empty, no proofs are used. */
   readonly secrets: readonly string[]
-  /** Why the other side is not welcome, or null. */
+  /** Returns the reason to refuse the other side, or null. */
   readonly check: (remote: Hello) => string | null
 }
 
@@ -49,7 +48,7 @@ export class Handshake {
     this.#own = encodeHello(options.own)
   }
 
-  /** The other side; known once trusted. */
+  /** The other side's hello, available once it is authenticated. */
   get remote(): Hello {
     return must(this.#remote, 'hello of the other side')
   }
@@ -73,7 +72,7 @@ export class Handshake {
     if (typeof remote === 'string') return { kind: 'refuse', reason: remote }
     const reason = check(remote)
     if (reason !== null) return { kind: 'refuse', reason }
-    // A copy: the view would keep the whole received chunk.
+    // Copy it, because a view would retain the whole received chunk.
     this.#remoteBytes = Buffer.from(payload)
     this.#remote = { ...remote, nonce: Buffer.from(remote.nonce) }
     if (side === 'dialled')
@@ -91,7 +90,7 @@ export class Handshake {
     return { kind: 'send', type: LinkFrame.proof, payload: this.#proof(side), trusted: true }
   }
 
-  /** Does any of the proofs show any of the secrets? */
+  /** Whether any of the proofs matches any of the secrets. */
   #isProven(payload: Buffer, prover: Side): boolean {
     const { secrets } = this.#options
     if (secrets.length === 0) return payload.length === 0
@@ -106,7 +105,7 @@ export class Handshake {
     return isProven
   }
 
-  /** What the given side owes: a proof of each of its secrets. */
+  /** The proofs that the given side must send, one for each secret. */
   #proof(prover: Side): Buffer {
     return Buffer.concat(this.#options.secrets.map((secret) => this.#proofOf(secret, prover)))
   }
@@ -129,7 +128,7 @@ const REASON_LENGTH_MAX = 300
 const PROOF_SIZE = 32
 const PROOFS_MAX = 2
 
-/** A reason that a stranger sent, fit for a log. */
+/** Sanitizes a reason from an unauthenticated peer for the log. */
 function printable(payload: Buffer): string {
   const text = payload.toString('latin1', 0, REASON_LENGTH_MAX)
   return text.replace(/[^ -~]/g, '?')

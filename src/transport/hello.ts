@@ -1,8 +1,7 @@
 /**
- * What nodes say of themselves when a connection is made: its encoding, and the rules by which a node refuses
- * another (R7, R8). Pure. A hello is the magic 'KVRM', u16 lowest and u16 highest protocol version spoken,
- * then fields {u8 tag, u16 length, value}; unknown tags are skipped, so later versions may add fields without
- * a new protocol version.
+ * Hello message: how a node identifies itself on a new connection, and the rules for refusing another node (R7, R8).
+ * Pure. A hello is the magic 'KVRM', the lowest and highest supported protocol version (u16 each), and then fields {u8
+ * tag, u16 length, value}. Unknown tags are skipped, so fields can be added without a new protocol version.
  */
 import { assert } from '../lib/assert.ts'
 import { readU16, readU32, readU64, writeU16, writeU32, writeU64 } from '../lib/bytes.ts'
@@ -10,9 +9,8 @@ import { NODE_NAME } from '../protocol/members.ts'
 import type { HelloInfo, Lane } from './types.ts'
 
 /**
- * Protocol versions this program speaks, inclusive. A version stands for everything that nodes must agree on, the
- * commands in the log included: version 1 knew neither PUBLISH nor the KV command, so a node of it must not get their
- * entries.
+ * The protocol versions that this binary supports, inclusive. A version covers everything that nodes must agree on,
+ * including the commands in the log: version 1 lacks PUBLISH and the KV command, so it must not receive their entries.
  */
 export const VERSION_MIN = 2
 export const VERSION_MAX = 2
@@ -25,21 +23,19 @@ export interface Hello extends HelloInfo {
   /** Bit set of Feature. */
   readonly features: number
   readonly lane: Lane
-  /**
-   * Grows with every change of the hello within one run of the node: an older one must not replace a newer.
-   */
+  /** Increases with every change of the hello until the node restarts, so an older hello never replaces a newer. */
   readonly revision: number
-  /** Whether this node wants a proof of the cluster secret. */
+  /** Whether this node requires a proof of the cluster secret. */
   readonly hasSecret: boolean
   readonly nonce: Buffer
 }
 
-/** Optional abilities of a program; one that does not know a bit ignores it. */
+/** Optional feature flags. A node ignores bits that it does not know. */
 export const Feature = {
-  /** It says something on every connection at least once a second, also where it only receives. */
+  /** The node sends a keepalive on every connection at least once a second, even where it only receives. */
   speaks: 1,
 } as const
-/** Those of this program. */
+/** The features of this binary. */
 export const FEATURES = Feature.speaks
 
 const MAGIC = 0x4d52564b
@@ -59,15 +55,15 @@ const Tag = {
   engineLevel: 13,
   peerAddress: 14,
 } as const
-/** Programs from before there were levels say nothing. */
+/** Binaries that predate cluster versions omit the field. */
 const LEVEL_WHEN_SILENT = 1
 const LANES: readonly Lane[] = ['control', 'bulk']
 
-/** Printable text of these fields only gets into logs and status pages. */
+/** These fields appear in logs and status pages, so only printable text is accepted. */
 const ID = /^[!-~]{1,64}$/
 const OPTIONAL_ID = /^[!-~]{0,64}$/
 const ADDRESS = /^[ -~]{0,255}$/
-/** As long as a name of the DNS can be, and as a person may write one by mistake. */
+/** Long enough for any DNS name, and for a mistyped one. */
 const PEER_ADDRESS = /^[ -~]{0,1000}$/
 
 export function encodeHello(hello: Hello): Buffer {
@@ -109,7 +105,7 @@ function field(tag: number, value: Buffer): Buffer {
   return Buffer.concat([head, value])
 }
 
-/** The hello, or why the bytes are none. Never throws, whatever the bytes. */
+/** Returns the hello, or the reason why it is invalid. Never throws. */
 export function decodeHello(bytes: Buffer): Hello | string {
   if (bytes.length < 8 || readU32(bytes, 0) !== MAGIC) return 'not a kvorum peer'
   const fields = decodeFields(bytes, 8)
@@ -167,8 +163,8 @@ function malformed(hello: Hello): string | null {
 }
 
 /**
- * Why `own` refuses a node that says `remote`, or null (R8). `expectedName` is who was dialled, '' when
- * anyone may answer. An empty cluster id, a node that is not formed yet, goes with any.
+ * Returns why `own` refuses the node that sent `remote`, or null (R8). `expectedName` is the node that was dialled, or
+ * '' if any may answer. An empty cluster id (a node that has not bootstrapped) matches every cluster.
  */
 export function refusalOf(own: Hello, remote: Hello, expectedName: string): string | null {
   if (remote.versionMin > own.versionMax || remote.versionMax < own.versionMin) {

@@ -1,9 +1,9 @@
 /**
- * One connection to another node, dialled or accepted, from the handshake to its end: frames in and out,
- * pings, silence. A link reports each of its stages once to its owner and says nothing after it is closed.
+ * Peer link: one connection to another node, dialled or accepted. It runs the handshake, sends and receives frames,
+ * pings, and detects silence. It reports each stage once to its owner, and nothing after it is closed.
  *
- * Both ends say something every second and close the connection when they heard nothing for some seconds, so that
- * nothing that waits in either kernel arrives long after its sender was given up.
+ * Both ends send something every second and close the connection after a few seconds of silence, so data buffered in
+ * either kernel cannot arrive long after its sender was considered dead.
  */
 import { readU32, readU64, writeU64 } from '../lib/bytes.ts'
 import type { Clock } from '../lib/clock.ts'
@@ -22,7 +22,7 @@ export interface LinkOwner {
   linkTrusted(link: Link): void
   linkHeard(link: Link): void
   linkFrame(link: Link, type: number, group: number, payload: Buffer): void
-  /** A trusted peer's hello changed. Returns why it is not welcome any more, or null. */
+  /** An authenticated peer's hello changed. Returns the reason to refuse the peer now, or null. */
   linkUpdated(link: Link, hello: Hello): string | null
   linkPong(link: Link, sample: { rttMs: number; clockOffsetMs: number }): void
   /** `byPeer`: the other side refused this one. linkClosed follows. */
@@ -51,11 +51,11 @@ export class Link {
   framesOut = 0
   bytesIn = 0
   bytesOut = 0
-  /** Set by an owner that ends the link for a reason of its own: the end does not hint that the peer died. */
+  /** Set when the owner closes the link deliberately, so the close is no hint that the peer died. */
   isDismissed = false
-  /** Either side refused the other, which does not hint at a death either. */
+  /** One side refused the other, which is also no hint that the peer died. */
   isRefused = false
-  /** What this node said when the connection was made. */
+  /** The hello that this node sent when the connection was made. */
   readonly own: Hello
   readonly #connection: Connection
   readonly #clock: Clock
@@ -66,19 +66,19 @@ export class Link {
   readonly #decoder = new FrameDecoder(limits.handshakeBytes)
   #lane: Lane
   #stage: Stage = 'handshake'
-  /** When the present stage began. */
+  /** When the current stage began. */
   #stageMs: number
   #heardMs: number
   #pingMs = -Infinity
-  /** The last tick, or when a standstill of this process was noticed before it. */
+  /** The time of the last tick, or of a stall of this process that was detected since then. */
   #tickedMs: number
   /** `bytesOut` at the last tick, and when it last grew. */
   #saidBytes = 0
   #saidMs: number
-  /** Bytes the kernel had taken at the last look, and when that number last grew. */
+  /** The bytes handed to the kernel as of the last check, and when that number last grew. */
   #handedBytes = 0
   #progressMs: number
-  /** Frames of others than the connection itself were sent on it. */
+  /** The link has sent frames other than its own control frames. */
   #isCarrier = false
   readonly #doubt = new Doubt()
 
@@ -111,7 +111,7 @@ export class Link {
     return this.#stage === 'trusted'
   }
 
-  /** What the other side said in the handshake; known once trusted. */
+  /** The other side's hello from the handshake, available once it is authenticated. */
   get hello(): Hello {
     return this.#handshake.remote
   }
@@ -120,13 +120,13 @@ export class Link {
     return this.#connection.bufferedBytes
   }
 
-  /** Queues a frame of a trusted link; false when it is not trusted, or its queue is over the limit (R20). */
+  /** Queues a frame. Returns false if the link is not authenticated or its queue is over the limit (R20). */
   send(type: number, group: number, chunks: readonly Buffer[]): boolean {
     if (this.#stage !== 'trusted') return false
     let size = 0
     for (let i = 0; i < chunks.length; i++) size += (chunks[i] as Buffer).length
     const queued = this.#connection.bufferedBytes
-    // A frame larger than the whole queue may still fill an empty one.
+    // A frame larger than the limit is still accepted when the queue is empty.
     if (queued > 0 && queued + size > limits.peerQueueBytes) return false
     this.framesOut++
     this.#isCarrier = true
@@ -159,10 +159,7 @@ export class Link {
     this.#close()
   }
 
-  /**
-   * Looks after stages that last too long, silence and pings. `peerHeardMs`: when the peer was heard on any
-   * link.
-   */
+  /** Checks the timeouts and sends pings. `peerHeardMs` is when the peer was last heard on any link. */
   tick(nowMs: number, peerHeardMs: number): void {
     if (this.#stage === 'handshake' && nowMs - this.#stageMs > timing.handshakeMs) this.destroy()
     if (this.#stage === 'lingering' && nowMs - this.#stageMs > timing.lingerMs) this.destroy()
@@ -174,14 +171,14 @@ export class Link {
     else if (this.#wantsPing(nowMs, peerHeardMs)) this.#ping(nowMs)
   }
 
-  /** This process stood still until `nowMs`: what was not heard meanwhile may be waiting in the kernel. */
+  /** Restarts the timeouts after this process stalled until `nowMs`, since data may be waiting in the kernel. */
   forgiveSilence(nowMs: number): void {
     this.#heardMs = nowMs
     this.#progressMs = nowMs
     this.#stageMs = nowMs
   }
 
-  /** Nothing looked after this connection for a while: this process stood still. */
+  /** Activates the stall guard if this connection was not serviced for a while, because the process stalled. */
   #noteTime(nowMs: number): void {
     if (nowMs - this.#tickedMs <= timing.doubtAfterMs) return
     this.#tickedMs = nowMs
@@ -209,7 +206,7 @@ export class Link {
     return Math.min(silentMs, nowMs - this.#progressMs) > timing.oldBulkSilentMs
   }
 
-  /** Its pings tell the round trip; those of a busy bulk connection would wait behind data. */
+  /** Whether this link's pings measure the round trip. On a busy bulk connection they would queue after data. */
   get #isMeasured(): boolean {
     return this.#lane === 'control' && this.side === 'dialled'
   }
@@ -329,7 +326,7 @@ export class Link {
   }
 }
 
-/** Of a ping that leaves at `nowMs`. */
+/** The timestamp of a ping sent at `nowMs`. */
 function stampOf(nowMs: number): number {
   return Math.floor(nowMs * 1000)
 }

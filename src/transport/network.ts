@@ -1,20 +1,20 @@
 /**
- * The Network seam between nodes (and for simulated clients): ordered byte streams that may close at any time, and what
- * DNS says of names. Real (TCP, later TLS) in server/, simulated in testing/; both pass one conformance suite.
- * Callbacks run in a later turn, never inside the call.
+ * Network seam between nodes (and for simulated clients): ordered byte streams that may close at any time, and DNS
+ * lookups. It is real (TCP, optionally TLS) in server/ and simulated in testing/, and both pass one conformance suite.
+ * Callbacks run in a later event-loop iteration, never inside the call.
  */
 import type { Callback } from '../storage/disk.ts'
 
 export interface Address {
   host: string
   port: number
-  /** The peer door is reached through the HTTP port there, by Upgrade (upgrade.ts). Means nothing to listen(). */
+  /** The peer is reached through its HTTP port, by Upgrade (upgrade.ts). listen() ignores this. */
   isHttp?: boolean
 }
 
 /** What the other end of a connection has proven about itself (TLS). */
 export interface PeerIdentity {
-  /** Whether its certificate is one of a node and covers this host name, address or node name. */
+  /** Whether its certificate is a node certificate that covers this host name, address or node name. */
   covers(name: string): boolean
 }
 
@@ -28,9 +28,9 @@ export interface Connection {
   onClose(handler: (error: Error | null) => void): void
   /** Called when bufferedBytes fell to zero after having been above it. */
   onDrain(handler: () => void): void
-  /** Queues bytes. They leave at the end of the turn, in one write. The bytes must not change any more. */
+  /** Queues bytes, which are sent in one write at the end of the event-loop iteration. They must not change. */
   write(bytes: Buffer): void
-  /** What is queued leaves now, and not at the end of the turn. */
+  /** Sends the queued bytes now instead of at the end of the event-loop iteration. */
   flush(): void
   /** Bytes accepted by write() and not yet handed to the kernel. */
   readonly bufferedBytes: number
@@ -52,10 +52,10 @@ export interface Network {
   /** `done` gets an error when the connection cannot be made within `timeoutMs`. */
   connect(address: Address, timeoutMs: number, done: Callback<Connection>): void
   /**
-   * The IP addresses of a host name, of both families, as other programs on this machine find them. The error has the
-   * code ENOTFOUND when there are none; with any other code there may be some.
+   * Resolves a host name to its IPv4 and IPv6 addresses with the system resolver. The error code ENOTFOUND means that
+   * there are none; after any other error there may be some.
    */
   findHosts(name: string, done: Callback<readonly string[]>): void
-  /** What the SRV records of `name` say; errors as above. */
+  /** Resolves the SRV records of `name`. Errors are as for findHosts(). */
   findService(name: string, done: Callback<readonly Address[]>): void
 }

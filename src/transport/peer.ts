@@ -1,6 +1,6 @@
 /**
- * What the transport keeps of one other node, known by its peer id: who it said it is, its trusted links,
- * when it was heard. Outlives its connections, so that silence can be measured.
+ * Peer: the transport's state for one other node, with its identity, its authenticated links and when it was last
+ * heard. It outlives its connections, so that silence can be measured.
  */
 import type { PeerId } from '../protocol/members.ts'
 import { hostOf } from './address.ts'
@@ -12,21 +12,21 @@ const RTT_GAIN = 1 / 8
 
 export class Peer {
   readonly peerId: PeerId
-  /** Trusted links, dialled and accepted. */
+  /** Authenticated links, dialled and accepted. */
   readonly links = new Set<Link>()
   info: PeerInfo
   /** Monotonic ms. */
   heardMs: number
-  /** The host from which it dialled this node last; '' before it has. */
+  /** The host from which it last dialled this node; '' if it never has. */
   cameFrom = ''
-  /** Lanes on which this node dials it and reached it once: frames wait for the dialled connection there. */
+  /** The lanes on which this node has reached the peer by dialling. There, frames use only the dialled link. */
   readonly isDialled: Record<Lane, boolean> = { control: false, bulk: false }
   /** Smoothed round trip of pings; NaN before the first. */
   rttMs = NaN
   readonly #out: Record<Lane, Link | null> = { control: null, bulk: null }
-  /** The last link of each lane that takeNewCarrier() told of. */
+  /** The last link of each lane that takeLinkChange() reported. */
   readonly #told: Record<Lane, Link | null> = { control: null, bulk: null }
-  /** Of the hello that `info` is from. */
+  /** The revision of the hello that `info` came from. */
   #revision = 0
   #clockOffsetMs = NaN
   #connections = 0
@@ -41,19 +41,19 @@ export class Peer {
   }
 
   /**
-   * The link that carries frames to this peer: the dialled one; while it cannot be reached by dialling, the one
-   * on which it dialled us. Sticking to the dialled one keeps frames in order over a reconnection.
+   * The link for sending to this peer: the dialled one, or the accepted one while dialling fails. Keeping to the
+   * dialled one keeps frames in order across a reconnection.
    */
   out(lane: Lane): Link | null {
     return this.#out[lane]
   }
 
-  /** How many connections there were so far. */
+  /** The number of connections so far. */
   get connections(): number {
     return this.#connections
   }
 
-  /** Of the connections that stand. */
+  /** The bytes received on the open bulk connections. */
   get bulkBytesIn(): number {
     let bytes = 0
     for (const link of this.links) if (link.lane === 'bulk') bytes += link.bytesIn
@@ -76,13 +76,13 @@ export class Peer {
     this.choose()
   }
 
-  /** Chooses the links for sending anew, after a change of `links` or `isDialled`. */
+  /** Chooses the sending links again, after `links` or `isDialled` changed. */
   choose(): void {
     this.#out.control = this.#pick('control')
     this.#out.bulk = this.#pick('bulk')
   }
 
-  /** True once for each link that carries frames to this peer: those on the one before may be lost, or come later. */
+  /** Returns true once for each new sending link. Frames on the previous one may be lost or arrive late. */
   takeNewCarrier(lane: Lane): boolean {
     const link = this.#out[lane]
     if (link === null || link === this.#told[lane]) return false
@@ -101,8 +101,8 @@ export class Peer {
   }
 
   /**
-   * True when `info`, of a hello with this revision, differs from what is known in anything but the time. An outdated
-   * one teaches nothing.
+   * Stores `info` from a hello with this revision, unless it is outdated. Returns true if the boot id, the cluster id
+   * or an address changed.
    */
   learn(info: PeerInfo, revision: number): boolean {
     const old = this.info

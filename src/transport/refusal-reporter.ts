@@ -1,6 +1,6 @@
 /**
- * Reports refusals without flooding the log: the same reason of the same host once in a while. Bounded (R20):
- * hosts that knock with ever new reasons push out the oldest.
+ * Rate-limited reporting of refused connections, by host and reason. Memory is bounded (R20): new reasons evict the
+ * oldest ones.
  */
 import type { Clock } from '../lib/clock.ts'
 import { hostOf } from './address.ts'
@@ -8,7 +8,7 @@ import { timing } from './timing.ts'
 
 const REMEMBERED_MAX = 256
 
-/** What happens by itself where addresses are tried: this node's own, or a second one of a peer. */
+/** Refusals that are normal when addresses are probed: this node's own address, or a peer's second one. */
 export function isExpectedRefusal(reason: string): boolean {
   return / (reached itself|is reached at another address already)$/.test(reason)
 }

@@ -1,4 +1,4 @@
-/** Nodes far apart: the round trip is measured from the start and while there is no silence, and long ways are ways. */
+/** Tests of distant nodes: the round trip is measured from the start and on busy links, and slow links still work. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { peersOf, TransportWorld } from '../testing/transport/transport-world.ts'
@@ -53,7 +53,7 @@ test('the time in which this process stood still is no round trip', () => {
   one.transport.setPeers(peersOf(two))
   two.transport.setPeers(peersOf(one))
   world.world.runUntil(() => one.reaches(two) && two.reaches(one), 'both reach each other')
-  // A ping leaves every 2 s: some of these standstills begin before its answer comes.
+  // A ping is sent every 2 s, so some of these pauses begin before its answer arrives.
   let longestMs = 0
   for (let i = 0; i < 20; i++) {
     world.host('node1').pause()

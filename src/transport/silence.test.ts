@@ -1,4 +1,4 @@
-/** Connections on which nothing is heard, of processes that stood still, and to nodes whose hello lacks `speaks`. */
+/** Tests of silent connections, paused processes, and peers whose hello lacks the `speaks` feature. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { OldPeer } from '../testing/transport/old-peer.ts'

@@ -1,5 +1,5 @@
 /**
- * The addresses that this node keeps connections to: one dialler per lane each, and who was found there.
+ * Dial targets: the addresses that this node stays connected to, each with a dialler per lane and the peer found there.
  */
 import { type PeerId, peerIdOf } from '../protocol/members.ts'
 import { parseAddress } from './address.ts'
@@ -10,15 +10,15 @@ import { timing } from './timing.ts'
 import type { DialledPeer, Lane } from './types.ts'
 
 export interface Slot {
-  /** Who is expected there; '' when anyone may be. */
+  /** The name of the expected node; '' if any may answer. */
   name: string
   /** DialledPeer.isSpare. */
   isSpare: boolean
-  /** Who was found there last, by lane. */
+  /** The peer last found at the address, by lane. */
   readonly found: Record<Lane, PeerId | null>
-  /** When the connection to who was found ended; NaN while it stands, or nobody was found. */
+  /** When the connection to that peer ended; NaN while it is open, or if no peer was found. */
   readonly lostMs: Record<Lane, number>
-  /** This very node answered there. */
+  /** This node itself answered at the address. */
   isSelf: boolean
   readonly diallers: Readonly<Record<Lane, Dialler>>
 }
@@ -31,7 +31,7 @@ export interface SlotsOptions extends Pick<DiallerOptions, 'network' | 'clock' |
 
 export class Slots {
   readonly #options: SlotsOptions
-  /** By address as it was given. */
+  /** Keyed by the address as it was given. */
   readonly #slots = new Map<string, Slot>()
   readonly #dialled = new Map<Link, { slot: Slot; dialler: Dialler }>()
 
@@ -39,7 +39,7 @@ export class Slots {
     this.#options = options
   }
 
-  /** Replaces the set: new addresses are dialled at once, the links to those that are gone are dismissed. */
+  /** Replaces the set. New addresses are dialled immediately, and links to removed ones are dismissed. */
   replace(peers: readonly DialledPeer[]): void {
     const wanted = new Map(peers.map((peer) => [peer.address, peer]))
     for (const [address, slot] of this.#slots) {
@@ -61,22 +61,22 @@ export class Slots {
     return [...new Set(here.flatMap(([address]) => parseAddress(address)?.host ?? []))]
   }
 
-  /** The link of `lane` to `address`, trusted or not; null while there is none. */
+  /** The link of `lane` to `address`, authenticated or not; null while there is none. */
   link(address: string, lane: Lane): Link | null {
     return this.#slots.get(address)?.diallers[lane].link ?? null
   }
 
-  /** This very node was found at the address. */
+  /** Whether this node found itself at the address. */
   isSelf(address: string): boolean {
     return this.#slots.get(address)?.isSelf ?? false
   }
 
-  /** The slot through which `link` was dialled; null for an accepted one. */
+  /** The target for which `link` was dialled; null for an accepted link. */
   slotOf(link: Link): Slot | null {
     return this.#dialled.get(link)?.slot ?? null
   }
 
-  /** A dialled link became trusted: `peerId` is at its address. */
+  /** Records that a dialled link was authenticated, so `peerId` is at its address. */
   found(link: Link, peerId: PeerId): void {
     const from = this.#dialled.get(link)
     if (from === undefined) return
@@ -95,7 +95,7 @@ export class Slots {
     this.#dialled.delete(link)
   }
 
-  /** Who cannot be reached again at an address is not there any more. True when somebody was forgotten. */
+  /** Forgets peers that could not be reached again at their address. Returns true if any was forgotten. */
   forgetLost(nowMs: number): boolean {
     let hasForgotten = false
     for (const { found, lostMs } of this.#slots.values()) {
@@ -115,7 +115,7 @@ export class Slots {
     return false
   }
 
-  /** Two connections of a lane would push each other out at the other end, for ever. */
+  /** Refuses a second connection on one lane, because the two would keep replacing each other at the other end. */
   refusalOfSpare(
     spare: Slot,
     lane: Lane,
@@ -129,7 +129,7 @@ export class Slots {
     return isReached ? `${name} is reached at another address already` : null
   }
 
-  /** The peer showed that it can be reached: what waits to dial it, or may be about to, dials now. */
+  /** The peer has shown that it is reachable, so every target where it may be is dialled now. */
   hurry(peer: { name: string; peerId: PeerId }): void {
     for (const slot of this.#slots.values()) {
       const isHere = slot.name === peer.name || slot.name === '' || slot.found.control === peer.peerId

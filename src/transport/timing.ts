@@ -1,50 +1,48 @@
 /**
- * Every interval of the transport, in milliseconds. They matter together: a dead host is noticed by silence,
- * a dead process at once by its closed control connection, and a slow bulk transfer must not pass for either.
+ * Timeouts and intervals of the transport, in milliseconds. They depend on each other: a dead host is detected by
+ * silence, a dead process immediately by its closed control connection, and a slow bulk transfer must look like
+ * neither.
  */
 export const timing = {
-  /** How long a connection may take to be made, with TLS: 300 ms of round trip and one lost packet. */
+  /** The connect timeout, including TLS. It allows for a round trip of 300 ms and one lost packet. */
   connectMs: 2_000,
-  /** A dial without answer for this long is not waited for when there is reason to begin another. */
+  /** After this long without an answer, a second dial may start in parallel. */
   unansweredMs: 50,
-  /** From a made connection to an authenticated peer, either side. */
+  /** The time allowed from connection to authentication, on either side. */
   handshakeMs: 2_000,
-  /** The period of the one timer that looks after all connections. */
+  /** The period of the single timer that services all connections. */
   tickMs: 50,
   /** A control connection pings when nothing was heard from its peer, on any connection, for this long. */
   pingAfterMs: 100,
   /**
-   * Every connection pings when it said nothing, or heard nothing, for this long: whoever only receives is heard too,
-   * and silence means something.
+   * Every connection pings after sending or receiving nothing for this long. So a node that only receives is heard too,
+   * and silence indicates a failure.
    */
   idlePingAfterMs: 1_000,
-  /** A dialled control connection pings as often at least, busy or not: the round trip is always known. */
+  /** A dialled control connection pings at least this often, even when busy, so the round trip is always known. */
   measureEveryMs: 2_000,
   /** A control connection that heard nothing for this long is destroyed. */
   controlSilentMs: 3_000,
-  /** The same of a bulk connection: what it still holds by then must not arrive when nobody waits for it any more. */
+  /** The same for a bulk connection. Data still buffered by then must not arrive after its sender has given up. */
   bulkSilentMs: 5_000,
-  /** For a peer of before Feature.speaks: it may say nothing while it takes what it is sent, slowly. */
+  /** The same for a peer without Feature.speaks, which may be silent while it slowly receives data. */
   oldBulkSilentMs: 10_000,
-  /** After standing still for this long it takes an answer to show that the other side still holds a connection. */
+  /** After a stall of this length, a ping must confirm that the other side still has the connection open. */
   doubtAfterMs: 1_000,
-  /** Dialling again: doubles from the first to the second, each wait jittered down to half. */
+  /** The redial backoff doubles from the minimum to the maximum, and each wait is jittered down to half. */
   backoffMinMs: 20,
   backoffMaxMs: 500,
-  /** The same after a refusal, which trying again rarely cures. */
+  /** The backoff after a refusal, which a retry rarely fixes. */
   refusedBackoffMinMs: 500,
   refusedBackoffMaxMs: 5_000,
-  /**
-   * Frames to a peer that was reached by dialling wait for so long for a new such connection; then they take the one
-   * that the peer dialled, if there is one.
-   */
+  /** How long to wait for a lost dialled connection to return, before using the one that the peer dialled, if any. */
   redialMs: 1_000,
   /** A connection that was ended after a refusal frame is destroyed when it lingers for this long. */
   lingerMs: 1_000,
-  /** A tick this late means that this process stood still: silence up to now is not the peers' fault. */
+  /** A tick this late means that this process stalled, so the silence until now is not the peers' fault. */
   stalledMs: 500,
   /** The same refusal of the same host is reported once in this time. */
   refusalQuietMs: 10_000,
-  /** A peer without connection that nobody asked for is forgotten after this time. */
+  /** A disconnected peer that this node does not dial is forgotten after this time. */
   forgetPeerMs: 600_000,
 } as const

@@ -1,4 +1,4 @@
-/** Transports in a simulated network: connections, silence, refusals, limits. */
+/** Tests of the transport in a simulated network: connections, silence, refusals and limits. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { limits } from '../protocol/limits.ts'
@@ -140,7 +140,7 @@ test('a killed peer is reported lost at once, and is back soon after its restart
   const startedMs = world.world.nowMs
   again.transport.setPeers(peersOf(one))
   world.world.runUntil(() => one.reaches(again) && again.reaches(one), 'joined again')
-  // Node 2 dials at once, and node 1 does as soon as node 2 did, not when its own wait is over.
+  // Node 2 dials immediately, which makes node 1 dial back without waiting for its backoff.
   assert.ok(world.world.nowMs - startedMs < 20, `${world.world.nowMs - startedMs} ms`)
   assert.equal(one.peersSeen.at(-1)?.bootId, again.hello.bootId)
 })
@@ -258,7 +258,7 @@ test('of the connections that a peer dialled for one lane only the newest is kep
   const two = world.start('node2')
   two.transport.setPeers(peersOf(one))
   world.world.runUntil(() => one.transport.traffic()[0]?.connections === 2, 'connected')
-  // The same node by another way: what it had before is dead, though nothing says so here.
+  // The same node arrives by another route. Its old connections are dead, though nothing here shows that yet.
   world.network.isolate('node2')
   const detour = world.start('detour', { hello: two.hello })
   detour.transport.setPeers(peersOf(one))

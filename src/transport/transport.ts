@@ -1,7 +1,7 @@
 /**
- * The transport: keeps the peers it is told about dialled, accepts those who dial, and knows every peer by
- * its links. This file composes; a link owns one connection, the slots what is dialled, a peer what is known
- * of one node. All calls of the handlers come from here, none after close().
+ * Peer transport: dials the configured peers, accepts incoming connections, and tracks each peer's links. This file
+ * connects the parts: a PeerLink owns one connection, DialTargets the dialled addresses, and a Peer the state of one
+ * node. All handlers are called from here, and never after close().
  */
 import type { Clock, Timer } from '../lib/clock.ts'
 import { limits } from '../protocol/limits.ts'
@@ -36,7 +36,7 @@ import {
 
 const KNOWN_TYPES: ReadonlySet<number> = new Set(Object.values(FrameType))
 
-/** Listens on options.listen; `done` gets a transport without peers, or why it cannot listen. */
+/** Listens on options.listen. `done` gets a transport without peers, or the error from listening. */
 export function openTransport(options: TransportOptions, done: Callback<Transport>): void {
   assertEncodable(options.hello)
   let transport: NodeTransport | null = null
@@ -94,7 +94,7 @@ class NodeTransport implements Transport, LinkOwner {
     return this.#listener.port
   }
 
-  // What the node calls.
+  // The Transport interface.
 
   setPeers(peers: readonly DialledPeer[]): void {
     this.#slots.replace(peers)
@@ -204,7 +204,7 @@ class NodeTransport implements Transport, LinkOwner {
     return link
   }
 
-  /** R19: of handshakes that begin now. */
+  /** R19: the secrets for new handshakes. */
   get #secrets(): readonly string[] {
     const { clusterSecret, clusterSecrets } = this.#options
     return clusterSecrets?.() ?? (clusterSecret === '' ? [] : [clusterSecret])
@@ -218,7 +218,7 @@ class NodeTransport implements Transport, LinkOwner {
     return `the certificate of ${name} is not that of a node with ${['its name', ...hosts].join(' or ')}`
   }
 
-  /** This node dialled itself: the nonce tells over which of its own links. */
+  /** This node dialled itself. The nonce identifies the link that it used. */
   #noteSelf(nonce: Buffer): void {
     for (const link of this.#links) {
       const slot = link.own.nonce.equals(nonce) ? this.#slots.slotOf(link) : null
@@ -226,14 +226,14 @@ class NodeTransport implements Transport, LinkOwner {
     }
   }
 
-  /** Another name may be expected at a known address by now. */
+  /** Refuses the link if a different node is now expected at its address. */
   #checkName(link: Link): void {
     const slot = this.#slots.slotOf(link)
     if (slot === null || slot.name === '' || slot.name === link.hello.name) return
     link.refuse(`expected ${slot.name}, found ${link.hello.name}`)
   }
 
-  /** Tells each peer on which lanes it is dialled. */
+  /** Updates the lanes on which each peer is dialled. */
   #noteDialled(): void {
     for (const peer of this.#peers.values()) {
       peer.isDialled.control = this.#slots.hasFound(peer.peerId, 'control')
@@ -243,7 +243,7 @@ class NodeTransport implements Transport, LinkOwner {
     }
   }
 
-  /** Frames to the peer may go over another connection than before. */
+  /** Reports each lane whose sending link has changed. */
   #noteCarriers(peer: Peer): void {
     for (const lane of ['control', 'bulk'] as const) {
       if (peer.takeNewCarrier(lane)) this.#options.handlers.onReconnected(peer.peerId, lane)
@@ -271,7 +271,7 @@ class NodeTransport implements Transport, LinkOwner {
     return reason ?? this.#options.admit?.(infoOf(remote)) ?? null
   }
 
-  /** Sends the present hello to a trusted peer, unless that peer is not welcome any more. */
+  /** Sends the current hello to an authenticated peer, or refuses the peer if it is no longer acceptable. */
   #announce(link: Link): void {
     const remote = {
       ...link.hello,
@@ -282,7 +282,7 @@ class NodeTransport implements Transport, LinkOwner {
     else link.update(this.#ownHello(link.lane, Buffer.alloc(NONCE_SIZE)))
   }
 
-  // What links report.
+  // The PeerLinkOwner interface.
 
   linkTrusted(link: Link): void {
     const info = infoOf(link.hello)
@@ -302,9 +302,7 @@ class NodeTransport implements Transport, LinkOwner {
     this.#noteCarriers(peer)
   }
 
-  /**
-   * Links of an earlier run of the peer are dead; of the links it dialled for one lane only the newest lives.
-   */
+  /** Closes links from before the peer restarted, and older accepted links on the same lane. */
   #retireOlder(peer: Peer, link: Link): void {
     const { bootId } = link.hello
     let isRestarted = false
@@ -319,7 +317,7 @@ class NodeTransport implements Transport, LinkOwner {
     if (isRestarted) this.#options.handlers.onControlLost(peer.peerId)
   }
 
-  /** A dialled link says who is at the address; an accepted one, that a peer to be dialled is there. */
+  /** A dialled link shows who is at the address. An accepted link shows that the peer is up and worth dialling. */
   #noteSlot(link: Link, peer: Peer): void {
     if (link.side === 'accepted') return this.#slots.hurry(peer.info)
     this.#slots.found(link, peer.peerId)

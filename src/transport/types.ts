@@ -1,9 +1,8 @@
 /**
- * What the transport offers the node: typed frames to and from the other members, over two connections per
- * direction (control: small and urgent; bulk: appends and snapshot chunks), so that votes and heartbeats
- * never wait behind data. Frames may be lost when a connection breaks; they are never damaged and never
- * reordered within one connection. The connection to a peer changes only by reconnecting and, once, from the
- * one it dialled to the one dialled to it.
+ * Interface of the peer transport: typed frames to and from the other members. There are two connections per direction
+ * (control: small and urgent; bulk: appends and snapshot chunks), so votes and heartbeats never queue after data.
+ * Frames may be lost when a connection breaks, but are never damaged or reordered within one connection. The sending
+ * connection changes only on a reconnect and, once, from the accepted connection to the dialled one.
  */
 import type { Clock } from '../lib/clock.ts'
 import type { Random } from '../lib/random.ts'
@@ -12,46 +11,46 @@ import type { Address, Connection, Network } from './network.ts'
 
 export type Lane = 'control' | 'bulk'
 
-/** The numbers are part of the wire format. Payloads are the owning modules' codecs. */
+/** The numbers are part of the wire format. The module that owns a frame type defines its payload. */
 export const FrameType = {
   ping: 1,
   pong: 2,
   /** One Raft message (raft/message-codec.ts). */
   raft: 16,
-  /** Runs of commands from an origin to the leader; refusals and read rounds (cluster/). */
+  /** Commands forwarded from a gateway node to the leader, their refusals, and ReadIndex requests (replica/). */
   forward: 32,
   refuse: 33,
   readRequest: 34,
   readResponse: 35,
   openSession: 36,
-  /** The leader's log time, and what a member's clocks say (R12). */
+  /** The leader's log time, and a member's clock readings (R12). */
   clock: 37,
-  /** Snapshot transfer (cluster/). */
+  /** Snapshot transfer. */
   snapshot: 48,
   snapshotReply: 49,
-  /** Files of tables (query/parquet/). */
+  /** Parquet files of SQL tables (query/parquet/). */
   files: 50,
-  /** Formation (R8) and administration (cluster/). */
+  /** Bootstrap (R8) and administration. */
   formation: 64,
   admin: 65,
   adminReply: 66,
-  /** A leader invites a fresh node to become a member (cluster/). */
+  /** A leader invites a new node to become a member. */
   invite: 67,
 } as const
 export type FrameType = (typeof FrameType)[keyof typeof FrameType]
 
-/** What a node says of itself in its hello; kept up to date for every connected peer. */
+/** The fields of a node's hello. They are kept up to date for every connected peer. */
 export interface HelloInfo {
   readonly name: string
   readonly incarnation: string
   readonly bootId: string
-  /** '' before formation. */
+  /** '' before bootstrap. */
   readonly clusterId: string
   readonly redisAddress: string
   readonly httpAddress: string
-  /** Where it says that other nodes reach it, maybe at a host that stands for all; '' or absent: it does not say. */
+  /** The advertised peer address, whose host may be a wildcard; '' or absent if none is advertised. */
   readonly peerAddress?: string
-  /** R7: what its program can execute. */
+  /** R7: the highest cluster version that its binary supports. */
   readonly engineLevel: number
   readonly wallMs: number
 }
@@ -62,10 +61,10 @@ export interface PeerInfo extends HelloInfo {
 
 /** An address to keep connections to. */
 export interface DialledPeer {
-  /** Who is expected there; '' when anyone may be. */
+  /** The name of the expected node; '' if any may answer. */
   readonly name: string
   readonly address: string
-  /** One of several for the same peer: who is reached at another one already is refused here. */
+  /** One of several addresses of a peer. The connection is refused if the peer is already reached at another. */
   readonly isSpare?: boolean
 }
 
@@ -75,8 +74,8 @@ export interface TransportHandlers {
   /** The first connection from or to this peer is authenticated, or its hello changed. */
   onPeer(peer: PeerInfo): void
   /**
-   * Frames of this lane to the peer go over another connection from now on, the first one included: those on the one
-   * before may be lost, or arrive later than newer ones.
+   * This lane now sends to the peer over a new connection (also called for the first one). Frames on the previous
+   * connection may be lost, or arrive after newer ones.
    */
   onReconnected(peerId: PeerId, lane: Lane): void
   /**
@@ -96,11 +95,11 @@ export interface ConnectedPeer {
   readonly lastHeardMs: number
   /** Frames can be sent to it. */
   readonly controlUp: boolean
-  /** The host from which it dialled this node last; '' when it has not. */
+  /** The host from which it last dialled this node; '' if it never has. */
   readonly cameFrom: string
 }
 
-/** Sums since this process started, over all connections with one peer. */
+/** Totals since this process started, over all connections with one peer. */
 export interface PeerTraffic {
   readonly info: PeerInfo
   /** Smoothed round trip of pings; NaN before the first. */
@@ -118,43 +117,35 @@ export interface PeerTraffic {
 }
 
 export interface Transport {
-  /**
-   * Replaces the set of peers to keep connections to. Addresses without a known peer id (formation) are named
-   * ''.
-   */
+  /** Replaces the set of peers to stay connected to. An address whose node is unknown (bootstrap) has the name ''. */
   setPeers(peers: readonly DialledPeer[]): void
-  /**
-   * Queues a frame; it leaves when the turn ends. False when no connection stands or its queue is over the
-   * limit.
-   */
+  /** Queues a frame until the end of the event-loop iteration. False if there is no connection or its queue is full. */
   send(to: PeerId, lane: Lane, type: FrameType, group: number, chunks: readonly Buffer[]): boolean
-  /** What is queued leaves now: for who has more to do in this turn. */
+  /** Sends the queued frames now, for a caller with more work to do in this event-loop iteration. */
   flush(): void
-  /** Formation only: by address, before peer ids are known. */
+  /** For bootstrap only: sends by address, before peer ids are known. */
   sendTo(address: string, type: FrameType, payload: Buffer): boolean
-  /** Formation only: the node that answers at an address of setPeers() now; 'self' when that is this one. */
+  /** For bootstrap only: the node now answering at an address of setPeers(), or 'self' if it is this node. */
   peerAt(address: string): PeerInfo | 'self' | null
-  /** A connection that another node made to one of this node's other doors. */
+  /** Takes over a connection that another node made to one of this node's other listeners. */
   accept(connection: Connection): void
   /** Peers with an authenticated connection now, and when each was last heard (monotonic ms). */
   peers(): readonly ConnectedPeer[]
   lastHeardMs(peerId: PeerId): number
   /** Smoothed round trip of pings; NaN before the first. */
   rttMs(peerId: PeerId): number
-  /** What the peer's present bulk connections brought: grows while a large frame comes. */
+  /** The bytes received on the peer's current bulk connections. It grows while a large frame is arriving. */
   bulkBytesIn(peerId: PeerId): number
-  /** Connections with the peer so far: while it stays the same, no frame to or from it was lost. */
+  /** The number of connections with the peer so far. While it is unchanged, no frame to or from it was lost. */
   connections(peerId: PeerId): number
   queuedBytes(peerId: PeerId, lane: Lane): number
   /** Counters for status pages: the traffic with every peer known. */
   traffic(): readonly PeerTraffic[]
   /** The port it listens on; 0 when it has none of its own. */
   readonly port: number
-  /**
-   * Call when the hello changed (cluster id after formation); connected peers are told. `wallMs` is ignored.
-   */
+  /** Call when the hello changes (the cluster id after bootstrap), to notify connected peers. `wallMs` is ignored. */
   setHello(hello: HelloInfo): void
-  /** Stops heartbeats' carrier: closes every connection at once (R4's last resort, shutdown). */
+  /** Closes every connection immediately, which also stops heartbeats (shutdown, and the last resort of R4). */
   close(done: () => void): void
 }
 
@@ -168,15 +159,15 @@ export interface TransportOptions {
   /** '' = none (loopback or --insecure). */
   readonly clusterSecret: string
   /**
-   * For secrets that change while the node runs: asked at every handshake, the present one first, then one that is
-   * still accepted. Connections that stand are not touched.
+   * For secret rotation: called at every handshake. Returns the current secret, then one that is still accepted. Open
+   * connections are not affected.
    */
   readonly clusterSecrets?: () => readonly string[]
-  /** Protocol versions that are spoken; default: this program's (hello.ts). */
+  /** The supported protocol versions; by default those of this binary (hello.ts). */
   readonly versions?: { readonly min: number; readonly max: number }
   /** Longest silence on a control connection before it is given up; default: controlSilentMs of timing.ts. */
   readonly silentMs?: number
   readonly handlers: TransportHandlers
-  /** A further check of the node's own: why this peer is refused (say, its member was removed), or null. */
+  /** An additional check by the node. Returns why the peer is refused (say, it was removed), or null. */
   readonly admit?: (peer: PeerInfo) => string | null
 }

@@ -1,20 +1,20 @@
 /**
- * How a connection between nodes begins on an HTTP port (RFC 9110, section 7.8): the dialler asks to upgrade, the other
- * side agrees, and from then on both speak the frames of frame.ts as on a peer port. Pure: bytes in, bytes out.
+ * HTTP Upgrade for peer connections on an HTTP port (RFC 9110, section 7.8). The dialler requests the upgrade, the
+ * other side agrees, and both then exchange the frames of frame.ts as on a peer port. These functions are pure.
  */
 
 /** The path of the request; nothing else is ever served there. */
 export const UPGRADE_PATH = '/.kvorum/peer'
-/** Head of a request or response of an upgrade, in bytes. */
+/** The size limit of an upgrade request's or response's header, in bytes. */
 export const UPGRADE_HEAD_MAX = 4 * 1024
 
 const TOKEN = 'kvorum-peer'
 const HEAD_END = Buffer.from('\r\n\r\n')
-/** The first line of the request: what tells it from other HTTP. */
+/** The request line, which distinguishes an upgrade from other HTTP requests. */
 const REQUEST_LINE = `GET ${UPGRADE_PATH} HTTP/1.1`
 const AGREED = 'HTTP/1.1 101 '
 
-/** Is this the first line (without its end) of a request to upgrade? */
+/** Whether this is the request line of an upgrade, without its line ending. */
 export function isUpgradeLine(line: Buffer): boolean {
   return line.length === REQUEST_LINE.length && line.toString('latin1') === REQUEST_LINE
 }
@@ -29,13 +29,13 @@ export const upgradeAgreed = Buffer.from(
 )
 
 const REFUSAL = 'The other nodes reach this one at its peer port.\n'
-/** For a node whose peers have a port of their own, and for what is no upgrade. */
+/** The response of a node that has a separate peer port, and to a request that is not an upgrade. */
 export const upgradeRefused = Buffer.from(
   `HTTP/1.1 404 Not Found\r\nContent-Type: text/plain\r\nContent-Length: ${REFUSAL.length}\r\n` +
     `Connection: close\r\n\r\n${REFUSAL}`,
 )
 
-/** `rest`: what came behind the head. */
+/** `rest` holds the bytes after the header. */
 export type UpgradeHead =
   | { readonly kind: 'more' }
   | { readonly kind: 'head'; readonly isUpgrade: boolean; readonly rest: Buffer }

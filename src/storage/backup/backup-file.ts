@@ -1,13 +1,13 @@
 /**
- * The file of one backup. It is written last, so what it names is there. Little-endian.
+ * Format of a backup's descriptor file. It is written last, so the SSTables that it lists exist. Little-endian.
  *
  *    0  8  magic 'KVORUMBK'
  *    8  4  format version
- *   12  4  length of the head
- *   16  -  head: JSON, whose unknown fields are left to later versions
- *    -  4  CRC-32 of all before: a listing reads no further
+ *   12  4  length of the header
+ *   16  -  header: JSON; unknown fields are ignored, for later versions
+ *    -  4  CRC-32 of the preceding bytes; a listing reads no further
  *    -  -  the store's manifest (store/manifest.ts)
- *    -  4  CRC-32 of all before
+ *    -  4  CRC-32 of the preceding bytes
  */
 import { readU32 } from '../../lib/bytes.ts'
 import { crc32 } from '../../lib/crc32.ts'
@@ -24,17 +24,17 @@ const FORMAT_VERSION = 1
 const MAGIC = Buffer.from('KVORUMBK', 'latin1')
 const HEAD_OFFSET = 16
 const HEAD_LENGTH_MAX = 16 * 1024 - HEAD_OFFSET - 4
-/** So much of a file holds its whole head. */
+/** This many bytes of a file always include its whole header. */
 export const HEAD_BYTES = HEAD_OFFSET + HEAD_LENGTH_MAX + 4
 
 const TEXTS = ['clusterId', 'node', 'version'] as const
 const NUMBERS = ['revision', 'index', 'term', 'timeMs', 'engineLevel', 'keys', 'rows'] as const
 
-/** What a listing tells without the manifest. */
+/** What a listing shows without reading the manifest. */
 export interface BackupSummary {
   readonly head: BackupHead
   readonly tables: number
-  /** Of all its tables. */
+  /** The total size of its SSTables. */
   readonly bytes: number
 }
 
@@ -45,7 +45,7 @@ export interface BackupContents {
   readonly tables: readonly TableInfo[]
 }
 
-/** `tables` are those of the manifest. */
+/** `tables` are the SSTables of the manifest. */
 export function encodeBackup(head: BackupHead, manifest: Buffer, tables: readonly TableInfo[]): Buffer {
   const fields = { ...head, tables: tables.length, bytes: totalSize(tables) }
   const json = Buffer.from(JSON.stringify(fields))
@@ -60,7 +60,7 @@ export function encodeBackup(head: BackupHead, manifest: Buffer, tables: readonl
   return writer.view()
 }
 
-/** `bytes`: at least the first HEAD_BYTES of the file, or all of it. Throws CORRUPT and WRONG_KEY, with `file`. */
+/** `bytes` is the whole file or at least its first HEAD_BYTES. Throws CORRUPT or WRONG_KEY, naming `file`. */
 export function decodeSummary(bytes: Buffer, file: string): BackupSummary {
   if (isEncrypted(bytes)) throw new PlaceError('WRONG_KEY', `${file} is encrypted: name its key file`)
   if (!isBackupFile(bytes)) throw new CorruptError(file, 0, 'not a backup')
@@ -83,7 +83,7 @@ export function isBackupFile(bytes: Buffer): boolean {
   return bytes.subarray(0, MAGIC.length).equals(MAGIC)
 }
 
-/** All of a file. Throws CORRUPT and WRONG_KEY, with `file`. */
+/** Decodes a whole file. Throws CORRUPT or WRONG_KEY, naming `file`. */
 export function decodeBackup(bytes: Buffer, file: string): BackupContents {
   const { head } = decodeSummary(bytes, file)
   const start = HEAD_OFFSET + readU32(bytes, 12) + 4
@@ -95,7 +95,7 @@ export function decodeBackup(bytes: Buffer, file: string): BackupContents {
   return { head, manifest, tables: manifestTables(decoded(manifest, `${file}, manifest`)) }
 }
 
-/** A head that came from outside; null when something in it is not what it must be. */
+/** Validates an untrusted header. Returns null if a field is missing or invalid. */
 export function headOf(fields: Partial<BackupHead> | null): BackupHead | null {
   if (fields === null || !/^[0-9a-f]{8,64}$/.test(fields.clusterId ?? '')) return null
   if (!TEXTS.every((name) => typeof fields[name] === 'string')) return null
@@ -106,7 +106,7 @@ export function headOf(fields: Partial<BackupHead> | null): BackupHead | null {
   return { clusterId, node, revision, index, term, lastChecksum, timeMs, engineLevel, version, keys, rows }
 }
 
-/** Whoever makes a file can give it a right checksum, too: whatever decoding says, the file is at fault. */
+/** A crafted file can have a valid checksum, so any decoding failure counts as corruption. */
 function decoded(manifest: Buffer, file: string): Manifest {
   try {
     return decodeManifest(manifest, file)

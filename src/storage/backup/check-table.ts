@@ -1,4 +1,4 @@
-/** Checks a table that lies in a place for backups. */
+/** Verification of one SSTable at a backup destination. */
 import { errorCode } from '../../lib/coded-error.ts'
 import type { OnDamage } from '../damage.ts'
 import type { Callback } from '../disk.ts'
@@ -15,19 +15,19 @@ const DAMAGE_CODES: ReadonlySet<string> = new Set([
   'EPERM',
 ])
 
-/** A failed read that tells of the file: it is damaged there, not there, or not readable. */
+/** Whether a read error concerns the file itself, which is then corrupt, missing or unreadable. */
 export function isDamage(error: Error): boolean {
   return DAMAGE_CODES.has(errorCode(error))
 }
 
 export interface StoredTable extends TableToCheck {
-  /** Its object in the place. */
+  /** Its object name at the destination. */
   readonly name: string
-  /** How many bytes more were read. */
+  /** Called with the number of additional bytes read. */
   readonly onRead: (bytes: number) => void
 }
 
-/** `done` gets an error only when it says nothing of the table. */
+/** `done` gets only errors that do not concern the SSTable itself. */
 export function checkStoredTable(
   target: ReadablePlace,
   table: StoredTable,

@@ -1,4 +1,4 @@
-/** Cleanup and restore against a destination whose listings omit objects without reporting an error. */
+/** Tests of cleanup and restore against a destination whose listings omit objects without reporting an error. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { codedError, errorCode } from '../../lib/coded-error.ts'
@@ -15,7 +15,7 @@ import { type TakenBackup, takeBackup } from './take-backup.ts'
 
 const { clusterId } = TEST_HEAD
 
-/** Three backups with different tables, at entries 1 to 3, and the log up to entry 4. Cleanup has nothing to delete. */
+/** Three backups with different SSTables, at entries 1 to 3, and the log up to entry 4. Nothing has expired. */
 function setUp() {
   const store = new StoreFixture({ tableBytes: 4 * 1024 })
   const place = new PlaceFixture(store.world)

@@ -1,4 +1,4 @@
-/** Decoding what was read in a place: what is wrong with it goes to the callback, faults of this program do not. */
+/** Helper for decoding a backup object: errors in the data go to the callback, while bugs are thrown. */
 import { errorCode } from '../../lib/coded-error.ts'
 import type { Callback } from '../disk.ts'
 

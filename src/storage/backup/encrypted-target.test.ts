@@ -1,6 +1,4 @@
-/**
- * Encrypted places: what goes in comes out, and whatever was changed, cut, renamed or made with another key is told.
- */
+/** Tests of encrypted destinations: round trips, and detection of tampering, truncation, renaming and wrong keys. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { SeededRandom } from '../../lib/random.ts'

@@ -1,4 +1,4 @@
-/** Encrypts all that goes into a place, and lets the rest of the program see it plain. */
+/** Encrypting wrapper for a backup destination. Callers read and write plaintext. */
 import { errorCode } from '../../lib/coded-error.ts'
 import type { Random } from '../../lib/random.ts'
 import type { Callback } from '../disk.ts'
@@ -32,7 +32,7 @@ class EncryptedTarget implements BackupTarget {
   readonly #target: BackupTarget
   readonly #key: PlaceKey
   readonly #random: Random
-  /** Of the object that was read last: most are read from their beginning to their end. */
+  /** The key of the object that was read last. Most objects are read sequentially. */
   #known: { readonly name: string; readonly key: Buffer } = { name: '', key: Buffer.alloc(0) }
 
   constructor(target: BackupTarget, key: PlaceKey, random: Random) {
@@ -56,7 +56,7 @@ class EncryptedTarget implements BackupTarget {
     if (knownName !== name) return this.#readWithHead(name, offset, length, done)
     this.#readChunks(name, key, offset, length, (error, bytes) => {
       if (errorCode(error) !== 'CORRUPT') return done(error, bytes)
-      // Another writer may have put the same object there once more, with a key of its own.
+      // Another writer may have rewritten the object with a different object key.
       this.#readWithHead(name, offset, length, done)
     })
   }
@@ -98,7 +98,7 @@ class EncryptedTarget implements BackupTarget {
     const first = Math.floor(offset / CHUNK_BYTES)
     const end = Math.ceil((offset + length) / CHUNK_BYTES)
     const wanted = (Math.max(end, first + 1) - first) * SEALED_BYTES
-    // One byte more says whether the object goes on.
+    // One extra byte shows whether the object continues.
     this.#target.read(name, HEAD_SIZE + first * SEALED_BYTES, wanted + 1, (error, sealed) => {
       if (error !== null) return done(error, sealed)
       const isEnd = sealed.length <= wanted
@@ -132,11 +132,11 @@ class EncryptedTarget implements BackupTarget {
   }
 }
 
-/** Holds back what may be the last chunk. */
+/** Encrypts in chunks, and holds back the one that may be the last. */
 class EncryptedWriter implements ObjectWriter {
   readonly #writer: ObjectWriter
   readonly #key: Buffer
-  /** To be written before anything else. */
+  /** The header, which must be written first. */
   #head: Buffer[]
   #held: Buffer = Buffer.alloc(0)
   #chunks = 0

@@ -1,12 +1,12 @@
 /**
- * How an object is encrypted (format version 1): AES-256-GCM in chunks, so that parts of it can be read. Each object
- * has a key of its own, made of the place's key, random bytes and the object's name: none can stand in for another. The
- * last chunk is sealed as such, so an object that was cut short is noticed. Little-endian.
+ * Encryption format of backup objects (version 1): AES-256-GCM in chunks, which allows range reads. Each object has its
+ * own key, derived from the destination's key, a salt and the object's name, so objects cannot be swapped. The last
+ * chunk is authenticated as the last, so truncation is detected. Little-endian.
  *
  *    0  8  magic 'KVORUMEN'        8  4  format version
- *   12 16  random bytes           28  8  which key: made of it, and says nothing of it
- *   36  4  CRC-32 of all before
- *   40  -  chunks, at least one: 64 KiB of the object, or less in the last one, and 16 bytes that seal them
+ *   12 16  random salt            28  8  key fingerprint, which reveals nothing about the key
+ *   36  4  CRC-32 of the preceding bytes
+ *   40  -  one or more chunks: 64 KiB of the object (less in the last one) and a 16-byte authentication tag
  */
 import { createCipheriv, createDecipheriv, hkdfSync } from 'node:crypto'
 import { readU32, writeU32, writeU64 } from '../../lib/bytes.ts'
@@ -23,14 +23,14 @@ const MAGIC = Buffer.from('KVORUMEN', 'latin1')
 const KEY_MARK_BYTES = 8
 const CIPHER = 'aes-256-gcm'
 
-/** Of a place. */
+/** The encryption key of a backup destination. */
 export interface PlaceKey {
   readonly secret: Buffer
-  /** Tells keys apart in the heads of objects. */
+  /** The fingerprint that identifies the key in object headers. */
   readonly mark: Buffer
 }
 
-/** `text` has to be hard to guess: nothing here makes guessing slow. */
+/** `text` must be hard to guess, because no key stretching is applied. */
 export function placeKey(text: string): PlaceKey {
   const secret = derive(Buffer.from(text), '', 'kvorum backup key', 32)
   return { secret, mark: derive(secret, '', 'kvorum backup key mark', KEY_MARK_BYTES) }
@@ -50,7 +50,7 @@ export function encodeHead({ mark }: PlaceKey, salt: Buffer): Buffer {
   return head
 }
 
-/** The key of the object whose head it is; `path` is for messages. Throws CORRUPT and WRONG_KEY. */
+/** Checks a header and derives the object's key. `path` is for messages. Throws CORRUPT or WRONG_KEY. */
 export function openHead(head: Buffer, key: PlaceKey, name: string, path: string): Buffer {
   if (!isEncrypted(head)) throw new CorruptError(path, 0, 'it is not encrypted, or its beginning is damaged')
   if (head.length < HEAD_SIZE || crc32(head.subarray(0, 36)) !== readU32(head, 36))
@@ -67,13 +67,13 @@ export function objectKey({ secret }: PlaceKey, salt: Buffer, name: string): Buf
   return derive(secret, salt, `kvorum backup object ${name}`, 32)
 }
 
-/** A chunk with its seal. */
+/** Encrypts a chunk and appends its authentication tag. */
 export function sealChunk(key: Buffer, index: number, isLast: boolean, plain: Buffer): Buffer[] {
   const cipher = createCipheriv(CIPHER, key, nonce(index, isLast))
   return [cipher.update(plain), cipher.final(), cipher.getAuthTag()]
 }
 
-/** Null: it is not what was sealed. */
+/** Decrypts a chunk. Returns null if authentication fails. */
 export function openChunk(key: Buffer, index: number, isLast: boolean, sealed: Buffer): Buffer | null {
   const end = sealed.length - SEAL_BYTES
   if (end < 0) return null
@@ -88,13 +88,13 @@ export function openChunk(key: Buffer, index: number, isLast: boolean, sealed: B
   }
 }
 
-/** Of the object, from that of its encrypted form. */
+/** The plaintext size of an object, given its encrypted size. */
 export function plainSize(size: number): number {
   const body = Math.max(0, size - HEAD_SIZE)
   return Math.max(0, body - SEAL_BYTES * Math.ceil(body / (CHUNK_BYTES + SEAL_BYTES)))
 }
 
-/** No two chunks of an object have the same. */
+/** The nonce is unique for each chunk of an object. */
 function nonce(index: number, isLast: boolean): Buffer {
   const bytes = Buffer.alloc(12)
   writeU64(bytes, 0, index)

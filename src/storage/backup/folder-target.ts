@@ -1,6 +1,6 @@
 /**
- * A folder as the place of backups. An object is written as a hidden file in the place, synced, and renamed. Nothing is
- * read, written or removed where a link leads: who may write into a shared folder must not reach other files with it.
+ * Backup destination in a directory. An object is written to a hidden file, synced and renamed. Symbolic links are
+ * never followed, so that someone who can write to a shared directory cannot use them to reach other files.
  */
 import { assert } from '../../lib/assert.ts'
 import type { Clock } from '../../lib/clock.ts'
@@ -17,9 +17,9 @@ const UNFINISHED = /^\.kvorum-(\d{1,15})-[0-9a-f]{16}\.part$/
 
 export interface FolderTargetOptions {
   readonly disk: Disk
-  /** Made when something is written, with its parents, unless it must exist. */
+  /** It is created on the first write, with its parents, unless `mustExist` is set. */
   readonly folder: string
-  /** Where a disk is to be mounted, a folder that is made would lie on another one. */
+  /** If the backup disk is not mounted, a newly created directory would be on the wrong disk. */
   readonly mustExist?: boolean
   readonly clock: Clock
   readonly random: Random
@@ -100,7 +100,7 @@ class FolderTarget implements BackupTarget {
     })
   }
 
-  /** Lists a folder, given as '' or with a slash at its end. Links are no objects. */
+  /** Lists a directory, given as '' or with a trailing slash. Symbolic links are skipped. */
   #walk(walk: Walk, folder: string, done: Callback): void {
     const { disk } = this.#options
     disk.list(`${this.place}/${folder}`, (error, names) => {
@@ -119,7 +119,7 @@ class FolderTarget implements BackupTarget {
     })
   }
 
-  /** Whether the place itself is there; an error when it must be. */
+  /** Checks whether the destination directory exists. With `mustExist`, its absence is an error. */
   #findPlace(done: Callback<boolean>): void {
     const { disk, mustExist } = this.#options
     disk.realPath(this.place, (error) => {
@@ -129,7 +129,7 @@ class FolderTarget implements BackupTarget {
     })
   }
 
-  /** The path of something that is there; '' is the place itself. */
+  /** Resolves an existing name to its path, and rejects symbolic links. '' is the destination itself. */
   #find(name: string, done: Callback<string>): void {
     assert(name === '' || isObjectName(name), () => `'${name}' is no name of an object`)
     const { disk } = this.#options
@@ -143,7 +143,7 @@ class FolderTarget implements BackupTarget {
     })
   }
 
-  /** Each folder on the way is looked at before anything is made in it. */
+  /** Checks each directory on the path before anything is created in it. */
   #makeFolderOf(name: string, done: Callback): void {
     assert(isObjectName(name), () => `'${name}' is no name of an object`)
     const parts = name.split('/').slice(0, -1)
@@ -159,7 +159,7 @@ class FolderTarget implements BackupTarget {
 
 interface Walk {
   readonly prefix: string
-  /** Folders below count, too. */
+  /** Whether subdirectories are listed too. */
   readonly isDeep: boolean
   readonly found: StoredObject[]
 }
@@ -201,18 +201,18 @@ class FileWriter implements ObjectWriter {
     this.#file.close(() => this.#disk.remove(this.#file.path, () => done()))
   }
 
-  /** Removes what was written, then tells `error`. */
+  /** Removes the temporary file, then reports `error`. */
   #discard(error: Error, done: Callback): void {
     this.#disk.remove(this.#file.path, () => done(error))
   }
 }
 
-/** Some network file systems have no sync for folders: what they do is as durable as it gets. */
+/** Some network file systems cannot sync a directory. Nothing more can be done there, so that is no error. */
 function syncFolder(disk: Disk, folder: string, done: Callback): void {
   disk.syncFolder(folder, (error) => done(isUnsupported(error) ? null : error))
 }
 
-/** Where folders cannot be synced, one is made all the same, or the first of its parents that was missing. */
+/** If directories cannot be synced, each failed attempt still creates the first missing one, so it is repeated. */
 function makeFolder(disk: Disk, path: string, done: Callback): void {
   disk.makeFolder(path, (error) => {
     if (!isUnsupported(error)) return done(error)

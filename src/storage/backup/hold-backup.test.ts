@@ -1,4 +1,4 @@
-/** A backup that somebody reads stays whole while others clean up in its place. */
+/** Tests that a backup stays complete while it is being read, despite concurrent cleanup. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { must } from '../../lib/assert.ts'
@@ -19,7 +19,7 @@ import { type TakenBackup, takeBackup } from './take-backup.ts'
 const { clusterId } = TEST_HEAD
 const HOUR_MS = 3_600_000
 
-/** Two backups that share no table, and the log between them. */
+/** Two backups that share no SSTable, and the log between them. */
 class Setting {
   readonly world: SimWorld
   readonly place: PlaceFixture
@@ -48,7 +48,7 @@ class Setting {
     this.place.wait<PieceSummary>((done) => writePiece(options, done))
   }
 
-  /** Of the first backup, in a process of its own. */
+  /** Holds the first backup, from a separate process. */
   hold(reader = this.place.user('reader')): BackupHold {
     const { target, clock } = reader
     const [id = ''] = this.ids
@@ -57,7 +57,7 @@ class Setting {
     return this.place.wait<BackupHold>((done) => holdBackup({ target, clock, random, id, backup }, done))
   }
 
-  /** What the leader does behind a backup. */
+  /** Runs the cleanup that the leader does after a backup. */
   clean(): Removed {
     const { target, clock } = this.place.user('cleaner')
     const random = this.world.random.fork('cleaner')

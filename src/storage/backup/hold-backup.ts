@@ -1,6 +1,6 @@
 /**
- * Keeps a backup in its place while somebody reads it: its tables, and the log behind it. For that it leaves there what
- * stands for a backup that is being made, since who cleans up spares what such a one needs (remove-old.ts).
+ * Backup hold: protects a backup's SSTables, and the archived log after it, while the backup is being read. It writes
+ * the marker of a backup in progress, because cleanup spares everything that such a backup needs (remove-old.ts).
  */
 import type { Clock, Timer } from '../../lib/clock.ts'
 import type { Random } from '../../lib/random.ts'
@@ -13,11 +13,11 @@ import { BEGUN_MS } from './take-backup.ts'
 import { type BackupTarget, pathIn } from './types.ts'
 import { writeObject } from './write-object.ts'
 
-/** So often it says anew that somebody reads: a try that fails costs nothing yet. */
+/** How often the marker is renewed. It is often enough that one failed attempt does no harm. */
 const RENEW_MS = BEGUN_MS / 4
 /**
- * Marks say that they are older by up to this: several may begin to read a backup in one second, and who ends first
- * must not remove the mark of another.
+ * Markers are backdated by a random time up to this. Several readers may start in the same second, and the first to
+ * finish must not remove another's marker.
  */
 const SPREAD_MS = BEGUN_MS / 24
 
@@ -26,18 +26,18 @@ export interface HoldOptions {
   readonly clock: Clock
   readonly random: Random
   readonly id: string
-  /** What it holds. */
+  /** The backup's contents. */
   readonly backup: BackupContents
 }
 
 export interface BackupHold {
-  /** Idempotent. Others may clean up then. `done`: no mark is left, unless the place fails. */
+  /** Allows cleanup again; idempotent. When `done` runs no marker is left, unless the destination failed. */
   release(done?: () => void): void
 }
 
 /**
- * ENOENT: the backup has gone, and what it needs may follow. Where nobody may write, nothing is kept: that is no error,
- * because all of it may stay for as long as it takes.
+ * Fails with ENOENT if the backup was deleted, since its files may follow. A read-only destination gets no hold. That
+ * is not an error, because the files may well stay for long enough.
  */
 export function holdBackup(options: HoldOptions, done: Callback<BackupHold>): void {
   const hold = new Hold(options)
@@ -47,7 +47,7 @@ export function holdBackup(options: HoldOptions, done: Callback<BackupHold>): vo
 class Hold implements BackupHold {
   readonly #options: HoldOptions
   readonly #file: Buffer
-  /** Objects that may be there. */
+  /** The markers that may exist. */
   #marks: string[] = []
   #renewal: Timer | null = null
   #isReleased = false
@@ -58,7 +58,7 @@ class Hold implements BackupHold {
     this.#file = encodeBackup(head, manifest, tables)
   }
 
-  /** Who removes the backup behind the look finds the mark, and spares the rest. */
+  /** A cleanup that deletes the backup after this listing will find the marker and spare the other files. */
   begin(done: Callback<BackupHold>): void {
     const { target, id } = this.#options
     const name = backupName(id)
@@ -78,14 +78,14 @@ class Hold implements BackupHold {
     this.#remove(this.#marks.splice(0), done)
   }
 
-  /** The new one is there before the old one goes. */
+  /** Writes a new marker before it removes the old one. */
   #mark(done: () => void): void {
     const { target, clock, random, backup } = this.#options
     this.#nowMs((nowMs) => {
       const name = begunName(backupId(nowMs - random.below(SPREAD_MS), backup))
       writeObject(target, name, this.#file, (error) => {
         const old = error === null ? this.#marks.splice(0) : []
-        // What says that it failed may be there all the same.
+        // A write that reported an error may still have succeeded.
         this.#marks.push(name)
         if (this.#isReleased) return this.release()
         this.#renewal = clock.setTimer(RENEW_MS, () => this.#mark(() => {}))
@@ -95,8 +95,8 @@ class Hold implements BackupHold {
   }
 
   /**
-   * Who cleans up goes by the time of the cluster, and this machine's clock may be far behind it. The last backup by
-   * its entry tells: the latest time may be that of a clock that was wrong.
+   * Cleanup uses the cluster's time, and this machine's clock may be far behind. The backup with the highest log index
+   * gives a lower bound. The latest timestamp would not do, because it may come from a wrong clock.
    */
   #nowMs(done: (nowMs: number) => void): void {
     const { target, clock, backup } = this.#options

@@ -1,4 +1,4 @@
-/** Which backups lie in a place: by the heads of their files, so that a long list is read soon. */
+/** Listing of the backups at a destination. It reads only their headers, so that a long list is fast. */
 import { errorCode } from '../../lib/coded-error.ts'
 import type { Callback } from '../disk.ts'
 import { inTurn } from '../steps.ts'
@@ -10,25 +10,25 @@ import { type BackupTarget, pathIn } from './types.ts'
 
 export interface StoredBackup extends BackupSummary {
   readonly id: string
-  /** When it was made; `head.timeMs` is that of the last write in it. */
+  /** When the backup was taken. `head.timeMs` is the time of the last write in it. */
   readonly madeMs: number
 }
 
-/** A file that has the name of a backup and cannot be read as one. */
+/** A file that is named like a backup but cannot be read as one. */
 export interface UnreadableBackup {
   readonly id: string
   readonly error: Error
 }
 
 export interface BackupList {
-  /** The newest one is the last. */
+  /** Oldest first. */
   readonly backups: readonly StoredBackup[]
   readonly unreadable: readonly UnreadableBackup[]
 }
 
 /**
- * Fails when the place itself cannot be listed, and with WRONG_KEY: a place has one key, or none. A place that does not
- * exist yet is empty.
+ * Fails if the destination cannot be listed, or with WRONG_KEY: all its objects have the same key, or none. A
+ * destination that does not exist yet is empty.
  */
 export function listBackups(target: BackupTarget, done: Callback<BackupList>): void {
   const backups: StoredBackup[] = []
@@ -57,8 +57,8 @@ function readBackupSummary(target: BackupTarget, id: string, done: Callback<Back
 }
 
 /**
- * Fails with WRONG_KEY when what lies there has another key than `target`, or one of them has none: whoever writes or
- * removes there has to ask before.
+ * Fails with WRONG_KEY if the stored backups use a different key from `target`, or if only one side has a key. Call it
+ * before writing or deleting anything.
  */
 export function checkKey(target: BackupTarget, done: Callback): void {
   checkedListing(target, '', [], (error, objects) => {

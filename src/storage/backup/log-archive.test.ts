@@ -1,4 +1,4 @@
-/** Archived log: what is written is read again, and what is missing or damaged is named. */
+/** Tests of the log archive: round trips, and reports of missing or damaged segments. */
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { must } from '../../lib/assert.ts'
@@ -53,7 +53,7 @@ async function archive(
   return call((done) => writePiece({ ...options, toWall: (stampMs) => stampMs - BEHIND_MS }, done))
 }
 
-/** All that comes, as indices; each is compared with what was written. */
+/** Returns the indexes of all restored entries, after comparing each with what was written. */
 async function restored(target: MemoryTarget, from: number): Promise<{ indices: number[]; error: string }> {
   const last = entry(from - 1)
   const { index, term } = last
@@ -203,7 +203,7 @@ describe('archived log', () => {
       const bytes = Buffer.from(whole)
       bytes[at] = (bytes[at] as number) ^ (1 << (at % 8))
       target.objects.set(name, bytes)
-      // Behind a damaged length there may be more that is no entry.
+      // A damaged length may cause further errors after it.
       const [first = ''] = await damages(target)
       const offset = Number(first.slice(`/backups/${name} `.length).split(':')[0])
       const isNamed = offset <= at || first.endsWith('the checksum of the whole piece does not match')

@@ -1,18 +1,18 @@
 /**
- * The bytes and names of archived log (format version 1). A piece holds committed entries of one cluster without gaps,
- * each verbatim with its own checksum (protocol/entry.ts), and behind them what they amount to. Integers are
- * little-endian, checksums CRC-32 (IEEE 802.3).
+ * Format and names of the log archive (version 1), which point-in-time recovery replays. An archive segment holds
+ * consecutive committed entries of one cluster, each verbatim with its own checksum (protocol/entry.ts), followed by a
+ * summary. Integers are little-endian, and checksums are CRC-32 (IEEE 802.3).
  *
  *   0    8  magic                  summary, the last 120 bytes
  *   8    4  format version            0   8  first index
  *  12    4  zero                      8   8  last index
- *  16    -  entries                  16   8  term of the last
- *                                    24   8  time of the first, as the clocks of people showed it, in ms
- *                                    32   8  time of the last
+ *  16    -  entries                  16   8  term of the last entry
+ *                                    24   8  wall-clock time of the first entry, in ms
+ *                                    32   8  wall-clock time of the last entry
  *                                    40   4  checksum of the last entry, as in its frame
- *                                    44   4  engine level
+ *                                    44   4  cluster version
  *                                    48   4  checksum of everything before the summary
- *                                    52  64  cluster id, zeros behind it
+ *                                    52  64  cluster id, padded with zeros
  *                                   116   4  checksum of bytes [0, 116)
  */
 import { readU32, readU64, writeU32, writeU64 } from '../../lib/bytes.ts'
@@ -26,18 +26,20 @@ const CHECKED = 116
 const ID_AT = 52
 const ID_SIZE = 64
 
-/** What the entries of a piece amount to. */
+/** The summary at the end of an archive segment. */
 export interface PieceSummary {
   readonly clusterId: string
   readonly first: number
   readonly last: number
   readonly lastTerm: number
-  /** As in its frame: with index and term it tells histories apart. */
+  /** The last entry's frame checksum. Together with index and term, it distinguishes histories. */
   readonly lastChecksum: number
-  /** When its first and its last entry were written, as the clocks of people showed it. */
+  /** The wall-clock times of the first and the last entry. */
   readonly fromMs: number
   readonly toMs: number
-  /** A program that does not know this level cannot apply them, and refuses to restore before it copies anything. */
+  /**
+   * A binary that lacks this cluster version cannot apply the entries, and refuses to restore before it copies data.
+   */
   readonly engineLevel: number
 }
 
@@ -48,7 +50,7 @@ export function encodePieceHead(): Buffer {
   return bytes
 }
 
-/** Null, or what is wrong with it. */
+/** Returns what is wrong with the header, or null. */
 export function refusePieceHead(bytes: Buffer): string | null {
   if (bytes.length < PIECE_HEAD_SIZE || !bytes.subarray(0, MAGIC.length).equals(MAGIC)) {
     return 'it does not begin as archived log does'
@@ -57,7 +59,7 @@ export function refusePieceHead(bytes: Buffer): string | null {
   return version === FORMAT_VERSION ? null : `its format ${version} is of a later version of this program`
 }
 
-/** `crc`: of everything that lies before it. */
+/** `crc` covers everything before the summary. */
 export function encodePieceSummary(summary: PieceSummary, crc: number): Buffer {
   const bytes = Buffer.alloc(SUMMARY_SIZE)
   writeU64(bytes, 0, summary.first)
@@ -73,7 +75,7 @@ export function encodePieceSummary(summary: PieceSummary, crc: number): Buffer {
   return bytes
 }
 
-/** Null when the bytes are none: the piece is cut off, or damaged there. */
+/** Returns null if the bytes are not a valid summary, because the segment is truncated or damaged. */
 export function decodePieceSummary(
   bytes: Buffer,
 ): { readonly summary: PieceSummary; readonly crc: number } | null {
@@ -97,12 +99,12 @@ export function decodePieceSummary(
 const INDEX_DIGITS = 16
 const CLUSTER_DIGITS = 16
 
-/** How names tell clusters apart: the whole id is in the summary. */
+/** The prefix of the cluster id that names use. The full id is in the summary. */
 export function shortClusterId(clusterId: string): string {
   return clusterId.slice(0, CLUSTER_DIGITS)
 }
 
-/** Names sort as their entries do. */
+/** Names sort in log order. */
 export function pieceName(clusterId: string, first: number, last: number): string {
   const [from, to] = [first, last].map((index) => String(index).padStart(INDEX_DIGITS, '0'))
   return `log/${shortClusterId(clusterId)}/${from}-${to}.log`
@@ -115,7 +117,7 @@ export interface PieceName {
   readonly last: number
 }
 
-/** Null when it is no piece's name. */
+/** Returns null if `name` is not that of an archive segment. */
 export function parsePieceName(name: string): PieceName | null {
   const match = /^log\/([0-9a-f]{16})\/(\d{16})-(\d{16})\.log$/.exec(name)
   if (match === null) return null

@@ -1,6 +1,6 @@
 /**
- * Reads one piece of archived log from its beginning to its end, in bounded memory: entries in order, each checked, and
- * at last the checksum of the whole.
+ * Reader of one archive segment. It reads sequentially in bounded memory, verifying each entry and finally the checksum
+ * of the whole segment.
  */
 import { align8, readU32 } from '../../lib/bytes.ts'
 import { crc32 } from '../../lib/crc32.ts'
@@ -12,15 +12,15 @@ import { PIECE_HEAD_SIZE, type PieceSummary, refusePieceHead, SUMMARY_SIZE } fro
 import { type LogPiece, readCheckedSummary } from './log-pieces.ts'
 import { pathIn, type ReadablePlace } from './types.ts'
 
-/** Read at once, unless an entry is larger. */
+/** The size of one read, unless an entry is larger. */
 const READ_BYTES = 1024 * 1024
 
 export class PieceReader {
   readonly #target: ReadablePlace
   readonly piece: LogPiece
-  /** Told of damage that leaves a way on behind it; null: any damage ends the reading. */
+  /** Called for damage that can be skipped. If it is null, any damage ends the read. */
   readonly #onDamage: ((error: CorruptError) => void) | null
-  /** Behind the last entry. */
+  /** The offset after the last entry. */
   readonly #end: number
   #summary: PieceSummary | null = null
   #wantedCrc = 0
@@ -42,7 +42,7 @@ export class PieceReader {
     this.#index = piece.first
   }
 
-  /** The next entries; none behind the last one. Not to be called again after an error. */
+  /** Reads the next entries, or none at the end. Must not be called again after an error. */
   next(done: Callback<readonly Entry[]>): void {
     if (this.#summary === null) return this.#open(done)
     if (this.#at >= this.#end) return this.#finish(done)
@@ -89,7 +89,7 @@ export class PieceReader {
       if (size === 0) return done(this.#corrupt(this.#at + offset, this.#expected()), [])
       if (offset + size > bytes.length) {
         if (offset > 0) break
-        // It is larger than what was read, or its header is.
+        // The entry, or its header, is larger than what was read.
         return this.#read(size, done)
       }
       const entry = decodeEntry(bytes, offset)
@@ -111,13 +111,13 @@ export class PieceReader {
     else this.next(done)
   }
 
-  /** By its header, when that is of the expected entry, else 0. Where the header is cut off: the size of a header. */
+  /** The size of the frame if it is the expected entry, else 0. For a partly read header, the size of a header. */
   #frameSize(bytes: Buffer, offset: number): number {
     const left = this.#end - this.#at - offset
     if (left < ENTRY_HEADER_SIZE) return 0
     if (bytes.length - offset < ENTRY_HEADER_SIZE) return ENTRY_HEADER_SIZE
     const size = align8(ENTRY_HEADER_SIZE + readU32(bytes, offset))
-    // Damaged bytes may be no safe integer.
+    // Damaged bytes may not be a safe integer.
     const index = readU32(bytes, offset + 28) * 2 ** 32 + readU32(bytes, offset + 24)
     const isExpected = index === this.#index && index <= this.piece.last
     return isExpected && size <= Math.min(left, limits.entryBytesMax) ? size : 0

@@ -1,4 +1,4 @@
-/** What a place holds of archived log: its pieces by name, and what each says of itself. */
+/** Listing of the log archive's segments at a destination, and reading of their summaries. */
 import type { Callback } from '../disk.ts'
 import { CorruptError } from '../store/errors.ts'
 import { checkedListing } from './checked-listing.ts'
@@ -14,7 +14,7 @@ import { type BackupTarget, pathIn, type ReadablePlace, type StoredObject } from
 
 export interface LogPiece extends StoredObject, PieceName {}
 
-/** Those of one cluster, or of all (null), in the order of their entries. They may overlap. */
+/** Lists the segments of one cluster, or of all (null), in log order. They may overlap. */
 export function logPieces(
   target: BackupTarget,
   clusterId: string | null,
@@ -34,7 +34,7 @@ export function logPieces(
   })
 }
 
-/** With which piece the log ends that goes on behind entry `index` without a gap; null: there is none. */
+/** The last segment of the gapless log after entry `index`, or null if there is none. */
 export function endOfLog(pieces: readonly LogPiece[], index: number): LogPiece | null {
   let end: LogPiece | null = null
   for (const piece of pieces) {
@@ -44,7 +44,7 @@ export function endOfLog(pieces: readonly LogPiece[], index: number): LogPiece |
   return end
 }
 
-/** A piece's summary with the checksum of what lies before it. */
+/** Reads a segment's summary, and the stored checksum of the bytes before it. */
 export function readCheckedSummary(
   target: ReadablePlace,
   piece: LogPiece,

@@ -1,4 +1,4 @@
-/** Archived log as one sequence of entries, whatever pieces it lies in: what a restore replays. */
+/** Log archive reader: joins the segments into one sequence of entries, which point-in-time recovery replays. */
 import { codedError, errorCode } from '../../lib/coded-error.ts'
 import { type Entry, entryChecksum } from '../../protocol/entry.ts'
 import type { Callback } from '../disk.ts'
@@ -9,17 +9,19 @@ import { type BackupHead, type BackupTarget, pathIn } from './types.ts'
 
 export interface ArchivedEntries {
   /**
-   * The next entries, each checked; none where the archive ends. GAP: some are missing before those that follow.
-   * OTHER_LOG: those that follow are of a history that ended when machines were put back to an earlier state. CORRUPT:
-   * file and offset are in the error. INCOMPLETE: entries that were listed earlier can no longer be found.
-   * Not to be called again after an error, nor while a call is under way.
+   * Reads and verifies the next entries, or none at the end of the archive. Must not be called concurrently or after an
+   * error. Errors:
+   * - GAP: entries are missing before the next segment.
+   * - OTHER_LOG: the next entries belong to a history that ended when machines were rolled back to an earlier state.
+   * - CORRUPT: the error has the file and offset.
+   * - INCOMPLETE: entries that were listed earlier can no longer be found.
    */
   next(done: Callback<readonly Entry[]>): void
 }
 
 export interface EntriesOptions {
   readonly target: BackupTarget
-  /** Of the backup behind whose last entry they begin. */
+  /** The header of the backup. Reading starts after its last entry. */
   readonly head: Pick<BackupHead, 'clusterId' | 'index' | 'term' | 'lastChecksum'>
   /** The last entry according to an earlier listing. */
   readonly lastListed?: number
@@ -33,11 +35,11 @@ class ArchiveReader implements ArchivedEntries {
   readonly #options: EntriesOptions
   #pieces: readonly LogPiece[] | null = null
   #piece: PieceReader | null = null
-  /** What the next entry follows. */
+  /** The entry that the next one must follow. */
   #last: Pick<BackupHead, 'index' | 'term' | 'lastChecksum'>
-  /** Behind this entry a piece was gone; null: behind none. */
+  /** The entry after which a listed segment was missing, or null. */
   #goneAt: number | null = null
-  /** Behind this entry a piece was left out, as one of another history; null: behind none. */
+  /** The entry after which a segment of another history was skipped, or null. */
   #otherAt: number | null = null
   /** The last entry that any listing has shown to follow without a gap. */
   #lastListed: number
@@ -67,7 +69,7 @@ class ArchiveReader implements ArchivedEntries {
       return done(this.#otherAt === this.#last.index ? this.#otherHistory() : this.#gap(pieces), [])
     const piece = this.#piece
     piece.next((error, entries) => {
-      // The leader writes small ones anew, with what follows.
+      // The leader replaces small segments with larger ones that include later entries.
       if (errorCode(error) === 'ENOENT' && this.#goneAt !== this.#last.index) return this.#lookAgain(done)
       if (error !== null) return done(error, [])
       if (piece.summary?.clusterId !== this.#options.head.clusterId) return done(this.#foreign(piece), [])
@@ -88,7 +90,7 @@ class ArchiveReader implements ArchivedEntries {
     this.next(done)
   }
 
-  /** Another one may go on with the same entry: two histories may have been written at once. */
+  /** Another segment may continue from the same entry, because two histories may have been archived concurrently. */
   #leaveOut({ piece }: PieceReader, pieces: readonly LogPiece[], done: Callback<readonly Entry[]>): void {
     this.#otherAt = this.#last.index
     this.#pieces = pieces.filter((each) => each !== piece)
@@ -97,9 +99,9 @@ class ArchiveReader implements ArchivedEntries {
   }
 
   /**
-   * A place may have backups of machines that were put back, and log from before, which must not run on top of them. A
-   * piece begins with the entry that it follows, so what comes from elsewhere has another one there, whatever clocks
-   * and terms say.
+   * A destination may hold backups of machines that were rolled back, together with log from before the rollback, which
+   * must not be replayed on top of them. A segment repeats the entry that precedes its new ones, so a segment of
+   * another history differs in that entry, whatever the clocks and terms are.
    */
   #isOtherHistory(entries: readonly Entry[]): boolean {
     const { index, term, lastChecksum } = this.#last
@@ -121,7 +123,9 @@ class ArchiveReader implements ArchivedEntries {
     return codedError('OTHER_LOG', what)
   }
 
-  /** Of the pieces that hold the next entry the one that goes furthest: two leaders may have written the same. */
+  /**
+   * Opens the segment that holds the next entry and reaches furthest. Two leaders may have archived the same entries.
+   */
   #open(pieces: readonly LogPiece[]): PieceReader | null {
     let best: LogPiece | null = null
     const next = this.#last.index + 1
@@ -140,7 +144,7 @@ class ArchiveReader implements ArchivedEntries {
     return codedError('GAP', `Entries ${next} to ${after.first - 1} are missing before ${file}`)
   }
 
-  /** Two ids that begin alike. */
+  /** The error for a different cluster whose id has the same prefix. */
   #foreign(piece: PieceReader): Error {
     const { target, head } = this.#options
     const found = piece.summary?.clusterId

@@ -1,4 +1,4 @@
-/** Reads every byte of a piece of archived log, and tells all that is wrong with it. */
+/** Verification of one archive segment: reads every byte and reports all damage. */
 import { errorCode } from '../../lib/coded-error.ts'
 import type { OnDamage } from '../damage.ts'
 import type { Callback } from '../disk.ts'
@@ -9,8 +9,8 @@ import type { LogPiece } from './log-pieces.ts'
 import { pathIn, type ReadablePlace } from './types.ts'
 
 /**
- * The error is that of a place that cannot be read, or ENOENT: the piece is gone. Damage, and a file that alone cannot
- * be read, goes to `onDamage` alone.
+ * `done` gets an error if the destination is unreadable, or ENOENT if the segment is gone. Damage, including an
+ * unreadable file, goes only to `onDamage`.
  */
 export function verifyPiece(
   target: ReadablePlace,

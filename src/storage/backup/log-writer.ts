@@ -1,6 +1,6 @@
 /**
- * Writes one piece of archived log: committed entries as they are read, in bounded memory. Nobody sees it before all of
- * it is there.
+ * Writer of one archive segment. It streams committed entries in bounded memory, and the segment becomes visible only
+ * when it is complete.
  */
 import { assert } from '../../lib/assert.ts'
 import { crc32 } from '../../lib/crc32.ts'
@@ -10,25 +10,25 @@ import type { Callback } from '../disk.ts'
 import { encodePieceHead, encodePieceSummary, type PieceSummary, pieceName } from './log-format.ts'
 import type { BackupTarget, ObjectWriter } from './types.ts'
 
-/** Read and written at once, unless an entry is larger. */
+/** The size of one read and write, unless an entry is larger. */
 const CHUNK_BYTES = 1024 * 1024
 
 export interface WritePieceOptions {
   readonly target: BackupTarget
   readonly clusterId: string
   readonly engineLevel: number
-  /** Committed entries, both included. */
+  /** The inclusive range of committed entries. */
   readonly first: number
   readonly last: number
-  /** Entries [low, high), one at least. */
+  /** Reads entries [low, high), at least one. */
   readonly read: (low: number, high: number, maxBytes: number, done: Callback<readonly Entry[]>) => void
-  /** What the clocks of people showed at a stamp in log time. */
+  /** Converts a timestamp from log time to wall-clock time. */
   readonly toWall: (stampMs: number) => number
-  /** The same of entries before which no stamp is known. */
+  /** The wall-clock time to use for entries that precede the first timestamp. */
   readonly sinceMs: number
 }
 
-/** `done` with what was written, once it is durable. After an error nothing is left of it. */
+/** `done` gets the summary once the segment is durable. After an error nothing is left behind. */
 export function writePiece(options: WritePieceOptions, done: Callback<PieceSummary>): void {
   const { target, clusterId, first, last } = options
   target.write(pieceName(clusterId, first, last), (error, writer) => {
@@ -58,7 +58,7 @@ class PieceWriting {
     this.#append(encodePieceHead(), (error) => this.#copy(error, done))
   }
 
-  /** Up to the summary; `error`: of the last append. */
+  /** Copies the remaining entries, then the summary. `error` is the result of the last append. */
   #copy(error: Error | null, done: Callback<PieceSummary>): void {
     const { last, read } = this.#options
     if (error !== null) return this.#abort(error, done)

@@ -1,4 +1,4 @@
-/** Names in a place for backups: made, read back, and told from those of others. */
+/** Tests of object names at a backup destination: formatting, parsing and rejection of foreign names. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { TEST_HEAD } from '../../testing/storage/backup-fixture.ts'

@@ -1,6 +1,6 @@
 /**
- * Names of the objects in a place for backups. Names from a listing are input: only those that match count, all others
- * are somebody else's and stay.
+ * Object names at a backup destination. Listed names are untrusted input: those that match no pattern here belong to
+ * someone else and are left alone.
  */
 import { assert } from '../../lib/assert.ts'
 import { readU32 } from '../../lib/bytes.ts'
@@ -20,8 +20,9 @@ const NAME_LENGTH_MAX = 800
 const DAY_SECONDS = 24 * 60 * 60
 
 /**
- * When it was made, the last applied entry, the beginning of the cluster's id, and the checksum of the manifest: nodes
- * have tables of their own, and may begin a backup at one entry and in one second. So the file of an id never changes.
+ * An id consists of the time, the last applied index, a prefix of the cluster id and the manifest's checksum. The
+ * checksum is needed because nodes have different SSTables and may start a backup at the same entry in the same second.
+ * So the file with a given id never changes.
  */
 export function backupId(
   timeMs: number,
@@ -34,12 +35,12 @@ export function backupId(
   return id
 }
 
-/** What ids say of a cluster. */
+/** The prefix of the cluster id that backup ids contain. */
 export function clusterDigits(clusterId: string): string {
   return clusterId.slice(0, 8)
 }
 
-/** What an id says: when the backup was made, by the clock of who made it, of which entry and cluster. */
+/** A parsed id: the time of the backup by its writer's clock, its log index and its cluster. */
 export interface IdParts {
   readonly timeMs: number
   readonly index: number
@@ -47,7 +48,7 @@ export interface IdParts {
   readonly cluster: string
 }
 
-/** Null: it is no id. */
+/** Returns null if `id` is not a backup id. */
 export function parseBackupId(id: string): IdParts | null {
   const match = ID.exec(id)
   if (match === null) return null
@@ -74,12 +75,12 @@ export function backupName(id: string): string {
   return id + BACKUP
 }
 
-/** Stands for a backup that is being made: it names the tables that its writer counts on. */
+/** The marker of a backup in progress. It lists the SSTables that its writer relies on. */
 export function begunName(id: string): string {
   return id + BEGUN
 }
 
-/** The backup that an object is the file of; null for all others. */
+/** The id of the backup whose descriptor has this name; null for all other objects. */
 export function idOfBackup(name: string): string | null {
   return idBefore(name, BACKUP)
 }
@@ -88,7 +89,7 @@ export function idOfBegun(name: string): string | null {
   return idBefore(name, BEGUN)
 }
 
-/** Is there while somebody removes tables. `token`: 16 hexadecimal digits that nobody else draws. */
+/** The marker that exists while a cleanup deletes SSTables. `token` is 16 random hexadecimal digits. */
 export function cleaningName(token: string): string {
   return token + CLEANING
 }
@@ -98,8 +99,8 @@ export function isCleaningMark(name: string): boolean {
 }
 
 /**
- * With its checksum: a machine that was put back to an earlier state gives names of tables a second time, and no
- * backup may come to stand on another one's table.
+ * The name includes the checksum. A machine that was rolled back reuses SSTable names, and one backup must never refer
+ * to another's different file.
  */
 export function tableObject({ name, crc }: Pick<TableInfo, 'name' | 'crc'>): string {
   return `${TABLES}${name.replace(/\.tbl$/, '')}-${digits(crc)}.tbl`
@@ -109,12 +110,12 @@ export function isTableObject(name: string): boolean {
   return TABLE.test(name)
 }
 
-/** The checksum of a whole table, as its object's name has it; null: it is none. */
+/** The checksum of a whole SSTable, parsed from its object name; null for other names. */
 export function tableCrc(name: string): number | null {
   return isTableObject(name) ? Number.parseInt(name.slice(-'00000000.tbl'.length), 16) : null
 }
 
-/** What a target may be asked for. */
+/** Whether `name` may be passed to a BackupTarget. */
 export function isObjectName(name: string): boolean {
   return name.length <= NAME_LENGTH_MAX && OBJECT.test(name)
 }

@@ -1,25 +1,25 @@
-/** What goes wrong with a place for backups, in words for whoever named it; programs go by `code`. */
+/** Errors of a backup destination. The message is for the operator, and callers use `code`. */
 import type { CodedError } from '../../lib/coded-error.ts'
 
 export type PlaceErrorCode =
   /** There is no such object. */
   | 'ENOENT'
-  /** The place has another key, or none. */
+  /** The destination uses another encryption key, or none. */
   | 'WRONG_KEY'
-  /** A link stands where a file or folder of the place must be. */
+  /** A symbolic link was found instead of a file or directory. */
   | 'LINK'
-  /** Somebody removes tables while they are written. */
+  /** Something is deleting SSTables while they are being written. */
   | 'LOST'
   /** A listing omits objects that exist. */
   | 'INCOMPLETE'
-  /** A store did not answer in time. */
+  /** The object store did not answer in time. */
   | 'UNREACHABLE'
   | 'NO_BUCKET'
-  /** An upload in parts was ended by somebody else. */
+  /** Someone else ended a multipart upload. */
   | 'NO_UPLOAD'
-  /** The object ends before what was to be read. */
+  /** The requested range is past the end of the object. */
   | 'BEHIND_END'
-  /** A store says no, for another reason. */
+  /** The object store refused the request for another reason. */
   | 'REFUSED'
 
 export class PlaceError extends Error implements CodedError {

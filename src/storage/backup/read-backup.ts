@@ -1,4 +1,4 @@
-/** A backup that lies in a place, as a source to restore from. */
+/** Backup reader: opens a stored backup as a source for a restore. */
 import { must } from '../../lib/assert.ts'
 import { errorCode } from '../../lib/coded-error.ts'
 import { limits } from '../../protocol/limits.ts'
@@ -10,17 +10,17 @@ import { decodeInto } from './decode-into.ts'
 import { backupName, tableObject } from './names.ts'
 import { type BackupSource, type BackupTarget, pathIn } from './types.ts'
 
-/** Bytes of an object that are asked for at once. */
+/** The bytes of an object that one request reads. */
 export const READ_BYTES = 1024 * 1024
 
 export interface PlacedBackup extends BackupSource, BackupContents {
-  /** For messages: where a table of it is. */
+  /** The path of one of its SSTables, for messages. */
   fileOf(table: string): string
 }
 
 /**
- * `done` gets CORRUPT with the file's name when it is not as it was written, and ENOENT when there is none. Tables are
- * not looked at before they are read; what is read of one is checked by nothing but its checksum, at its end.
+ * `done` gets CORRUPT, with the file's name, if the descriptor is damaged, and ENOENT if it is missing. SSTables are
+ * not checked in advance; their data is verified only by the whole-file checksum at the end.
  */
 export function readBackup(target: BackupTarget, id: string, done: Callback<PlacedBackup>): void {
   readBackupFile(target, backupName(id), (error, contents) => {
@@ -36,7 +36,7 @@ export function readBackup(target: BackupTarget, id: string, done: Callback<Plac
   })
 }
 
-/** The same of a backup that is being made, too: `name` is that of its object. */
+/** Reads a descriptor by object name, which also works for the marker of a backup in progress. */
 export function readBackupFile(target: BackupTarget, name: string, done: Callback<BackupContents>): void {
   readObject(target, name, (error, bytes) => {
     if (error === null) decodeInto(() => decodeBackup(bytes, pathIn(target, name)), done)

@@ -1,6 +1,4 @@
-/**
- * Cleaning up in a place that others use at the same time, and after processes and machines that died in the middle.
- */
+/** Tests of retention cleanup with concurrent users of the destination, and after crashes partway through. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { SimWorld } from '../../testing/sim/world.ts'
@@ -13,7 +11,7 @@ import { type Removed, removeOld } from './remove-old.ts'
 import { type TakenBackup, takeBackup } from './take-backup.ts'
 import { type Verified, verifyBackups } from './verify-backups.ts'
 
-/** Some nodes of one cluster, whose tables differ, and the place that they share. */
+/** Several nodes of one cluster, with different SSTables, and their shared destination. */
 class Setting {
   readonly world: SimWorld
   readonly stores: readonly StoreFixture[]
@@ -30,7 +28,7 @@ class Setting {
     })
   }
 
-  /** The next entry, on all nodes; each flushes when it likes. */
+  /** Applies the next entry on all nodes, which flush independently. */
   write(isFlushed: (node: number) => boolean = () => true): void {
     const index = ++this.#index
     this.stores.forEach((fixture, node) => {
@@ -40,7 +38,7 @@ class Setting {
     })
   }
 
-  /** Begins a backup of a node's state in a process of its own; `done` may never run. */
+  /** Starts a backup of a node in a separate process. `done` may never run. */
   take(node: number, done: (taken: TakenBackup) => void): () => void {
     const { process, target, clock } = this.place.user(`taker ${this.world.eventCount}`)
     const source = backupSource(this.stores[node] as StoreFixture)
@@ -83,7 +81,7 @@ class Setting {
       .toSorted(compareIds)
   }
 
-  /** What each backup that is there needs is there. */
+  /** Checks that every existing backup has all the files that it needs. */
   check(): Set<string> {
     const needed = new Set<string>()
     for (const id of this.ids()) {
@@ -193,7 +191,7 @@ test('a place that is slow is cleaned all the same, and takers wait meanwhile', 
   const { tables } = on.takeNow(1)
   on.world.runFor(1_000)
   const unneeded = on.place.files().filter(isTableObject).length - tables
-  // Each call takes two seconds: reading all that is needed takes longer than a mark counts.
+  // Each call takes two seconds, so reading the descriptors takes longer than a marker is valid.
   const { process, target, clock } = on.place.user('cleaner')
   const slow = new Proxy(target, {
     get: (_, name) => {
@@ -224,7 +222,7 @@ test('whoever takes and whoever cleans up at the same moment see each other', ()
   const { random } = on.world
   on.write()
   for (let round = 0; round < 150; round++) {
-    // Only the oldest of them needs the tables of the first node, which it counts on once more.
+    // Only the oldest backup needs the first node's SSTables, and that node now relies on them again.
     on.takeNow(0)
     on.world.runFor(1_000)
     on.takeNow(1)

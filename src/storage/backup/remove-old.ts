@@ -1,13 +1,13 @@
 /**
- * Removes the oldest backups of a cluster from a place, and then what no backup needs any more, and none that was
- * begun. Backups go before their tables, so that none is ever there without them.
+ * Backup retention: deletes a cluster's oldest backups, and then the files that no complete or in-progress backup
+ * needs. Descriptors are deleted before their SSTables, so a backup never exists without its data.
  *
- * A mark says that tables are being removed: who takes a backup meanwhile waits for it (take-backup.ts). What was begun
- * is looked at once more behind the mark, so nobody counts on a table that goes. A mark counts for a bounded time, and
- * a new one takes its place before that.
+ * A cleanup marker announces that SSTables are being deleted, and a concurrent backup waits for it (take-backup.ts).
+ * The backups in progress are read again after the marker is written, so none relies on an SSTable that is deleted. A
+ * marker is valid for a limited time and is replaced before it expires.
  *
- * Log and tables are deleted because no listed backup needs them, so an incomplete listing would destroy data. Each
- * listing must therefore contain the newest backup, this run's own mark, and everything that earlier listings showed.
+ * Log and SSTables are deleted because no listed backup needs them, so an incomplete listing would destroy data. Each
+ * listing must therefore contain the newest backup, this run's own marker, and everything that earlier listings showed.
  */
 import { assert } from '../../lib/assert.ts'
 import type { Clock } from '../../lib/clock.ts'
@@ -43,27 +43,26 @@ export interface RemoveOptions {
   readonly clock: Clock
   readonly random: Random
   readonly clusterId: string
-  /** So many of this cluster's backups stay, the newest; 0: none, and none of its log. */
+  /** How many of this cluster's newest backups to keep. With 0, its log archive is deleted too. */
   readonly keep: number
   /**
-   * Id of the newest one, null: not known. Those that say they are newer stay and do not count: a wrong clock has named
-   * them.
+   * The id of the newest backup, or null if unknown. Later ids come from a wrong clock; they are kept and not counted.
    */
   readonly newest?: string | null
-  /** Tables that stay although no backup needs them. */
+  /** SSTables to keep although no backup needs them. */
   readonly spare?: readonly TableInfo[]
 }
 
 export interface Removed {
-  /** Ids. */
+  /** The ids of the deleted backups. */
   readonly backups: readonly string[]
   readonly tables: number
   readonly logPieces: number
-  /** Tables had to stay, all of them: this backup does not say which it needs. */
+  /** A backup whose descriptor could not be read, because of which all SSTables were kept. */
   readonly unreadable: { readonly name: string; readonly error: Error } | null
 }
 
-/** An error leaves a place where everything that is still there is whole; the next call goes on. */
+/** After an error, everything that remains is intact, and the next call continues the work. */
 export function removeOld(options: RemoveOptions, done: Callback<Removed>): void {
   assert(options.keep >= 0, () => `Cannot keep ${options.keep} backups`)
   new Removal(options, done).run()
@@ -80,14 +79,14 @@ class Removal {
   #known: Set<string>
   /** Objects that were listed but not found when they were read. */
   readonly #notFound = new Set<string>()
-  /** Objects whose tables are known, and these. */
+  /** The descriptors that were read, and the SSTables that they need. */
   readonly #read = new Set<string>()
   readonly #needed: Set<string>
-  /** '' without one. */
+  /** The current cleanup marker, or ''. */
   #mark = ''
-  /** When it was begun to be written. */
+  /** When the write of the marker began. */
   #markMs = 0
-  /** The mark may have been taken for that of a dead process: what is left waits for the next call. */
+  /** Others may have considered the marker expired, so the remaining deletions are left to the next call. */
   #isLate = false
 
   constructor(options: RemoveOptions, done: Callback<Removed>) {
@@ -118,7 +117,7 @@ class Removal {
     })
   }
 
-  /** By their names alone: a damaged one must go in its turn, too. */
+  /** Uses only the names, because a damaged backup must expire too. */
   #removeBackups(done: Callback): void {
     const { target, clock, clusterId, keep, newest = null } = this.#options
     this.#list((error, names) => {
@@ -134,7 +133,7 @@ class Removal {
           this.#known.delete(backupName(id))
           next(failure)
         })
-      // Whoever began them is dead.
+      // The marker has expired, so its writer is dead.
       const isDead = (name: string): boolean =>
         (parseBackupId(idOfBegun(name) ?? '')?.timeMs ?? Infinity) < clock.wallMs() - BEGUN_MS
       inTurn(own.slice(0, Math.max(0, own.length - keep)), removeBackup, (failure) => {
@@ -144,7 +143,7 @@ class Removal {
     })
   }
 
-  /** Archived log is of use behind the oldest backup. */
+  /** Only the archived log after the oldest backup is useful. */
   #removeLog(done: Callback): void {
     const { target, clusterId, keep } = this.#options
     this.#list((error, names) => {
@@ -169,7 +168,7 @@ class Removal {
     })
   }
 
-  /** What takes long comes before the mark. */
+  /** The slow reads are done before the marker is written. */
   #removeTables(done: Callback): void {
     const { target } = this.#options
     let unneeded: readonly string[] = []
@@ -213,7 +212,7 @@ class Removal {
     }
   }
 
-  /** The new one is there before the old one goes. */
+  /** Writes a new marker before it removes the old one. */
   #renewMark(done: Callback): void {
     const { target, clock, random } = this.#options
     const [before, beforeMs] = [this.#mark, this.#markMs]
@@ -231,8 +230,8 @@ class Removal {
   }
 
   /**
-   * Adds the tables of all backups and of those that were begun. A backup that is finished between two looks changes
-   * its name: only a look that brings nothing new is the last.
+   * Adds the SSTables of all complete and in-progress backups. A backup that completes between two listings changes its
+   * name, so the listing is repeated until it shows nothing new.
    */
   #findNeeded(done: Callback): void {
     const { target } = this.#options
@@ -259,7 +258,7 @@ class Removal {
     })
   }
 
-  /** Names in the place itself. */
+  /** Lists the names at the top level of the destination. */
   #list(done: Callback<readonly string[]>): void {
     checkedListing(this.#options.target, '', [...this.#known], (error, objects) => {
       if (error !== null) return done(error, [])

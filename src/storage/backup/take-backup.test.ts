@@ -1,4 +1,4 @@
-/** Taking backups into a folder: what is copied, what is shared, and what a run that ends early leaves. */
+/** Tests of incremental backups to a directory: what is copied, what is shared, and what an interrupted run leaves. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { Clock } from '../../lib/clock.ts'
@@ -51,7 +51,7 @@ class Setting {
     return this.place.wait<BackupList>((done) => listBackups(this.place.user().target, done), 'list')
   }
 
-  /** Throws unless every table of the backup is in the place as the store had it. */
+  /** Throws unless the destination has an exact copy of every SSTable of the backup. */
   check(id: string): BackupContents {
     const backup = this.place.wait<BackupContents>(
       (done) => readBackup(this.place.user().target, id, done),

@@ -1,10 +1,10 @@
 /**
- * Puts one state into a place: first an object that names the tables it counts on, then the tables that the place does
- * not have, last the file that makes it a backup. Others may write and clean up there at the same time, and a run that
- * ends anywhere leaves tables that the next one uses.
+ * Incremental backup: writes an in-progress marker that lists the needed SSTables, then the SSTables that the
+ * destination lacks, and finally the descriptor that completes the backup. Others may write and clean up concurrently.
+ * An interrupted run leaves SSTables that the next one reuses.
  *
- * Who cleans up (remove-old.ts) leaves a mark first and looks what is needed then. So either it sees that object, or
- * its mark is seen here, and is waited for before the tables are counted for good.
+ * Cleanup (remove-old.ts) writes its own marker before it reads which SSTables are needed. So either it sees this
+ * backup's marker, or this backup sees the cleanup marker and waits for it before the final check of the SSTables.
  */
 import type { Clock } from '../../lib/clock.ts'
 import { crc32 } from '../../lib/crc32.ts'
@@ -21,29 +21,29 @@ import { READ_BYTES } from './read-backup.ts'
 import type { BackupSource, BackupTarget } from './types.ts'
 import { writeObject } from './write-object.ts'
 
-/** For so long others keep what a backup that was begun counts on, by the clocks of people. */
+/** How long, in wall-clock time, cleanup spares the files of a backup in progress. */
 export const BEGUN_MS = 24 * 60 * 60 * 1000
-/** Who cleans up leaves a new mark before that; one that stays for longer is that of a dead process. */
+/** Cleanup renews its marker within this time, so an older one belongs to a dead process. */
 export const CLEANING_MS = 30_000
 const LOOK_AGAIN_MS = 500
-/** What goes while a backup is made is written again so often. */
+/** How many times files that disappear during a backup are written again. */
 const ROUNDS_MAX = 10
 
 export interface TakeOptions {
-  /** Stays the caller's, who releases it. */
+  /** The caller keeps ownership and releases it. */
   readonly source: BackupSource
   readonly target: BackupTarget
   readonly clock: Clock
-  /** Names of tables in the place that are damaged: if this backup needs them, they are written anew. */
+  /** The names of damaged SSTables at the destination. They are rewritten if this backup needs them. */
   readonly damaged?: ReadonlySet<string>
-  /** Bytes that were copied, and that must be: those of tables that the place does not have. */
+  /** Reports the bytes copied and the total to copy, which counts only SSTables that the destination lacks. */
   readonly onProgress?: (copied: number, total: number) => void
 }
 
 export interface TakenBackup {
   readonly id: string
   readonly tables: number
-  /** Of all its tables. */
+  /** The total size of its SSTables. */
   readonly bytes: number
   readonly copiedTables: number
   readonly copiedBytes: number
@@ -59,16 +59,16 @@ class Taking {
   readonly #done: Callback<TakenBackup>
   readonly #file: Buffer
   readonly #tables: readonly TableInfo[]
-  /** Objects that say that a backup was begun, the newest last. */
+  /** This run's in-progress markers, oldest first. */
   readonly #begun: string[] = []
   #id = ''
   #begunMs = 0
   #begins = 0
-  /** Those that are still to be written anew. */
+  /** The damaged SSTables that have not been rewritten yet. */
   readonly #damaged: Set<string>
-  /** Since when marks of others were seen. */
+  /** When each cleanup marker was first seen. */
   readonly #marks = new Map<string, number>()
-  /** The file of the backup is there. */
+  /** The backup's descriptor has been written. */
   #isWritten = false
   #rounds = 0
   #copiedTables = 0
@@ -89,7 +89,7 @@ class Taking {
     this.#announce((error) => (error === null ? this.#look() : this.#fail(error)))
   }
 
-  /** From now on others keep what this backup counts on. */
+  /** Writes an in-progress marker, which makes cleanup spare this backup's files. */
   #announce(done: Callback): void {
     const { source, target, clock } = this.#options
     this.#begunMs = clock.monotonicMs()
@@ -99,12 +99,12 @@ class Taking {
     writeObject(target, name, this.#file, done)
   }
 
-  /** When it is old, others may soon take it for that of a dead process. */
+  /** False once the marker is old enough that others may soon consider it expired. */
   get #isYoung(): boolean {
     return this.#options.clock.monotonicMs() - this.#begunMs < BEGUN_MS / 2
   }
 
-  /** Marks are looked for before tables: those that are there once no mark is stay there. */
+  /** Lists markers before SSTables: an SSTable that exists after no cleanup marker was seen will not be deleted. */
   #look(): void {
     const { target } = this.#options
     target.list('', (error, objects) => {
@@ -134,7 +134,7 @@ class Taking {
     this.#totalBytes = this.#copiedBytes + totalSize(missing)
     this.#tell()
     const copyTable = (table: TableInfo, next: Callback): void => this.#copyTable(table, next)
-    // Copying may take for days, and the first tables must stay until the last one is there.
+    // Copying may take days, and the first SSTables must stay until the last one is copied.
     const copy = (table: TableInfo, next: Callback): void => {
       if (this.#isYoung || this.#isWritten) return copyTable(table, next)
       this.#announce((error) => (error === null ? copyTable(table, next) : next(error)))
@@ -142,7 +142,7 @@ class Taking {
     inTurn(missing, copy, (error) => {
       if (error === null) return this.#look()
       if (!this.#isWritten) return this.#fail(error)
-      // It is no backup without them.
+      // The backup is invalid without its SSTables.
       this.#options.target.remove(backupName(this.#id), () => this.#fail(error))
     })
   }
@@ -179,7 +179,7 @@ class Taking {
     })
   }
 
-  /** Until nobody removes tables any more that did not see that this backup was begun. */
+  /** Waits for the cleanups that may not have seen this backup's marker. */
   #wait(marks: readonly string[]): void {
     const { target, clock } = this.#options
     const nowMs = clock.monotonicMs()
@@ -193,8 +193,8 @@ class Taking {
   }
 
   /**
-   * Then all is looked at once more: a cleaner may have stood still before it removed a table, for longer than its mark
-   * counts.
+   * Writes the descriptor and checks once more, because a cleanup may have stalled past its marker's expiry just before
+   * it deleted an SSTable.
    */
   #finish(): void {
     writeObject(this.#options.target, backupName(this.#id), this.#file, (error) => {
@@ -212,7 +212,7 @@ class Taking {
       copiedTables: this.#copiedTables,
       copiedBytes: this.#copiedBytes,
     }
-    // What says that it was begun is removed by others, if need be.
+    // If removing the markers fails, a later cleanup removes them.
     this.#forget(() => this.#done(null, taken))
   }
 

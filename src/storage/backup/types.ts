@@ -1,38 +1,38 @@
 /**
- * What a backup is made of, where it comes from, and where it lies. Everything is callbacks over seams, so that
- * simulations take and restore backups, too.
+ * Backup types: the header, the source and the destination (BackupTarget). All I/O uses callbacks over seams, so
+ * simulations can take and restore backups too.
  */
 import type { Callback } from '../disk.ts'
 
-/** Which state a backup holds. */
+/** Identifies the state that a backup holds. */
 export interface BackupHead {
   readonly clusterId: string
-  /** Name of the node that it was read from. */
+  /** The name of the node that the backup was taken from. */
   readonly node: string
   readonly revision: number
   /** The last applied entry. */
   readonly index: number
   readonly term: number
-  /** Of that entry, as in its frame: with index and term it tells histories apart. Null: not known. */
+  /** That entry's frame checksum, or null if unknown. Together with index and term, it distinguishes histories. */
   readonly lastChecksum: number | null
-  /** When, as the clocks of people show it. */
+  /** The wall-clock time of that state. */
   readonly timeMs: number
-  /** A program that does not know this level cannot restore it. */
+  /** A binary that lacks this cluster version cannot restore the backup. */
   readonly engineLevel: number
-  /** Version of the program. */
+  /** The Kvorum version that took the backup. */
   readonly version: string
-  /** In all databases. */
+  /** The number of keys in all databases. */
   readonly keys: number
-  /** In all SQL tables. */
+  /** The number of rows in all SQL tables. */
   readonly rows: number
 }
 
-/** One moment of a node's state. Its tables stay where they are until release(). */
+/** A snapshot of a node's state. Its SSTables are retained until release(). */
 export interface BackupSource {
   readonly head: BackupHead
-  /** Of the store (store/manifest.ts), verbatim: it names the tables with sizes and checksums. */
+  /** The store's manifest (store/manifest.ts), verbatim. It lists the SSTables with their sizes and checksums. */
   readonly manifest: Buffer
-  /** Bytes of one of the tables, checked. */
+  /** Reads and verifies bytes of one of the SSTables. */
   read(table: string, offset: number, length: number, done: Callback<Buffer>): void
   /** Idempotent. */
   release(): void
@@ -43,40 +43,40 @@ export interface StoredObject {
   readonly size: number
 }
 
-/** An object that nobody sees before commit(). Calls come one after the other. */
+/** Writes an object that is invisible until commit(). Calls must not overlap. */
 export interface ObjectWriter {
   append(bytes: Buffer, done: Callback): void
-  /** It is there under its name, and durable, when `done` runs. Replaces an older one. */
+  /** The object is visible and durable when `done` runs. It replaces any object with the same name. */
   commit(done: Callback): void
-  /** Instead of commit(): nothing is left. */
+  /** Discards the object instead of committing it. */
   abort(done: () => void): void
 }
 
-/** What reading an object takes of a place. */
+/** The part of a destination that is needed to read objects. */
 export type ReadablePlace = Pick<BackupTarget, 'place' | 'read'>
 
-/** For messages: where an object is. */
+/** The full path of an object, for messages. */
 export function pathIn({ place }: Pick<BackupTarget, 'place'>, name: string): string {
   return `${place}/${name}`
 }
 
 /**
- * Where backups lie: a folder, or a bucket. Names consist of letters, digits, '.', '_' and '-', in parts that '/'
- * separates; no part begins with a dot. Whoever takes names from elsewhere checks them first.
+ * A backup destination: a directory or a bucket. Names consist of letters, digits, '.', '_' and '-', in parts separated
+ * by '/'; no part begins with a dot. Callers must validate untrusted names first.
  */
 export interface BackupTarget {
-  /** For messages: where it is, without secrets. */
+  /** The destination's path or URL without secrets, for messages. */
   readonly place: string
   /**
-   * All objects whose names begin with `prefix`, unsorted; without a '/' in it, only those of the place itself. A place
-   * that does not exist yet is empty. What others have put there may be among them.
+   * Lists the objects whose names begin with `prefix`, unsorted; only top-level ones if the prefix has no '/'. A
+   * destination that does not exist yet is empty. The result may include foreign objects.
    */
   list(prefix: string, done: Callback<readonly StoredObject[]>): void
-  /** Shorter only at the end. ENOENT: there is no such object. */
+  /** The result is short only at the end of the object. Fails with ENOENT if there is no such object. */
   read(name: string, offset: number, length: number, done: Callback<Buffer>): void
   write(name: string, done: Callback<ObjectWriter>): void
-  /** Durable when `done` runs. Fine when it is gone already. */
+  /** The removal is durable when `done` runs. A missing object is not an error. */
   remove(name: string, done: Callback): void
-  /** Removes what writers that ended early have left, if they began before `beforeMs` (as wallMs() of a clock). */
+  /** Removes the leftovers of interrupted writes that began before the wall-clock time `beforeMs`. */
   removeUnfinished(beforeMs: number, done: Callback): void
 }

@@ -1,4 +1,4 @@
-/** Verification of backups: every damaged place is told by file and offset, and nothing that is whole. */
+/** Tests of backup verification: all damage is reported by file and offset, with no false positives. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { SimWorld } from '../../testing/sim/world.ts'
@@ -12,9 +12,9 @@ import { type Verified, verifyBackups } from './verify-backups.ts'
 
 interface Setting {
   readonly place: PlaceFixture
-  /** Two, the second with all tables of the first. */
+  /** Two backups. The second includes all SSTables of the first. */
   readonly ids: readonly string[]
-  /** Of both, the largest one first. */
+  /** The SSTables of both, largest first. */
   readonly tables: readonly TableInfo[]
 }
 

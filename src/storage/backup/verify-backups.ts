@@ -1,6 +1,6 @@
 /**
- * Reads every byte of the backups in a place: their files, each table that one of them needs, and the archived log.
- * All damage is told, with the backups that it concerns. Others may take and remove backups meanwhile.
+ * Backup verification: reads every byte of the descriptors, the SSTables that they need, and the log archive. All
+ * damage is reported with the backups that it affects. Backups may be taken and deleted concurrently.
  */
 import { errorCode } from '../../lib/coded-error.ts'
 import type { OnDamage } from '../damage.ts'
@@ -17,44 +17,44 @@ import { backupName, compareIds, idOfBackup, tableObject } from './names.ts'
 import { readBackupFile } from './read-backup.ts'
 import { type BackupTarget, pathIn } from './types.ts'
 
-/** More are only counted: a dead disk has thousands. */
+/** Further damage is only counted, because a failed disk has thousands of damaged locations. */
 const DAMAGES_MAX = 10_000
 
 export interface Damage {
-  /** Whole path in the place. */
+  /** The full path at the destination. */
   readonly file: string
   readonly offset: number
   readonly what: string
-  /** Ids of the backups that cannot be restored with it; none for archived log. */
+  /** The ids of the backups that this makes unrestorable; none for damage in the log archive. */
   readonly backups: readonly string[]
 }
 
 export interface Verified {
-  /** Ids of those that were read, the newest last. */
+  /** The ids of the backups that were read, oldest first. */
   readonly backups: readonly string[]
   readonly tables: number
   readonly logPieces: number
-  /** All that were read. */
+  /** The total bytes read. */
   readonly bytes: number
   readonly damages: readonly Damage[]
-  /** Damaged places beyond those. */
+  /** The number of damaged locations beyond those listed. */
   readonly more: number
 }
 
 export interface VerifyOptions {
   readonly target: BackupTarget
-  /** One backup; null: all, and the archived log. */
+  /** The backup to verify, or null for all backups and the log archive. */
   readonly id: string | null
-  /** Bytes that were read, and that will be. */
+  /** Reports the bytes read so far and the total. */
   readonly onProgress?: (read: number, total: number) => void
 }
 
-/** `done` gets an error when the place itself cannot be read; ENOENT: it has no backup of that id. */
+/** `done` gets an error if the destination cannot be read, or ENOENT if it has no backup with that id. */
 export function verifyBackups(options: VerifyOptions, done: Callback<Verified>): void {
   new Verification(options, done).run()
 }
 
-/** A table, and who needs it. */
+/** An SSTable and the backups that need it. */
 interface Wanted {
   readonly table: TableInfo
   readonly backups: string[]

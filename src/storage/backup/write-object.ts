@@ -1,4 +1,4 @@
-/** Writes a small object in one go. */
+/** Helper that writes and commits a small backup object in one call. */
 import type { Callback } from '../disk.ts'
 import type { BackupTarget } from './types.ts'
 

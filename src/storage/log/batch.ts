@@ -1,6 +1,6 @@
 /**
- * One gathering: what the next write makes durable. It knows the frames, where its entries must be placed
- * once its position in the log is known, what it changes in the state that segments repeat, and whom to tell.
+ * Group commit batch: everything that the next log write makes durable. It holds the frames, the entries to index once
+ * its position is known, its changes to the checkpointed group state, and the completion callbacks.
  */
 import { must } from '../../lib/assert.ts'
 import type { Entry } from '../../protocol/entry.ts'
@@ -9,10 +9,10 @@ import type { SlabPool } from './frame-buffer.ts'
 import type { GroupState, Kept } from './group-state.ts'
 import { RecordWriter } from './records.ts'
 
-/** Who appended entries. */
+/** A group that appended entries to a batch. */
 export interface Appender {
   readonly state: GroupState
-  /** The oldest of its appends that was not durable is. */
+  /** Called when its oldest unsynced append has become durable. */
   appendDurable(): void
 }
 
@@ -21,7 +21,7 @@ interface EntryRun {
   readonly appender: Appender
   readonly firstIndex: Index
   readonly count: number
-  /** Offset of the first one from the batch's first frame. */
+  /** The offset of the first entry, relative to the batch's first frame. */
   readonly position: number
 }
 
@@ -32,13 +32,13 @@ export class Batch {
   readonly runs: EntryRun[] = []
   /** Frame sizes of all entries, in the order of `runs`. */
   readonly #sizes: number[] = []
-  /** Kept state of groups as of the end of this batch. */
+  /** The checkpoints of the changed groups as of the end of this batch. */
   readonly kept = new Map<GroupState, Kept>()
   /** Segments below this number are not needed any more once this batch is durable. */
   retireBelow = 0
   /** The segment it was written to. */
   segment = 0
-  /** 0: not raised by this batch. */
+  /** The new cluster version, or 0 if this batch does not raise it. */
   engineLevel = 0
 
   constructor(pool: SlabPool) {
@@ -59,12 +59,12 @@ export class Batch {
     }
   }
 
-  /** Records the state of `group` as it is now: everything before is in this batch or an earlier one. */
+  /** Checkpoints the current state of `group`. All earlier changes are in this batch or a previous one. */
   keep(group: GroupState): void {
     this.kept.set(group, group.kept())
   }
 
-  /** Tells the index where the entries lie: the first frame begins at `offset` of segment `segment`. */
+  /** Records the entries' locations in the index, given that the first frame is at `offset` in `segment`. */
   place(segment: number, offset: number): void {
     let next = 0
     for (const run of this.runs) {
@@ -72,7 +72,7 @@ export class Batch {
       const index = run.appender.state.entries
       const { first, last } = index
       for (let i = 0; i < run.count; i++) {
-        // An entry that a later append or install has taken back meanwhile is not in the index.
+        // An entry that a later append or snapshot install has removed is no longer in the index.
         const entry = run.firstIndex + i
         if (entry >= first && entry <= last) index.place(entry, segment, at)
         at += must(this.#sizes[next++], 'size')

@@ -1,4 +1,4 @@
-/** The cache of entries: what it forgets is free at once, for entries are large and slots are cut off late. */
+/** Tests that the entry cache frees an evicted entry immediately, although it removes the slot only later. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { setImmediate } from 'node:timers/promises'

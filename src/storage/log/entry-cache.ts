@@ -1,17 +1,17 @@
 /**
- * The newest entries of one group in memory. Invariant: holds a suffix of the log, [first, last], where last
- * is the log's last entry; what is not durable yet is always in it.
+ * Entry cache: the newest log entries of one group, in memory. Invariant: it holds a suffix of the log, which includes
+ * every entry that is not durable yet.
  */
 import { must } from '../../lib/assert.ts'
 import { type Entry, EntryKind } from '../../protocol/entry.ts'
 import type { Index } from '../../raft/types.ts'
 
-/** Forgotten slots at the head are cut off when there are this many. */
+/** Evicted slots at the head are removed when there are this many. */
 const HEAD_MAX = 256
-/** In a forgotten slot: the entry itself would stay in memory until the slot is cut off. */
+/** Fills an evicted slot, so that the entry is freed before the slot is removed. */
 const FORGOTTEN: Entry = { term: 0, index: 0, kind: EntryKind.empty, frame: Buffer.alloc(0) }
 
-/** The caches of all groups together. */
+/** The total size of all groups' caches. */
 export class CacheMeter {
   bytes = 0
 }
@@ -19,7 +19,7 @@ export class CacheMeter {
 export class EntryCache {
   readonly #meter: CacheMeter
   #entries: Entry[] = []
-  /** Slots before it are forgotten. */
+  /** Slots before this one are evicted. */
   #head = 0
   #bytes = 0
 
@@ -41,7 +41,7 @@ export class EntryCache {
     this.#grow(entry.frame.length)
   }
 
-  /** Forgets `from` and everything after it. */
+  /** Removes `from` and everything after it. */
   truncate(from: Index): void {
     while (this.#entries.length > this.#head) {
       const last = must(this.#entries.at(-1), 'entry')
@@ -52,12 +52,12 @@ export class EntryCache {
     this.clear()
   }
 
-  /** Forgets everything before `index`. */
+  /** Evicts everything before `index`. */
   dropBefore(index: Index): void {
     while (this.first < index) this.dropFirst()
   }
 
-  /** Forgets the oldest entry. */
+  /** Evicts the oldest entry. */
   dropFirst(): void {
     this.#grow(-must(this.#entries[this.#head], 'entry').frame.length)
     this.#entries[this.#head] = FORGOTTEN
@@ -72,7 +72,7 @@ export class EntryCache {
     this.#grow(-this.#bytes)
   }
 
-  /** Entries [low, high), all held; at most maxBytes but at least one. */
+  /** Entries [low, high), which must be cached. Returns at most maxBytes, but at least one entry. */
   slice(low: Index, high: Index, maxBytes: number): readonly Entry[] {
     return sliceEntries(this.#entries, this.#head + low - this.first, high - low, maxBytes)
   }
@@ -88,7 +88,7 @@ export class EntryCache {
   }
 }
 
-/** `count` entries from `start` on, as far as they exist: at most maxBytes but at least one. */
+/** Up to `count` entries from `start` on. Returns at most maxBytes, but at least one entry. */
 export function sliceEntries(
   entries: readonly Entry[],
   start: number,

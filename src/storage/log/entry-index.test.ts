@@ -1,4 +1,4 @@
-/** The index, the runs and the cache of one group against plain arrays. */
+/** Tests that compare a group's entry index, run-length map and entry cache with plain arrays. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'

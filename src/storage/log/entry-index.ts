@@ -1,7 +1,6 @@
 /**
- * Where every retained entry of one group lies: index -> size, offset, segment. Eight bytes per entry in
- * typed arrays, because a log of small entries has millions of them. Invariant: holds exactly [first, last],
- * no gaps.
+ * Entry index: maps each retained log index of one group to its size, offset and segment. It uses eight bytes per entry
+ * in typed arrays, because a log of small entries has millions. Invariant: it holds exactly [first, last].
  */
 import { assert, must } from '../../lib/assert.ts'
 import { Runs } from './runs.ts'
@@ -11,7 +10,7 @@ const CHUNK_ENTRIES = 512
 interface Chunk {
   readonly sizes: Uint32Array
   readonly offsets: Uint32Array
-  /** Bytes of all entries before slot 0, since the index began: differences of positions are sizes. */
+  /** The total bytes of all entries before slot 0 since the last reset. A difference of positions is a size. */
   readonly position: number
 }
 
@@ -51,7 +50,7 @@ export class EntryIndex {
     this.#end = 0
   }
 
-  /** Adds entry last + 1, not yet placed. */
+  /** Adds entry last + 1, whose location is not known yet. */
   push(size: number): void {
     const slot = this.#last + 1 - this.#origin
     if (slot === this.#chunks.length * CHUNK_ENTRIES) {
@@ -65,9 +64,7 @@ export class EntryIndex {
     this.#last++
   }
 
-  /**
-   * Says where `index` lies. Called in log order: a later call for the same index replaces the earlier one.
-   */
+  /** Sets the location of `index`. Calls come in log order; a later one for the same index replaces the earlier. */
   place(index: number, segment: number, offset: number): void {
     assert(index >= this.#first && index <= this.#last, 'A placed entry is retained')
     this.#chunk(index).offsets[(index - this.#origin) % CHUNK_ENTRIES] = offset
@@ -78,12 +75,12 @@ export class EntryIndex {
     return this.#chunk(index).sizes[(index - this.#origin) % CHUNK_ENTRIES] as number
   }
 
-  /** Offset of an entry in its segment; 0 until it is placed. */
+  /** The offset of an entry in its segment; 0 until its location is set. */
   offset(index: number): number {
     return this.#chunk(index).offsets[(index - this.#origin) % CHUNK_ENTRIES] as number
   }
 
-  /** The segment of a placed entry; for one not yet placed a lower bound; -1 when nothing was placed. */
+  /** The segment of an entry, or a lower bound if its location is not set yet; -1 if no location is set. */
   segment(index: number): number {
     return this.#segments.at(index)
   }

@@ -1,10 +1,8 @@
-/**
- * What the log refuses at a start or finds while running: the code says what it is, file and offset where.
- */
+/** Errors of the write-ahead log, at startup or run time. Each has a code, a file and an offset. */
 
 /**
- * CORRUPT: stored bytes are damaged and are not served. UNSUPPORTED: written by a newer program. COMPACTED:
- * the entries asked for are not in the log any more.
+ * CORRUPT: stored bytes are damaged and are not served. UNSUPPORTED: a newer version wrote the log. COMPACTED: the
+ * requested entries are no longer in the log.
  */
 export type LogErrorCode = 'CORRUPT' | 'UNSUPPORTED' | 'COMPACTED'
 

@@ -1,7 +1,7 @@
 /**
- * Entries of one group that are read back from disk: for a follower that lags behind the cache, and for apply
- * after a start. One read gives entries that lie in one segment; each is verified by its own checksum. What
- * was read stays for the next entries() call in a few windows, one per reader that is likely to come back.
+ * Entry fetcher: reads one group's entries back from disk, for a follower that lags behind the cache and for replay
+ * after startup. One read covers entries of one segment, each verified by its own checksum. The results are kept for
+ * the next entries() call in a few windows, one for each reader that is likely to continue.
  */
 import { must } from '../../lib/assert.ts'
 import { errorCode } from '../../lib/coded-error.ts'
@@ -16,13 +16,13 @@ import type { Segment } from './segment.ts'
 
 const WINDOWS_MAX = 8
 const WINDOW_BYTES_MAX = 8 * 1024 * 1024
-/** Bytes of the file read for entries of maxBytes: between them lie frames of others. */
+/** A read may span this multiple of maxBytes, because other frames lie between the group's entries. */
 const SPAN_FACTOR = 2
 
 /** The segments, as the fetcher needs them. */
 export interface SegmentReader {
   segment(number: number): Segment
-  /** A read of a segment ended: it may be waited for. */
+  /** Called when a read of the segment ends, since its recycling may be waiting for that. */
   readDone(segment: Segment): void
 }
 
@@ -33,7 +33,7 @@ interface Window {
   readonly bytes: number
 }
 
-/** What one read covers: entries [low, end) as they lay when it began. */
+/** The extent of one read: entries [low, end), at their locations when it began. */
 interface Span {
   readonly segment: Segment
   readonly low: Index
@@ -58,7 +58,7 @@ export class Fetcher {
   readonly #reader: SegmentReader
   #windows: Window[] = []
   #fetches: Fetch[] = []
-  /** Entries that could not be read back: nobody asks the disk for them again and again. */
+  /** Entries that could not be read back, remembered so that the read is not retried endlessly. */
   #damaged: readonly Index[] = []
 
   constructor(state: GroupState, reader: SegmentReader) {
@@ -72,7 +72,7 @@ export class Fetcher {
     return bytes
   }
 
-  /** Entries from `low` on that were fetched before, or null. The window found is the last to be replaced. */
+  /** Returns already fetched entries from `low` on, or null. A hit makes its window the most recently used. */
   find(low: Index, high: Index, maxBytes: number): readonly Entry[] | null {
     const at = this.#windows.findIndex(({ first, last }) => low >= first && low <= last)
     if (at < 0) return null
@@ -90,7 +90,7 @@ export class Fetcher {
     return this.#damaged.includes(index)
   }
 
-  /** Entries [low, high) from disk: at least one, at most maxBytes. All of them are placed and durable. */
+  /** Reads entries [low, high) from disk: at least one, and at most maxBytes. All of them must be durable. */
   fetch(low: Index, high: Index, maxBytes: number, done: Callback<readonly Entry[]>): void {
     const waiting = { count: high - low, maxBytes, done }
     const running = this.#fetches.find((fetch) => fetch.low === low)
@@ -158,7 +158,7 @@ export class Fetcher {
     if (failure === null) this.#remember(entries)
     if (errorCode(failure) === 'CORRUPT' && !this.isDamaged(fetch.low))
       this.#damaged = [...this.#damaged, fetch.low]
-    // Who joined may want less than the first.
+    // A caller that joined the read may have requested less than the first one.
     for (const { count, maxBytes, done } of fetch.waiting)
       done(failure, sliceEntries(entries, 0, count, maxBytes))
   }
@@ -167,7 +167,7 @@ export class Fetcher {
     const out: Entry[] = []
     const { entries } = this.#state
     for (let index = low; index < end; index++) {
-      // Replaced or compacted while the read was under way: the caller asks again for what is there now.
+      // Replaced or compacted during the read. The caller asks again for the current entries.
       if (this.#state.term(index) === null || index < entries.first) break
       if (entries.segment(index) !== segment.number) break
       const at = entries.offset(index) - start
@@ -186,7 +186,7 @@ export class Fetcher {
     )
   }
 
-  /** The entry at `at`, or null when it is not what was written there. */
+  /** The entry at `at`, or null if it is damaged or not the expected one. */
   #verified(bytes: Buffer, at: number, index: Index): Entry | null {
     const entry = at + this.#state.entries.size(index) > bytes.length ? null : decodeEntry(bytes, at)
     if (entry === null || entry.index !== index || entry.term !== this.#state.term(index)) return null

@@ -1,4 +1,4 @@
-/** R7: the bytes of every frame of format version 1, and that damaged bytes are never taken for a frame. */
+/** Tests of log format version 1 (R7): the golden bytes of every frame, and rejection of damaged frames. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'

@@ -1,7 +1,7 @@
 /**
- * The bytes of a log segment (format version 1; tables in docs/internals/log.md). A segment is one header
- * block and then batches without gaps. A batch is frames and, last, a commit frame. Every frame begins like
- * an entry frame (protocol/entry.ts), so one walk reads them all; the kind tells them apart.
+ * Segment format of the write-ahead log (version 1; see docs/internals/log.md). A segment is a header block followed by
+ * batches without gaps. A batch is a sequence of frames that ends with a commit frame. Every frame begins like an entry
+ * frame (protocol/entry.ts), so one parser reads them all and distinguishes them by kind.
  *
  *   segment header, 4096 bytes       commit frame, 48 bytes (kind 255)
  *        0    8  magic                    0    4  16, the payload length
@@ -11,9 +11,8 @@
  *       20    4  segment number          16    8  batch sequence, 1 and up, never reused in a chain
  *       24    4  salt                    24    8  offset of this frame in the segment
  *       28    8  last sequence           32    8  bytes of the batch before this frame
- *       36    -  zero
- *                                        40    4  CRC-32 of those bytes, seeded with the salt
- *                                        44    4  the CRC at 4 of the commit frame before (0: first of the log)
+ *       36    -  zero                    40    4  CRC-32 of those bytes, seeded with the salt
+ *                                        44    4  the CRC at 4 of the previous commit frame (0: first of the log)
  */
 import { align8, readU16, readU32, readU64, writeU16, writeU32, writeU64 } from '../../lib/bytes.ts'
 import { crc32 } from '../../lib/crc32.ts'
@@ -35,9 +34,9 @@ export const FrameKind = {
   compaction: 129,
   /** R10 step 2: (index, term); payload: the manifest; flag 1: the entries before it are void. */
   install: 130,
-  /** R10: the install record up to index is done. */
+  /** R10: the snapshot install up to index is complete. */
   installed: 131,
-  /** R7: index = the engine level. */
+  /** R7: index = the cluster version. */
   engineLevel: 132,
   commit: 255,
 } as const
@@ -50,7 +49,7 @@ export interface SegmentHeader {
   readonly engineLevel: number
   readonly number: number
   readonly salt: number
-  /** Of the newest batch that was durable when the segment was prepared; 0: none, or not told. */
+  /** The sequence of the newest durable batch when the segment was prepared; 0 if none or not recorded. */
   readonly lastSequence: number
 }
 
@@ -71,10 +70,7 @@ export function encodeSegmentHeader(
   return bytes
 }
 
-/**
- * Null when the bytes are no valid header. A newer format version is returned as it is: the caller refuses
- * it.
- */
+/** Returns null for an invalid header. A newer format version is returned as is, for the caller to reject. */
 export function decodeSegmentHeader(bytes: Buffer): SegmentHeader | null {
   if (bytes.length < SEGMENT_HEADER_SIZE) return null
   if (!bytes.subarray(0, MAGIC.length).equals(MAGIC)) return null
@@ -135,7 +131,7 @@ export interface FrameView {
   readonly size: number
 }
 
-/** Size of the frame at `offset` by its header, or 0 when no known frame that ends by `end` begins there. */
+/** The size of the frame at `offset`, or 0 if its header is unknown or it extends past `end`. */
 export function frameSize(bytes: Buffer, offset: number, end: number): number {
   if (end - offset < ENTRY_HEADER_SIZE) return 0
   if (!isKnownKind(bytes[offset + 8] as number) || bytes[offset + 9] !== RECORD_VERSION) return 0
@@ -172,10 +168,10 @@ export interface CommitFrame {
   readonly previousCrc: number
 }
 
-/** Bytes 8 to 11 of every commit frame: what a search looks for. */
+/** Bytes 8 to 11 of every commit frame, used to search for one. */
 export const COMMIT_MARK = Buffer.from([FrameKind.commit, RECORD_VERSION, 0x43, 0x46])
 
-/** Writes the commit frame at `at` of `bytes`; the value is its own CRC, the next frame's previousCrc. */
+/** Writes the commit frame at `at` in `bytes`. Returns its CRC, which is the next frame's previousCrc. */
 export function writeCommit(bytes: Buffer, at: number, commit: CommitFrame, salt: number): number {
   writeU32(bytes, at, COMMIT_SIZE - ENTRY_HEADER_SIZE)
   COMMIT_MARK.copy(bytes, at + 8)
@@ -196,9 +192,9 @@ export interface FoundCommit extends CommitFrame {
 }
 
 /**
- * The commit frame at `offset` of a segment's bytes, or null when there is no authentic one: its CRC is
- * seeded with this segment's salt and it names this segment and this offset, so neither what a recycled file
- * held before nor a copy of a frame inside a client's value passes (R5).
+ * Reads the commit frame at `offset` in a segment, or returns null if there is no authentic one. Its CRC is seeded with
+ * the segment's salt, and it names its segment and offset. So neither the old contents of a recycled file nor a frame
+ * inside a client's value can pass for one (R5).
  */
 export function readCommit(bytes: Buffer, offset: number, header: SegmentHeader): FoundCommit | null {
   if (offset + COMMIT_SIZE > bytes.length) return null
@@ -223,7 +219,7 @@ export function segmentName(number: number): string {
   return `log-${String(number).padStart(10, '0')}.seg`
 }
 
-/** The number in a segment's file name, or 0 when it is none. */
+/** The number in a segment's file name, or 0 for any other name. */
 export function segmentNumber(name: string): number {
   const match = /^log-(\d{10})\.seg$/.exec(name)
   return match === null ? 0 : Number(match[1])

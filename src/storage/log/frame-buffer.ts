@@ -1,12 +1,11 @@
 /**
- * The bytes of a batch while it is gathered: a list of chunks. Small frames are copied side by side into
- * slabs, so that the disk gets few chunks; large ones are passed as they are. Slabs are reused once the batch
- * is durable.
+ * Write buffer of a batch: a list of chunks. Small frames are copied into slabs, so that the disk gets few chunks;
+ * large frames are passed by reference. Slabs are reused once the batch is durable.
  */
 import { assert, must } from '../../lib/assert.ts'
 
 const SLAB_BYTES = 64 * 1024
-/** Frames up to this size are copied: about what one more chunk costs in calls. */
+/** Frames up to this size are copied, which costs about as much as the calls for one more chunk. */
 const COPY_BYTES_MAX = 8 * 1024
 const FREE_SLABS_MAX = 64
 
@@ -51,7 +50,7 @@ export class FrameBuffer {
     bytes.copy(this.slab, at)
   }
 
-  /** Makes room for `size` bytes; the value is where they begin in `slab`, and the caller fills them all. */
+  /** Reserves `size` bytes and returns their offset in `slab`. The caller must fill all of them. */
   reserve(size: number): number {
     assert(size <= SLAB_BYTES, 'A reservation fits a slab')
     if (this.#slabs.length === 0 || this.#end + size > SLAB_BYTES) this.#openSlab()
@@ -72,7 +71,7 @@ export class FrameBuffer {
     return this.#chunks
   }
 
-  /** The disk is done with the chunks. */
+  /** Recycles the slabs once the disk is done with the chunks. */
   release(): void {
     for (const slab of this.#slabs) this.#pool.give(slab)
     this.#slabs.length = 0

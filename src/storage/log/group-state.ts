@@ -1,7 +1,6 @@
 /**
- * What one group's part of the log amounts to: entries by place, terms, hard state, compaction point,
- * unfinished install. Built by replay at a start and by the live log alike, so that both agree on what each
- * record means.
+ * In-memory state of one group's log: entry locations, terms, hard state, compaction point and any unfinished snapshot
+ * install. Recovery and the live log both build it with this class, so they agree on what each record means.
  */
 import { assert } from '../../lib/assert.ts'
 import type { HardState, Index, Term } from '../../raft/types.ts'
@@ -12,7 +11,7 @@ import type { InstallRecord } from './types.ts'
 
 const NO_HARD_STATE: HardState = { term: 0, votedFor: NO_PEER, commitIndex: 0 }
 
-/** What a new segment repeats at its start, so that no older segment is needed for it. */
+/** The state that is repeated at the start of each new segment, so that it does not depend on older segments. */
 export interface Kept {
   hardState: HardState
   compactIndex: Index
@@ -23,7 +22,7 @@ export interface Kept {
 export class GroupState implements Kept {
   readonly id: number
   hardState: HardState = NO_HARD_STATE
-  /** Entries up to here are not needed; 0 = none. firstIndex - 1. */
+  /** Entries up to here are compacted; 0 if none are. Equal to firstIndex - 1. */
   compactIndex: Index = 0
   compactTerm: Term = 0
   install: InstallRecord | null = null
@@ -62,7 +61,7 @@ export class GroupState implements Kept {
     this.#terms.set(index, term)
   }
 
-  /** Only for replay: segments before the oldest are gone, so what it holds begins at `index`. */
+  /** For replay only: older segments are gone, so the retained entries begin at `index`. */
   startAt(index: Index): void {
     this.entries.reset(index)
     this.#terms.clear()
@@ -82,7 +81,7 @@ export class GroupState implements Kept {
     this.#terms.dropBefore(index + 1)
   }
 
-  /** R10 step 2. `voids`: the log does not hold (index, term), so its entries are void. */
+  /** R10 step 2. `voids` means that the log does not hold (index, term), so its entries are discarded. */
   startInstall(record: InstallRecord, voids: boolean): void {
     this.install = record
     if (!voids) return

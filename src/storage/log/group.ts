@@ -1,7 +1,7 @@
 /**
- * One group's face of the log: appends go to the gathering and are visible at once; reads come from the
- * cache, from fetched windows, or from disk. Every change is made to the in-memory state and written as a
- * frame in the same order, so that a replay of the frames gives the same state.
+ * One Raft group's view of the write-ahead log. Appends join the pending batch and are visible immediately. Reads come
+ * from the entry cache, from fetched windows or from disk. Every change is applied to the in-memory state and written
+ * as a frame in the same order, so replaying the frames gives the same state.
  */
 import { assert, must } from '../../lib/assert.ts'
 import { type Entry, entryGroup } from '../../protocol/entry.ts'
@@ -18,19 +18,19 @@ import type { InstallRecord, LogGroup } from './types.ts'
 /** Bytes of the small records that go with an append or an install. */
 const RECORDS_BYTES = 2 * HARD_STATE_SIZE
 
-/** What a group needs of the log. */
+/** What a group needs from the shared log. */
 export interface GroupHost extends SegmentReader {
   readonly folder: string
   readonly cacheMeter: CacheMeter
-  /** The gathering that takes `bytes` more. */
+  /** Returns the pending batch that takes `bytes` more. */
   gathering(bytes: number): Batch
   /** The oldest segment that holds an entry still needed, over all groups. */
   oldestNeeded(): number
   /** The group's cache grew. */
   cacheGrew(): void
-  /** Runs `fn` in a later turn. */
+  /** Runs `fn` in a later event-loop iteration. */
   defer(fn: () => void): void
-  /** Stored entries cannot be read back. */
+  /** Reports stored entries that cannot be read back. */
   damaged(error: LogError): void
   fatal(error: Error): void
 }
@@ -166,7 +166,7 @@ export class GroupLog implements LogGroup, Appender {
     this.#unsynced.shift()
   }
 
-  /** Forgets the oldest cached entry if it is durable; the value says whether it did. */
+  /** Evicts the oldest cached entry if it is durable, and returns whether it did. */
   evict(): boolean {
     const { first } = this.#cache
     if (first === Number.POSITIVE_INFINITY) return false
@@ -193,7 +193,7 @@ export class GroupLog implements LogGroup, Appender {
     this.#unsynced.push(index)
   }
 
-  /** Raft 5.3: only entries that conflict with the leader's go, and committed ones never do. */
+  /** Raft 5.3: only entries that conflict with the leader's are removed, and never committed ones. */
   #truncate(from: Index): void {
     const { commitIndex } = this.state.hardState
     assert(from > commitIndex, () => `Cannot replace entry ${from}: committed up to ${commitIndex}`)
@@ -227,15 +227,14 @@ export class GroupLog implements LogGroup, Appender {
     this.#onFetched()
   }
 
-  /** A follower that needs a damaged entry gets a snapshot once one has it, or waits: for that, or another leader. */
+  /** A follower that needs a damaged entry gets a snapshot that covers it, or waits for one or for another leader. */
   #insteadOf(index: Index): 'compacted' | 'pending' {
     const snapshot = this.#snapshotProvider()
     return snapshot !== null && snapshot.index >= index ? 'compacted' : 'pending'
   }
 
   /**
-   * Entries that went meanwhile are no damage: the caller finds them compacted, or asks for what replaced
-   * them.
+   * Entries that were removed meanwhile are not damage: the caller finds them compacted, or reads their replacements.
    */
   #reportDamage(error: Error): void {
     if (!(error instanceof LogError)) this.#host.fatal(error)

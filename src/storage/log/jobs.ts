@@ -1,6 +1,6 @@
 /**
- * The log's jobs: writing a segment's zeros ahead of time, so that a later fdatasync has no metadata to write
- * (no block to allocate, no size to change).
+ * Segment preallocation job: fills a file with zeros ahead of time, so that a later fdatasync has no metadata to write
+ * (no block to allocate and no size to change).
  */
 import type { JobDisk } from '../disk.ts'
 import type { JobCatalog, JobGenerator, JobSpec } from '../jobs.ts'
@@ -14,7 +14,7 @@ export interface ZeroFillSpec extends JobSpec {
   readonly bytes: number
 }
 
-/** Makes the file `path` of `bytes` zeros, synced. The caller gives it its header and its final name. */
+/** Creates and syncs the file `path` with `bytes` zeros. The caller adds the header and gives it its final name. */
 function* zeroFill(spec: ZeroFillSpec, disk: JobDisk): JobGenerator<null> {
   const file = disk.open(spec.path, 'create')
   try {

@@ -1,7 +1,6 @@
 /**
- * R5, R9, R10 against a simple model: random appends, truncations, compactions and installs with crashes at
- * any moment. What is found after each crash is the state after some operation, and never before an
- * acknowledged one.
+ * Model-based tests of R5, R9 and R10: random appends, truncations, compactions and installs, with crashes at any time.
+ * Each recovery must give the state after some operation, and never lose an acknowledged one.
  */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -177,7 +176,7 @@ class Run {
 
   #end(stop: () => void): void {
     stop()
-    // Some starts are cut short too.
+    // Some recoveries are interrupted too.
     while (this.#random.below(3) === 0) {
       this.#fixture.start(() => undefined)
       for (let i = this.#random.below(40); i > 0; i--) this.#fixture.world.step()
@@ -188,7 +187,7 @@ class Run {
     const found = observe(this.#fixture.log, GROUPS, (group) => this.#readAll(group))
     assert(this.#model.recovered(found), `found ${summary(found)}\nwanted one of\n${this.#model.describe()}`)
     assert.deepEqual(this.#fixture.fatals, [])
-    // What was found is durable: a loss of power at once must show the same again.
+    // The recovered state is durable: an immediate power loss must recover the same state again.
     if (this.#random.below(3) === 0) {
       this.#fixture.crash('none')
       this.#fixture.open()

@@ -1,4 +1,4 @@
-/** The log in normal operation: appends, reads, truncation, compaction, install, state. */
+/** Tests of the write-ahead log in normal operation: appends, reads, truncation, compaction and installs. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { patch } from '../../testing/patch.ts'

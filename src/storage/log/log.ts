@@ -1,7 +1,7 @@
 /**
- * The node's write-ahead log for all its groups: recovery first (recovery.ts), then one writer (writer.ts)
- * over a pool of segments (segment-pool.ts), shared by the groups (group.ts). Formats and decisions:
- * docs/internals/log.md.
+ * Write-ahead log (WAL), shared by all Raft groups of a node. After recovery (recovery.ts), one writer (writer.ts)
+ * appends to segments from a pool (segment-pool.ts), and each group has its own view (group.ts). docs/internals/log.md
+ * describes the formats and the design.
  */
 import { assert, must } from '../../lib/assert.ts'
 import type { Histogram } from '../../lib/histogram.ts'
@@ -23,10 +23,7 @@ import { LogWriter } from './writer.ts'
 
 const REMEDY = 'start the node with the version that wrote its data folder, or a later one'
 
-/**
- * Opens the log in its folder, which is made when missing. Errors: CORRUPT, UNSUPPORTED (LogError), system
- * errors.
- */
+/** Opens the log, creating its directory if needed. Errors: CORRUPT, UNSUPPORTED (LogError), system errors. */
 export function openLog(options: LogOptions, done: Callback<Log>): void {
   new Recovery(options.disk, options.folder).run((error, recovered) => {
     if (error !== null) {
@@ -172,7 +169,7 @@ class WriteAheadLog implements Log, GroupHost {
     return this.#writer.gathering(bytes)
   }
 
-  /** Entries that are not placed yet will lie in the segment in use or a later one. */
+  /** Entries that have no location yet will be in the current segment or a later one. */
   oldestNeeded(): number {
     let oldest = this.#writer.used.at(-1)?.number ?? 0
     for (const { state } of this.#groups.values()) {
@@ -238,7 +235,7 @@ class WriteAheadLog implements Log, GroupHost {
     for (const done of batch.dones) done()
   }
 
-  /** Frees the oldest entries of the groups that hold most, as far as they are durable. */
+  /** Evicts the oldest durable entries, starting with the groups that cache the most. */
   #evict(): void {
     const groups = [...this.#groups.values()].sort((a, b) => b.cacheBytes - a.cacheBytes)
     for (const group of groups) {
@@ -247,7 +244,7 @@ class WriteAheadLog implements Log, GroupHost {
   }
 }
 
-/** Segments go on growing from the largest there is. */
+/** Segment sizes continue to grow from the largest existing one. */
 function nextSegmentBytes({ used, unused }: Recovered, segmentBytes: number): number {
   let bytes: number = limits.firstSegmentBytes
   for (const { size } of [...used, ...unused]) bytes = Math.max(bytes, size)

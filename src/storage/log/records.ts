@@ -1,4 +1,4 @@
-/** Writes the log's own records into a buffer of frames: those of a batch and those that open a segment. */
+/** Encoder of the log's control records, for batches and for the checkpoint at the start of a segment. */
 import { align8 } from '../../lib/bytes.ts'
 import { ENTRY_HEADER_SIZE } from '../../protocol/entry.ts'
 import type { HardState, Index, Term } from '../../raft/types.ts'
@@ -34,7 +34,7 @@ export class RecordWriter {
     this.#header(FrameKind.engineLevel, 0, 0, 0, level, 0)
   }
 
-  /** `voids`: at this point of the log the entries before are void, because it did not hold (index, term). */
+  /** `voids` discards the earlier entries, because at this point the log did not hold (index, term). */
   install(group: number, record: InstallRecord, voids: boolean): void {
     const size = record.manifest.length
     this.#header(FrameKind.install, voids ? INSTALL_VOIDS : 0, group, record.term, record.index, size)
@@ -43,7 +43,7 @@ export class RecordWriter {
     if (padding > 0) this.frames.add(ZEROS.subarray(0, padding))
   }
 
-  /** What a new segment repeats about a group, so that nothing in older segments but entries is needed. */
+  /** Writes a group's checkpoint for a new segment, so that older segments are needed only for entries. */
   kept(group: number, kept: Kept): void {
     this.hardState(group, kept.hardState)
     this.compaction(group, kept.compactIndex, kept.compactTerm)

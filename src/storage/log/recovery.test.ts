@@ -1,4 +1,4 @@
-/** R5: what a start accepts, drops and refuses. The decision table is in docs/internals/log.md. */
+/** Tests of what crash recovery accepts, drops and rejects (R5). The decision table is in docs/internals/log.md. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { must } from '../../lib/assert.ts'
@@ -22,7 +22,7 @@ function path(number: number): string {
   return `${LOG_FOLDER}/${segmentName(number)}`
 }
 
-/** A log whose first segment holds three acknowledged batches; `ends` are the offsets behind each. */
+/** A log whose first segment holds three acknowledged batches. `ends` has the end offset of each. */
 function threeBatches(): { fixture: LogFixture; ends: number[] } {
   const fixture = new LogFixture()
   fixture.open()
@@ -108,7 +108,7 @@ test('R5: a damaged bit in the last batch cannot be told from a torn write: the 
   }
 })
 
-/** A log over several segments; the value is their paths. */
+/** A log that spans several segments, and their paths. */
 function manySegments(): { fixture: LogFixture; used: string[] } {
   const fixture = new LogFixture()
   fixture.open()
@@ -182,7 +182,7 @@ test('R5: a batch of another log is refused even where all checksums of its own 
   fixture.close()
   other.append([textEntry(1, 4, 'other')])
   other.close()
-  // Same salt (same seed), same numbers, another history: only the chain of commit frames can tell.
+  // The same salt (same seed) and numbers, but another history: only the chain of commit frames reveals it.
   const mine = must(fixture.disk.peek(path(1)), 'segment')
   const salt = must(decodeSegmentHeader(mine), 'header').salt
   assert.equal(must(decodeSegmentHeader(must(other.disk.peek(path(1)), 'segment')), 'header').salt, salt)
@@ -240,7 +240,7 @@ test('R5: a value made of copies of frames, or of forged ones, never passes for 
   }
 })
 
-/** Valid in everything but the salt, as far as a client could know: sequences and offsets that would fit. */
+/** Frames that are valid except for the salt, which a client cannot know. Their sequences and offsets fit. */
 function forgedFrames(offset: number): Buffer {
   const parts: Buffer[] = []
   for (let sequence = 4; sequence < 40; sequence++) {

@@ -1,8 +1,8 @@
 /**
- * A start: finds the segments, reads them in order, keeps what R5 says counts and refuses the rest by file
- * and offset. The decision table is in docs/internals/log.md. Nothing is written but the removal of
- * unfinished files; what was accepted is synced before anybody can rely on it (a killed process leaves it in
- * the system's cache only).
+ * Crash recovery of the write-ahead log: reads the segments in order, keeps what R5 accepts, and reports anything else
+ * as corruption by file and offset. The decision table is in docs/internals/log.md. The only change to the log's
+ * contents is the removal of unfinished files. Accepted data is synced before it is used, because a killed process may
+ * have left it only in the page cache.
  */
 import { must } from '../../lib/assert.ts'
 import type { Callback, Disk, DiskFile } from '../disk.ts'
@@ -29,7 +29,7 @@ export interface Recovered {
   readonly lastCrc: number
   /** Segments with valid batches, oldest first. */
   readonly used: Segment[]
-  /** True when the last used segment was never written to behind its last batch: the log continues in it. */
+  /** True if nothing was written after the last batch of the last used segment, so the log continues there. */
   readonly continues: boolean
   /** Segments without a valid batch: prepared ones, and one whose first batch was torn. */
   readonly unused: Segment[]
@@ -56,7 +56,7 @@ export class Recovery {
   /** The last accepted batch with its commit frame. */
   #lastBatch: Buffer | null = null
   #end: ChainEnd | null = null
-  /** The newest batch that a segment's header speaks of, and that segment's path. */
+  /** The newest batch that any segment header mentions, and that segment's path. */
   #known = { sequence: 0, path: '' }
 
   constructor(disk: Disk, folder: string) {
@@ -70,7 +70,7 @@ export class Recovery {
         (next) => this.#disk.makeFolder(this.#folder, next),
         (next) => this.#list(next),
         (next) => this.#removeUnfinished(next),
-        // Names that a killed process left are durable before they are relied on.
+        // Make the names left by a killed process durable before relying on them.
         (next) => this.#disk.syncFolder(this.#folder, next),
         (next) => this.#readAll(0, next),
         (next) => this.#rewriteLast(next),
@@ -150,7 +150,7 @@ export class Recovery {
     )
   }
 
-  /** Damage is thrown below and becomes the error of the start. */
+  /** Turns a thrown LogError into the result of recovery. */
   #attempt(action: () => void): Error | null {
     try {
       action()
@@ -179,7 +179,7 @@ export class Recovery {
     this.#end = { path: file.path, offset: end }
   }
 
-  /** Replays the valid batches; the value is where they end. */
+  /** Replays the valid batches and returns the offset at which they end. */
   #batches(path: string, bytes: Buffer, header: SegmentHeader): number {
     let start = SEGMENT_HEADER_SIZE
     for (;;) {
@@ -195,7 +195,7 @@ export class Recovery {
     }
   }
 
-  /** A batch must follow the last valid one; only the oldest segment of all may begin anywhere. */
+  /** A batch must follow the last valid one. Only the oldest segment may begin with any sequence. */
   #checkChain(path: string, start: number, commit: FoundCommit): void {
     const isOldest = this.#used.length + this.#unused.length === 0 && start === SEGMENT_HEADER_SIZE
     if (isOldest && (commit.sequence > 1 || commit.previousCrc === 0)) return
@@ -210,7 +210,7 @@ export class Recovery {
     )
   }
 
-  /** Checks what only the whole log shows. */
+  /** Runs the checks that need the whole log. */
   #finish(): void {
     const { sequence, path } = this.#known
     if (sequence > this.#lastSequence) {
@@ -220,7 +220,7 @@ export class Recovery {
     this.#replay.finish()
   }
 
-  /** Behind the valid batches only a torn write may lie (R5). */
+  /** Only a torn write may follow the valid batches (R5). */
   #judgeTail(path: string, bytes: Buffer, header: SegmentHeader, end: number): void {
     const later = findLaterCommit(bytes, end, header, this.#lastSequence + 1)
     if (later === null) return
@@ -234,8 +234,8 @@ export class Recovery {
   }
 
   /**
-   * Only the last batch may have been in flight. It is written again and not merely synced: after a failed sync the
-   * system shows bytes that it will never write, and a later sync succeeds all the same.
+   * Only the last batch may have been in flight. It is rewritten rather than just synced: after a failed fsync the OS
+   * shows bytes that it will never write, and a later fsync still succeeds.
    */
   #rewriteLast(next: Callback): void {
     const last = this.#used.at(-1)

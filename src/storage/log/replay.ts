@@ -1,7 +1,7 @@
 /**
- * From valid batches to the state of each group. Decides what every frame means at a start; it must agree
- * with what the live log does when it writes the frame. Damage cannot reach it (the batches are checksummed),
- * so whatever does not fit is reported as corruption of the batch it stands in.
+ * Log replay: rebuilds each group's state from valid batches. It must interpret every frame as the live log did when it
+ * wrote the frame. The batches have passed their checksums, so any inconsistency is reported as corruption of the batch
+ * that contains it.
  */
 import { must } from '../../lib/assert.ts'
 import { readU32, readU64 } from '../../lib/bytes.ts'
@@ -17,7 +17,7 @@ export class Replay {
   #path = ''
   #segment = 0
 
-  /** Frames that follow lie in this segment. */
+  /** Sets the segment of the frames that follow. */
   enter(path: string, segment: number, engineLevel: number): void {
     this.#path = path
     this.#segment = segment
@@ -34,7 +34,7 @@ export class Replay {
     }
   }
 
-  /** Checks what only the whole log shows. */
+  /** Runs the checks that need the whole log. */
   finish(): void {
     for (const group of this.groups.values()) {
       const { entries, compactIndex, hardState } = group
@@ -63,9 +63,8 @@ export class Replay {
     if (frame.index <= group.compactIndex) {
       throw this.#corrupt(at, `entry ${frame.index} of group ${frame.group} is compacted already`)
     }
-    // Entries before the oldest segment's are covered by a later compaction record (finish() checks it), be
-    // it that
-    // the log begins behind them, or that they replaced what it begins with.
+    // The oldest segment may start in the middle of the log, or an entry may replace ones from before that start. In
+    // both cases a later compaction record covers the missing entries, which finish() checks.
     if ((isEmpty && frame.index > entries.last + 1) || frame.index < entries.first) group.startAt(frame.index)
     if (frame.index > entries.last + 1) {
       throw this.#corrupt(at, `entry ${frame.index} of group ${frame.group} follows entry ${entries.last}`)

@@ -1,7 +1,6 @@
 /**
- * A step function over log indexes: from a run's start on, up to the next start, one value holds. Terms and
- * segments are such functions; both have few runs, so a lookup is O(log runs) and an append touches the last
- * run only.
+ * Run-length map from log index to value, used for terms and segment numbers. A value holds from the start of its run
+ * to the start of the next. There are few runs; a lookup is O(log runs) and an append touches only the last.
  */
 import { assert } from '../../lib/assert.ts'
 
@@ -27,7 +26,7 @@ export class Runs {
     return Number.POSITIVE_INFINITY
   }
 
-  /** From `index` on, `value` holds; later runs are forgotten. Values never fall. */
+  /** Sets `value` from `index` on, and removes later runs. Values must not decrease. */
   set(index: number, value: number): void {
     this.truncate(index)
     const last = this.#values.at(-1)

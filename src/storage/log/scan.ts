@@ -1,13 +1,12 @@
 /**
- * Reads the batches of one segment's bytes and judges its tail (R5). Pure. What counts is decided by commit
- * frames alone: a batch is valid when its frames can be walked up to an authentic commit frame that covers
- * exactly them.
+ * Segment scanner: pure functions that find the valid batches and tell a torn tail from corruption (R5). A batch is
+ * valid if its frames parse up to an authentic commit frame that covers exactly those frames.
  */
 import { crc32 } from '../../lib/crc32.ts'
 import type { FoundCommit, SegmentHeader } from './format.ts'
 import { COMMIT_MARK, FrameKind, frameSize, readCommit } from './format.ts'
 
-/** The valid batch that begins at `start`, by its commit frame; null when there is none. */
+/** The commit frame of the valid batch that begins at `start`, or null if there is none. */
 export function nextBatch(bytes: Buffer, start: number, header: SegmentHeader): FoundCommit | null {
   let at = start
   for (;;) {
@@ -27,10 +26,10 @@ function isWhole(bytes: Buffer, commit: FoundCommit, header: SegmentHeader): boo
 }
 
 /**
- * An authentic commit frame behind `from`, where the valid batches end, which shows that what lies there is
- * damage and no torn tail; null when there is none. `expected` is the sequence of the batch that would come
- * next. A torn write can leave only that batch's own commit frame, over bytes that are not all there: a later
- * sequence was written after that batch was synced, and a whole batch is not torn.
+ * Searches after `from`, the end of the valid batches, for an authentic commit frame that proves corruption rather than
+ * a torn tail. Returns null if there is none. `expected` is the sequence of the next batch. A torn write can leave only
+ * that batch's own commit frame, with incomplete data: a later sequence is written only after that batch was synced,
+ * and a complete batch is not torn.
  */
 export function findLaterCommit(
   bytes: Buffer,

@@ -1,4 +1,4 @@
-/** R6: errors end the process or are tried again, and the reserve outlives a full disk. */
+/** Tests of R6: an I/O error is either fatal or retried, and the segment reserve outlasts a full disk. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { must } from '../../lib/assert.ts'

@@ -1,8 +1,8 @@
 /**
- * Segments before and after their use: keeps two zero-filled ones ready (R6's reserve), and recycles or
- * removes those that are not needed any more. One thing at a time, all off the write path. Invariants: a file
- * has a segment's final name only with a valid, synced header of its own number and a salt never used before;
- * retired segments go oldest first, each durably before the next, so that what remains is always one chain.
+ * Segment pool: keeps two preallocated segments ready (the reserve of R6), and recycles or removes retired ones. It
+ * does one task at a time, off the write path. Invariants: a file gets its final name only with a valid, synced header
+ * that has its own number and a fresh salt. Retired segments are removed oldest first, each durably before the next, so
+ * the remaining ones always form one chain.
  */
 import type { Clock, Timer } from '../../lib/clock.ts'
 import { errorCode } from '../../lib/coded-error.ts'
@@ -20,7 +20,7 @@ export const RESERVE_SEGMENTS = 2
 const READY_SEGMENTS_MAX = 4
 const RETRY_MS = 1_000
 
-/** What waits for a retry. A full disk stops preparing only: recycling is what gets the log out of it. */
+/** Which work waits for a retry. A full disk pauses only preallocation, because recycling is the way out. */
 type Pause = 'none' | 'preparing' | 'all'
 
 export interface SegmentPoolOptions {
@@ -29,17 +29,15 @@ export interface SegmentPoolOptions {
   readonly jobs: Jobs
   readonly clock: Clock
   readonly random: Random
-  /** The size of segments, once they have grown to it. */
+  /** The full size of a segment. */
   readonly segmentBytes: number
-  /**
-   * The size of the next one: doubles with each that is taken, because a new node should not wait for zeros.
-   */
+  /** The size of the next segment. It starts small and doubles, so that a new node does not wait for zero-filling. */
   readonly nextBytes: number
   /** The number of the next segment made. */
   readonly nextNumber: number
-  /** The engine level for new headers. */
+  /** The cluster version for new headers. */
   readonly engineLevel: () => number
-  /** Of the newest durable batch, for new headers. */
+  /** The sequence of the newest durable batch, for new headers. */
   readonly lastSequence: () => number
   /** A segment became ready. */
   readonly onReady: () => void
@@ -81,7 +79,7 @@ export class SegmentPool {
     return this.#ready.length + this.#retired.length
   }
 
-  /** The next ready segment, or null: onReady tells when to ask again. */
+  /** Takes the next ready segment. If it returns null, try again after onReady. */
   take(): Segment | null {
     const segment = this.#ready.shift() ?? null
     if (segment !== null) this.#nextBytes = Math.min(this.#nextBytes * 2, this.#options.segmentBytes)
@@ -89,13 +87,13 @@ export class SegmentPool {
     return segment
   }
 
-  /** Gives back a segment that holds nothing needed; older ones first. */
+  /** Returns a segment that is no longer needed. Older segments must be retired first. */
   retire(segment: Segment): void {
     this.#retired.push(segment)
     this.work()
   }
 
-  /** Starts what there is to do, unless something is being done or waits for its retry. */
+  /** Starts the next task, unless one is running or waiting for its retry. */
   work(): void {
     if (this.#isWorking || this.#isClosed) return
     const retired = this.#retired[0]
@@ -125,7 +123,7 @@ export class SegmentPool {
     if (!this.#isWorking) this.#onIdle()
   }
 
-  /** `pause`: what waits for the retry when the task fails. */
+  /** `pause` is the work to pause until the retry if the task fails. */
   #begin(pause: Pause, task: (done: (error: Error | null) => void) => void): void {
     this.#isWorking = true
     task((error) => {
@@ -148,7 +146,7 @@ export class SegmentPool {
     this.work()
   }
 
-  /** Makes a new segment. Whatever fails, the unfinished file goes and it is tried again (R6). */
+  /** Preallocates a new segment. On any failure the unfinished file is removed and the task is retried (R6). */
   #prepare(done: (error: Error | null) => void): void {
     const number = this.#nextNumber++
     const path = this.#unfinished(number)
@@ -179,10 +177,7 @@ export class SegmentPool {
     })
   }
 
-  /**
-   * The old name must be durably gone before the header changes: a crash never shows a header of another
-   * number.
-   */
+  /** The old name must be durably gone before the header changes, so no crash leaves a mismatched header. */
   #recycle(segment: Segment, done: (error: Error | null) => void): void {
     const number = this.#nextNumber++
     this.#options.disk.rename(segment.file.path, this.#unfinished(number), (error) => {
@@ -198,7 +193,7 @@ export class SegmentPool {
     })
   }
 
-  /** Gives the unfinished file `number` a header with a fresh salt, then its name; then it is ready. */
+  /** Writes a header with a fresh salt to the unfinished file `number`, renames it and marks it ready. */
   #finish(number: number, bytes: number, done: (error: Error | null) => void): void {
     const { disk, folder, random, engineLevel, lastSequence } = this.#options
     const unfinished = this.#unfinished(number)
@@ -236,11 +231,11 @@ export class SegmentPool {
   }
 
   #discard(path: string, error: Error, done: (error: Error | null) => void): void {
-    // It may not exist (nothing was made) or fail to go: a start removes what is left.
+    // The file may not exist, or the removal may fail. The next startup removes any leftover.
     this.#options.disk.remove(path, () => done(error))
   }
 
-  /** Whether names are durable is not known after a failed sync: the process must end (R6). */
+  /** After a failed directory sync it is unknown which names are durable, so the process must exit (R6). */
   #syncFolder(next: Callback): void {
     this.#options.disk.syncFolder(this.#options.folder, (error) => {
       if (error !== null) {

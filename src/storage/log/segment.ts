@@ -1,4 +1,4 @@
-/** One open segment file of the log. */
+/** Segment: one open file of the write-ahead log. */
 import type { DiskFile } from '../disk.ts'
 import { SEGMENT_HEADER_SIZE } from './format.ts'
 
@@ -9,7 +9,7 @@ export class Segment {
   readonly file: DiskFile
   readonly number: number
   readonly salt: number
-  /** Bytes of the file when it was prepared; a batch that is larger than that makes it grow. */
+  /** The preallocated size of the file. An oversized batch makes the file grow. */
   readonly size: number
   /** Where the next batch goes. */
   offset = SEGMENT_HEADER_SIZE
@@ -29,8 +29,8 @@ export class Segment {
   }
 
   /**
-   * Zeros to write behind the next `bytes`, when these end in a page that no batch has touched: to change a part of a
-   * page that it does not have in memory, the system reads it from the medium first.
+   * The zeros to write after the next `bytes` if those end in a new page. They fill the page, because the OS would read
+   * an uncached page from disk before it changed only part of it.
    */
   paddingBehind(bytes: number): Buffer | null {
     const end = this.offset + bytes

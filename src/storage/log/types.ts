@@ -1,6 +1,6 @@
 /**
- * What the log offers the replica: one write-ahead log per node for all groups (R5, R6, R9). Appends are
- * gathered while a write is in flight; one write plus one fdatasync makes the whole gathering durable.
+ * Interface of the write-ahead log, one per node for all Raft groups (R5, R6, R9). It uses group commit: appends are
+ * batched while a write is in flight, and one write plus one fdatasync makes the whole batch durable.
  */
 import type { Clock } from '../../lib/clock.ts'
 import type { Histogram } from '../../lib/histogram.ts'
@@ -11,11 +11,11 @@ import type { OnDamage } from '../damage.ts'
 import type { Callback, Disk } from '../disk.ts'
 import type { Jobs } from '../jobs.ts'
 
-/** R10 step 2: written before a snapshot replaces the store; a start that finds it redoes the rest. */
+/** R10 step 2: written before a snapshot replaces the store. If recovery finds it, it completes the install. */
 export interface InstallRecord {
   readonly index: Index
   readonly term: Term
-  /** The manifest to install, verbatim: names the files and carries applied index and meta. */
+  /** The manifest to install, verbatim. It lists the files and holds the applied index and metadata. */
   readonly manifest: Buffer
 }
 
@@ -23,36 +23,38 @@ export interface LogGroup extends LogReader {
   /** Entries [low, high) read back from disk when they are not in memory; at least one, at most maxBytes. */
   read(low: Index, high: Index, maxBytes: number, done: Callback<readonly Entry[]>): void
   /**
-   * Appends to the gathering: entries (they replace everything from entries[0].index on) and, when not null,
-   * the hard state. `done` runs when they are durable; calls complete in order. Errors never come back: a
-   * failed sync ends the process through onFatal (R6). Visible in entries() and term() at once.
+   * Adds the entries (which replace everything from entries[0].index on) and the hard state, unless null, to the
+   * pending batch. They are visible in entries() and term() immediately. `done` runs when they are durable, in call
+   * order. It gets no error, because a failed sync ends the process through onFatal (R6).
    */
   append(entries: readonly Entry[], hardState: HardState | null, done: () => void): void
   /** Entries up to `index` are not needed any more (the caller applied R9); frees segments when it can. */
   compact(index: Index): void
   /**
-   * R10 step 2: durable record. Visible at once, like an append: unless the log holds (index, term) its entries are
-   * void and it begins at index + 1. Durable on `done`.
+   * R10 step 2: writes the install record, which is durable when `done` runs but visible immediately. Unless the log
+   * holds (index, term), its entries are discarded and it restarts at index + 1.
    */
   install(record: InstallRecord, hardState: HardState, done: () => void): void
   /** R10 after step 3: the record is obsolete once the manifest is durable. */
   installed(index: Index): void
   /** Supplies LogReader.snapshot(); without a provider there is none. */
   setSnapshotProvider(provider: () => SnapshotMeta | null): void
-  /** Called, in a later turn, when entries that entries() answered 'pending' for can be asked for again. */
+  /**
+   * The handler is called asynchronously when entries for which entries() returned 'pending' can be requested again.
+   */
   onFetched(handler: () => void): void
 }
 
-/** What a start found for one group. */
+/** What recovery found for one group. */
 export interface RecoveredGroup {
   readonly hardState: HardState
   /** The newest install record that is not yet marked installed, or null. */
   readonly install: InstallRecord | null
 }
 
-/** What a start found of one group, before it changed anything. */
+/** What recovery found for one group, before it changed anything. */
 export interface FoundGroup extends RecoveredGroup {
-  /** False: nothing was ever written to this log, or all of that is lost. */
+  /** False if nothing was ever written to this log, or if all of it was lost. */
   readonly hasBegun: boolean
   readonly firstIndex: Index
   readonly lastIndex: Index
@@ -63,7 +65,7 @@ export interface LogStatus {
   /** Milliseconds since the sync in flight began; 0 when none is. */
   readonly syncAgeMs: number
   readonly syncBytes: number
-  /** Bytes gathered and not yet being written. */
+  /** Bytes that are batched and not yet being written. */
   readonly pendingBytes: number
   /** Bytes of log between first and last index over all groups. */
   readonly logBytes: number
@@ -72,7 +74,7 @@ export interface LogStatus {
   readonly bytesWritten: number
   /** Segments ready to be written to, in bytes (the reserve of R6 counts). */
   readonly preparedBytes: number
-  /** True while a segment could not be prepared for lack of space; it is tried again by timer (R6). */
+  /** True while segment preallocation fails for lack of space. A timer retries it (R6). */
   readonly spaceShort: boolean
   /** Bytes of entries held in memory, over all groups. */
   readonly cacheBytes: number
@@ -81,24 +83,18 @@ export interface LogStatus {
 export interface Log {
   group(id: number): LogGroup
   recovered(id: number): RecoveredGroup
-  /** True while a write is in flight, or a gathering waits for a segment. */
+  /** True while a write is in flight or a batch is waiting for a segment. */
   readonly busy: boolean
-  /**
-   * Called at the end of a turn: starts writing the gathering unless a write is in flight (then it follows by
-   * itself).
-   */
+  /** Called at the end of an event-loop iteration. Writes the pending batch now, or after the write in flight. */
   flush(): void
   status(): LogStatus
   /** Seconds per write and sync of a batch. */
   readonly syncDurations: Histogram
   /** Bytes of `group`'s log from `index` on (for R9's bounds). */
   bytesSince(group: number, index: Index): number
-  /** The engine level this log was raised to (R7): 1 for a new one. */
+  /** The cluster version recorded in this log (R7); 1 for a new log. */
   readonly engineLevel: number
-  /**
-   * R7: remembers a level that a committed entry raised; a program that does not know it refuses to open this
-   * log.
-   */
+  /** R7: records a cluster version that a committed entry raised. Binaries that lack it refuse to open this log. */
   raiseEngineLevel(level: number): void
   /** Completes what is in flight and closes the files. */
   close(done: () => void): void
@@ -112,20 +108,17 @@ export interface LogOptions {
   readonly random: Random
   /** Called when a log write or sync failed: the process must end (R6). */
   readonly onFatal: (error: Error) => void
-  /** Told of entries that cannot be read back: they are not served, everything else is. */
+  /** Called for entries that cannot be read back. They are not served, but everything else is. */
   readonly onDamage: OnDamage
   /** Test overrides; default: protocol/limits.ts. */
   readonly segmentBytes?: number
   readonly entryCacheBytes?: number
   readonly batchBytes?: number
-  /**
-   * The highest engine level this program knows; a log that was raised above it is refused (R7). Default: no
-   * bound.
-   */
+  /** The highest cluster version that this binary supports; a log above it is refused (R7). Default: no limit. */
   readonly engineLevelMax?: number
   /**
-   * Compares group 0 with what else is known of the node. Its error is that of the start, and whoever puts missing
-   * files back finds the rest as it was.
+   * Checks group 0 against the node's other state. An error fails startup with the files unchanged, so the operator can
+   * put missing files back.
    */
   readonly judge?: (found: FoundGroup) => Error | null
 }

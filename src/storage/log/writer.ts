@@ -1,7 +1,7 @@
 /**
- * Writes batches: one in flight, the next gathers meanwhile, each ends with its commit frame. Rotates
- * segments; a new segment begins by repeating the state of all groups, so that older ones are needed for
- * entries only. After any error nothing is written or acknowledged any more (R6).
+ * Log writer with group commit: one batch is in flight while the next one accumulates, and each ends with a commit
+ * frame. It rotates segments. A new segment begins with a checkpoint of all groups, so older segments are needed only
+ * for entries. After any error, nothing more is written or acknowledged (R6).
  */
 import { must } from '../../lib/assert.ts'
 import type { Clock } from '../../lib/clock.ts'
@@ -17,7 +17,7 @@ import type { Recovered } from './recovery.ts'
 import type { Segment } from './segment.ts'
 import type { SegmentPool } from './segment-pool.ts'
 
-/** Left free in a segment by the largest batch, for the records that open the segment. */
+/** The space that the largest batch leaves free in a segment, for the checkpoint at its start. */
 const OPENING_BYTES = 512
 
 export interface LogWriterOptions {
@@ -36,9 +36,9 @@ export class LogWriter {
   readonly #batchBytesMax: number
   /** Segments with valid batches, oldest first. */
   readonly #used: Segment[]
-  /** The one written to; null when the next batch opens a new one. */
+  /** The segment being written to; null if the next batch opens a new one. */
   #current: Segment | null
-  /** What was written about each group: the state that a new segment repeats. */
+  /** The state of each group as written so far, which a new segment repeats. */
   readonly #kept = new Map<GroupState, Kept>()
   #keptEngineLevel: number
   #sequence: number
@@ -100,7 +100,7 @@ export class LogWriter {
     return this.#bytesWritten
   }
 
-  /** Of the newest batch that even a loss of power leaves. */
+  /** The sequence of the newest batch that would survive a power loss. */
   get durableSequence(): number {
     return this.#durableSequence
   }
@@ -109,9 +109,7 @@ export class LogWriter {
     return this.#used
   }
 
-  /**
-   * The gathering that takes `bytes` more: whatever is added to it before the next call is written together.
-   */
+  /** Returns the pending batch that takes `bytes` more. Whatever is added before the next call is written together. */
   gathering(bytes: number): Batch {
     const last = this.#queue.at(-1)
     if (last !== undefined && (last.bytes === 0 || last.bytes + bytes <= this.#batchBytesMax)) return last
@@ -143,9 +141,7 @@ export class LogWriter {
     }
   }
 
-  /**
-   * Writes what is gathered; `done` runs when nothing is in flight (what waits for a segment is given up).
-   */
+  /** Writes the pending batches and calls `done` when none is in flight. Those waiting for a segment are abandoned. */
   drain(done: () => void): void {
     this.#onDrained = done
     this.start()
@@ -170,7 +166,7 @@ export class LogWriter {
     return next
   }
 
-  /** The state before this batch: the batch itself changes it in the order in which that happened. */
+  /** Checkpoints the state before this batch. The batch's own records then change it in order. */
   #writeOpening(): RecordWriter {
     const opening = new RecordWriter(this.#slabs)
     opening.engineLevel(this.#keptEngineLevel)
@@ -197,7 +193,7 @@ export class LogWriter {
     segment.file.writeSync(offset, chunks, this.#written)
   }
 
-  /** The commit frame over `chunks`, `bytes` in all; it lies in `frames`. */
+  /** Builds the commit frame for `chunks`, which total `bytes`, in memory from `frames`. */
   #commit(frames: FrameBuffer, chunks: readonly Buffer[], segment: Segment, bytes: number): Buffer {
     let batchCrc = segment.salt
     for (const chunk of chunks) batchCrc = crc32(chunk, batchCrc)
@@ -230,7 +226,7 @@ export class LogWriter {
     this.#opening = null
     this.#inFlight = null
     this.#inFlightBytes = 0
-    // The disk goes on before the callbacks run: they may take a while.
+    // Start the next write before running the callbacks, which may take a while.
     this.start()
     this.#options.onDurable(batch)
     this.#checkDrained()
