@@ -1,63 +1,64 @@
 /**
- * Engine levels (R7): what the programs of a cluster execute alike. Whatever must not reach a node that would not know
- * it, or would do it otherwise, belongs to a level: command codes, changes of what a command does, new forms of the
- * saved state and of tables. A cluster is at one level; a committed entry raises it once every member knows the next.
+ * Cluster versions, called engine levels in identifiers (R7): the behavior that all binaries of a cluster share.
+ * Anything that an older node would not understand, or would execute differently, belongs to a version: command codes,
+ * changes in what a command does, and new formats of the saved state and of tables. A cluster is at one version, and a
+ * committed entry raises it once every member supports the next.
  *
- *   1  the first one
- *   2  scripts (codes 1000-1099); EXEC knows which keys came into being (creations.ts)
- *   3  log time and wall time differ (R12): tick entries say by how much, and times that clients name are translated
- *   4  each run of a script draws other random numbers, and is told the name of a command that there is not and who
- *      receives what it publishes; RESTORE takes dumps of Redis 7.4
- *   5  hashes and sets (codes 400-499 and 600-699), whose names are hashed under a salt that the `level` entry brings;
- *      KEYS, SCAN and RANDOMKEY are part of transactions, KEYS and SCAN of scripts; DUMP writes RDB version 9; commands
- *      of scripts get numbers in the fewest digits
+ *   1  the first version
+ *   2  scripts (codes 1000-1099); EXEC tracks key creations (creations.ts)
+ *   3  log time and wall time differ (R12): tick entries carry the offset, and clients' times are converted
+ *   4  each run of a script gets different random numbers, sees the name of an unknown command in its error, and
+ *      learns how many subscribers receive what it publishes; RESTORE accepts dumps of Redis 7.4
+ *   5  hashes and sets (codes 400-499 and 600-699), whose names are hashed with a salt from the `level` entry;
+ *      KEYS, SCAN and RANDOMKEY work in transactions, KEYS and SCAN in scripts; DUMP writes RDB version 9; scripts
+ *      pass numbers to commands in the fewest digits
  *   6  SQL (codes 30-39): the state has tables
- *   7  accounts and what each owns (codes 40-49)
- *   8  sorted sets, lists and streams (codes 500-599 and 700-949); numbers of scripts get the digits of scores
+ *   7  accounts and the data that they own (codes 40-49)
+ *   8  sorted sets, lists and streams (codes 500-599 and 700-949); scripts format numbers like scores
  *   9  leases (codes 53-58)
  *  10  one cost meter replaces the separate limits on rows, entries and steps; schema changes are atomic; an error in
  *      RETURNING or inside a transaction undoes it; error texts are rewritten
  */
 
-/** The level of a new cluster, and of a node that says nothing about levels. */
+/** The version of a new cluster, and of a node that reports none. */
 export const FIRST_LEVEL = 1
-/** What this program can execute. */
+/** The highest version that this binary can execute. */
 export const ENGINE_LEVEL = 10
-/** From this level on there are scripts. */
+/** Adds scripts. */
 export const SCRIPTS_LEVEL = 2
-/** From this level on creations are remembered. */
+/** Adds the tracking of key creations. */
 export const CREATIONS_LEVEL = 2
-/** From this level on log time and wall time may differ. */
+/** Lets log time and wall time differ. */
 export const WALL_TIME_LEVEL = 3
-/** From this level on math.random() of scripts is seeded by what runs them, and unknown commands are named to them. */
+/** Seeds math.random() per run of a script, and names unknown commands in scripts' errors. */
 export const SCRIPT_SEEDS_LEVEL = 4
-/** From this level on transactions bring along what PUBLISH tells scripts. */
+/** Transactions carry the subscriber counts that PUBLISH returns to scripts. */
 export const RECEIVERS_LEVEL = 4
-/** From this level on RESTORE reads RDB format 12. */
+/** RESTORE reads RDB format 12. */
 export const DUMP_12_LEVEL = 4
-/** From this level on there are collections. */
+/** Adds collections. */
 export const COLLECTIONS_LEVEL = 5
-/** From this level on transactions and scripts read ranges of keys. */
+/** Transactions and scripts can read key ranges. */
 export const RANGES_LEVEL = 5
-/** From this level on numbers of scripts are written in the fewest digits. */
+/** Scripts format numbers in the fewest digits. */
 export const SCRIPT_NUMBERS_LEVEL = 5
-/** From this level on there are SQL tables. */
+/** Adds SQL tables. */
 export const SQL_LEVEL = 6
-/** From this level on there are accounts. */
+/** Adds accounts. */
 export const ACCOUNTS_LEVEL = 7
-/** From this level on there are sorted sets, lists and streams. */
+/** Adds sorted sets, lists and streams. */
 export const ORDERS_LEVEL = 8
-/** From this level on there are leases. */
+/** Adds leases. */
 export const LEASES_LEVEL = 9
-/** From this level on the cost meter (protocol/cost-meter.ts) limits what one command may do. */
+/** The cost meter (protocol/cost-meter.ts) limits what one command may do. */
 export const COST_METER_LEVEL = 10
-/** From this level on BYLEX ranges compare members as Redis does when their scores differ. */
+/** BYLEX ranges compare members as Redis does when their scores differ. */
 export const MIXED_LEX_LEVEL = 10
-/** From this level on a change of a table's name or columns takes a `_seq`. */
+/** A change of a table's name or columns takes a `_seq`. */
 export const ALTER_SEQ_LEVEL = 10
-/** From this level on a schema change that validates rows is pending until it commits or rolls back as a whole. */
+/** A schema change that validates rows is pending until it commits or rolls back as a whole. */
 export const ATOMIC_SCHEMA_LEVEL = 10
-/** From this level on replicas compute RETURNING and the SELECTs of a transaction, and store answers for repeats. */
+/** Replicas compute RETURNING and the SELECTs of a transaction, and store the results for retries. */
 export const RESULTS_LEVEL = 10
-/** From this level on replicated error texts have their current wording (protocol/legacy-errors.ts). */
+/** Replicated error texts have their current wording (protocol/legacy-errors.ts). */
 export const ERROR_TEXTS_LEVEL = 10

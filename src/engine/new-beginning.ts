@@ -1,14 +1,14 @@
-/** Where a cluster goes on that begins anew with the state of another (node/restore/). */
+/** The first revision of a cluster after a restore or unsafe recovery (node/restore/). */
 
-/** Its revision tells its time: so many a millisecond since 2024. */
+/** The revision is derived from the time: this many per millisecond since 2024. */
 const REVISIONS_PER_MS = 100
 const REVISIONS_SINCE_MS = 1_704_067_200_000
-/** When no clock tells: more than a cluster gives while a member of it is behind. */
+/** The minimum jump, in case clocks are wrong: more revisions than any member can lag behind its cluster. */
 const REVISIONS_PASSED = 1_000_000_000
-/** Records have room for twice that. */
+/** Records have room for twice this value. */
 const REVISION_MAX = 2 ** 47
 
-/** A revision that the former cluster, which was at `revision` or further, has surely not given by `lastMs`. */
+/** A revision that the former cluster, which reached at least `revision`, has certainly not issued by `lastMs`. */
 export function revisionAnew(revision: number, lastMs: number): number {
   const byTime = Math.min(REVISION_MAX, (lastMs - REVISIONS_SINCE_MS) * REVISIONS_PER_MS)
   return Math.max(revision + REVISIONS_PASSED, byTime)

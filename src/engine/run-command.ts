@@ -1,4 +1,4 @@
-/** What stands between the engine and the code of a command: the refusals that hold for all of them. */
+/** Command dispatch: the checks that the engine applies around every command's implementation. */
 import { AssertionError } from '../lib/assert.ts'
 import { wrongArity } from '../protocol/arguments.ts'
 import { hasArity } from '../protocol/check-command.ts'
@@ -22,10 +22,10 @@ export function liftMeterIfExempt({ meter }: CommandContext, row: CommandRow, ar
   if (row.isNeverRefused && args.length <= limits.atomicDeleteKeys) meter.begin(false)
 }
 
-/** Inside a transaction: one of its commands, which may fail without harm to the others. */
+/** Runs one command of a transaction. Its failure does not affect the others. */
 export function runInner(context: CommandContext, command: DecodedCommand): Buffer {
   const row = commandRow(command.code)
-  // Programs of SQL take effect once under a key, as what clients send does.
+  // SQL write plans can run under an idempotency key, just as client commands can.
   const isClients = row.code > INTERNAL_CODE_MAX || PROGRAM_CODES.includes(row.code)
   if (!isClients) return NOT_IN_TRANSACTION
   if (context.spec === internalCommands.once) liftMeterIfExempt(context, row, command.args)
@@ -50,7 +50,7 @@ export function execute(context: CommandContext, row: CommandRow, args: readonly
   if (isErrorReply(reply) && context.staged !== staged && row.group !== 'scripting') {
     throw new AssertionError(`Failed ${row.name} left changes behind`)
   }
-  // What runs other commands passes on their errors, which are converted already, or those that a script made up.
+  // A command that runs others passes on errors that are already converted, or that a script made up.
   return row.runsCommands ? reply : errorAtLevel(context.engineLevel, reply)
 }
 

@@ -1,6 +1,4 @@
-/**
- * The engine's state beside the store as bytes, in the form that every program of a cluster at its level reads (R7).
- */
+/** Serialization of the engine's in-memory state, in a format that every binary at the cluster's version reads (R7). */
 
 import { assert } from '../lib/assert.ts'
 import { ByteReader } from '../lib/byte-reader.ts'
@@ -11,8 +9,8 @@ import type { Sessions } from './sessions/sessions.ts'
 import { tooNew } from './too-new.ts'
 
 /**
- * Version 1 had neither idempotency keys nor settings, 2 knew flushes of all databases only, 3 no creations, 4 no wall
- * time, 5 no collections, 6 no tables, 7 nothing of when another cluster began with them.
+ * Version 1 had no idempotency keys or settings, 2 tracked flushes only for all databases together, 3 had no creations,
+ * 4 no wall time, 5 no collections, 6 no tables, and 7 no origin of `_seq` after a restore.
  */
 const STATE_VERSION = 8
 const WITHOUT_CREATIONS = 3
@@ -21,7 +19,7 @@ const WITHOUT_COLLECTIONS = 5
 const WITHOUT_TABLES = 6
 const WITHOUT_BEGINNING = 7
 
-/** How far the log was applied, as clients see it. */
+/** How far the log has been applied, as clients see it. */
 export interface Place {
   readonly stampMs: number
   readonly revision: number
@@ -44,11 +42,11 @@ export function saveState(context: CommandContext, sessions: Sessions, { stampMs
   if (version > WITHOUT_COLLECTIONS) context.collections.save(writer)
   if (version > WITHOUT_TABLES) context.tables.save(writer, version > WITHOUT_BEGINNING)
   sessions.save(writer)
-  // As long as it is, not as the writer has grown: the store keeps it.
+  // Copy it to its exact length, because the store keeps it and the writer's buffer is larger.
   return Buffer.from(writer.finish())
 }
 
-/** `adoptLevel` throws tooNew() when this program does not know the level. */
+/** `adoptLevel` throws tooNew() if this binary does not know the cluster version. */
 export function loadState(
   state: Buffer,
   context: CommandContext,
@@ -78,7 +76,7 @@ export function loadState(
   return { stampMs, revision }
 }
 
-/** The newest that every program of a cluster at `level` reads. */
+/** The newest format that every binary of a cluster at `level` can read. */
 function stateVersionOf(level: number): number {
   if (level >= ACCOUNTS_LEVEL) return STATE_VERSION
   if (level >= SQL_LEVEL) return WITHOUT_BEGINNING

@@ -1,10 +1,10 @@
-/** What a saved state of the engine tells of itself, for those who show it and run no command. */
+/** Summary of a saved engine state, for tools that display it without running commands. */
 import { KvEngine } from './engine.ts'
 import type { EngineStore } from './state/store.ts'
 
 export interface StateFigures {
   readonly revision: number
-  /** Of the newest entry in it that has a time, as the clocks of people show it; 0: none has. */
+  /** The wall time of the newest entry that has a time; 0 if none has. */
   readonly timeMs: number
   readonly engineLevel: number
   /** In all databases. */
@@ -15,7 +15,7 @@ export interface StateFigures {
 
 const NO_STORE: EngineStore = { get: () => null, range: () => [], put: () => {}, dropRange: () => {} }
 
-/** `state` is what Engine.save() gave. Throws tooNew() when this program does not know its level. */
+/** `state` comes from Engine.save(). Throws tooNew() if this binary does not know its cluster version. */
 export function stateFigures(state: Buffer): StateFigures {
   const engine = new KvEngine(NO_STORE)
   engine.load(state)

@@ -1,9 +1,9 @@
-/** What a log, a snapshot or a manifest holds that only a later version of this program knows (R7). */
+/** The error for a log, snapshot or manifest that contains something that only a newer version knows (R7). */
 import { codedError, errorCode } from '../lib/coded-error.ts'
 
 const CODE = 'UNSUPPORTED'
 
-/** To be thrown: nothing may be guessed, so this node cannot go on with its data. */
+/** The error to throw. The node must not guess, so it cannot continue with this data. */
 export function tooNew(what: string): Error {
   const remedy = 'start the node with the version that wrote its data folder, or a later one'
   return codedError(CODE, `this version of kvorum does not know ${what}; ${remedy}`)

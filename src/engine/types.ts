@@ -1,6 +1,6 @@
 /**
- * What the engine offers the replica: committed commands plus what they read in, changes plus replies out;
- * deterministic on every replica. Pure: time comes in stamps, state through StateView and StateWriter.
+ * The engine's interface to the replica. Committed commands and the rows that they read go in; changes and replies come
+ * out, identically on every replica. The engine is pure: time comes from stamps, and state through EngineStore.
  */
 
 import type { ByteString } from '../lib/bytes.ts'
@@ -21,11 +21,11 @@ import type { ReturnedRows } from './write-plans/returned-rows.ts'
 export type ReadOutcome =
   | { readonly kind: 'reply'; readonly reply: Buffer }
   /**
-   * The reply hides a key that is due by `nowMs` but not by the applied stamp: ask the leader for a tick (R12), then
-   * run it again, or it might be seen once more under another leader.
+   * The reply hides a key that has expired by `nowMs` but not by the applied stamp. Ask the leader for a tick (R12) and
+   * run the read again, or the key might reappear under another leader.
    */
   | { readonly kind: 'tick'; readonly reply: Buffer }
-  /** Only for who takes turns: the reply is made of rows of the pinned state. */
+  /** Only if the caller allows slicing: the reply must be built from the rows of a pinned state. */
   | { readonly kind: 'long'; readonly read: LongRead | LongOrderRead }
 
 /** The state that lives in memory and in the manifest's meta: databases, counters, revision, stamp, sessions. */
@@ -33,55 +33,55 @@ export interface Engine {
   /** The stamp of the last applied commands or tick entry, ms. */
   readonly stampMs: number
   readonly revision: number
-  /** R7: part of the state; commands of a higher level are refused. */
+  /** R7: the cluster version, part of the state. Commands of a higher version are rejected. */
   readonly engineLevel: number
   /**
-   * Applies a `level` entry; a lower level changes nothing. `salt` is kept by the first that reaches the level of
-   * collections. Throws tooNew() when this program does not know the level.
+   * Applies a `level` entry; a lower version changes nothing. The first entry that reaches COLLECTIONS_LEVEL sets
+   * `salt`. Throws tooNew() if this binary does not know the version.
    */
   raiseLevel(level: number, salt: Buffer): void
 
-  /** Everything above as bytes, at an entry boundary; load() of them restores it. */
+  /** Serializes the in-memory state, at an entry boundary. load() restores it. */
   save(): Buffer
   load(state: Buffer): void
 
   /** Starts a `commands` or `tick` entry: advances the stamp. */
   beginEntry(stampMs: number): void
-  /** R12: part of the state; the wall time that a tick entry says to be that of its stamp changes it. */
+  /** R12: part of the state. It changes when a tick entry reports the wall time of its stamp. */
   readonly wallTime: WallTime
   setWallTime(stampMs: number, wallMs: number): void
   /**
-   * Executes one command of a run against an overlay; on return its changes are in the store and its reply is in the
-   * dedupe table. Throws MISS with nothing changed: fetch missedKeys and missedRanges and call again. A duplicate gives
-   * the stored reply; below the floor or a closed session gives an error reply. Unless `isOwn`, its client is
-   * elsewhere: it is not timed for takeExecutedMs(), and what is returned need not be its reply.
+   * Executes one command of a run against an overlay. On return, its changes are in the store and its reply is in the
+   * dedupe table. If it throws MISS, nothing has changed: fetch missedKeys and missedRanges, and call again. A
+   * duplicate gets the stored reply, and a sequence below the floor or a closed session gets an error reply. Without
+   * `isOwn` the client is on another node, so the command is not timed and the result need not be its real reply.
    */
   executeWrite(command: DecodedCommand, session: number, sequence: number, isOwn?: boolean): Buffer
-  /** The physical keys the last MISS wanted (all declared keys of that command that were touched). */
+  /** The physical keys to fetch after the last MISS: those that the command read or declared. */
   readonly missedKeys: readonly ByteString[]
   readonly missedPlan: FetchPlan
-  /** The ranges that it read. */
+  /** The ranges that the command read. */
   readonly missedRanges: readonly RowRange[]
   /**
-   * Who is told, within executeWrite(), of each command that did something, in log order and once each; null = nobody,
-   * and nothing is built.
+   * Sets the listener that executeWrite() calls once for each command with effects, in log order. With null, no effects
+   * are built.
    */
   onEffects(listener: ((effects: Effects) => void) | null): void
-  /** The classes of notices (notice-classes.ts) that effects shall hold; none at first. */
+  /** Selects the keyspace notification classes (notice-classes.ts) to include in effects. Initially none. */
   wantNotices(classes: number): void
-  /** The tables of which effects shall tell the rows, by their ids: the set is asked whenever rows change. */
+  /** Selects the tables, by id, whose row changes are included in effects. The set is consulted on every change. */
   wantRows(tables: ReadonlySet<number>): void
-  /** MONITOR: who hears of the commands of scripts that clients of this node ran (`isTimed`); null = nobody. */
+  /** For MONITOR: sets the listener for the commands called by scripts of this node's clients (`isOwn`). */
   onScriptCalls(listener: ScriptCallListener | null): void
-  /** The value that the cluster's clients gave a replicated setting; null when they never did. */
+  /** The value of a replicated setting; null if it was never set. */
   setting(name: SettingName): string | null
   /** Physical keys that the command will read, as far as declared: for prefetch. */
   declaredKeys(command: DecodedCommand): ByteString[]
 
-  /** Runs a read at `nowMs` (>= stampMs): throws MISS as above. `rules`: of the account that asks; null: root. */
+  /** Runs a read at `nowMs` (>= stampMs). Throws MISS as above. `rules` are the caller's ACL rules; null for root. */
   executeRead(command: Command, nowMs: number, takesTurns?: boolean, rules?: AclRules | null): ReadOutcome
 
-  /** Applies a session entry: opens (closing older ones of the peer) unless that peer and boot id are open already. */
+  /** Applies a session entry: opens a session and closes the peer's older ones, unless this boot id has one already. */
   openSession(index: number, peerId: number, bootId: string): void
   closeSessionsOf(peerId: number): void
   sessionOf(peerId: number, bootId: string): number | null
@@ -90,25 +90,25 @@ export interface Engine {
   /** The stored reply for a retry that was resolved by a snapshot; null when it was not executed. */
   storedReply(session: number, sequence: number): Buffer | null
 
-  /** Range of the expiry index that is due at `nowMs`: [from, to). */
+  /** The range [from, to) of the expiry index that has expired by `nowMs`. */
   expiryRange(nowMs: number): { from: ByteString; to: ByteString }
   parseExpiryRow(key: ByteString, value: Buffer): DueKey | null
-  /** The internal command that deletes those of `due` that are still due and unchanged (one revision). */
+  /** The internal command that deletes those of `due` that are still expired and unchanged (one revision). */
   expireCommand(due: readonly DueKey[]): { code: number; args: Buffer[] }
 
   /**
-   * R6 as replicated state: while true, commands whose spec has the flag 'denyoom' answer DISK_FULL at apply, with no
-   * effect; everything else goes on. Saved with the state; changed by the internal command that growthCommand() makes.
+   * R6 as replicated state. While it is true, commands with the flag 'denyoom' fail with DISK_FULL at apply and have no
+   * effect; all others proceed. It is saved with the state and changed by the command that growthCommand() builds.
    */
   readonly growthRefused: boolean
   growthCommand(refused: boolean): { code: number; args: Buffer[] }
 
-  /** The physical database that a logical one is now; for SCAN's ranges (scan.ts). */
+  /** The physical database that a logical one currently maps to, for the ranges of SCAN. */
   physicalDatabase(database: number): number
 
-  /** The schema of SQL tables, and what is counted of them. */
+  /** The schema and counters of SQL tables. */
   readonly tables: Tables
-  /** Rows that programs of this node's clients left for them. */
+  /** The rows that write plans returned for clients of this node. */
   readonly returned: ReturnedRows
 
   /** Counted by this replica since its process started. */
@@ -116,6 +116,6 @@ export interface Engine {
   /** Open sessions of nodes. */
   readonly sessionCount: number
 
-  /** Keys and keys with an expiry per logical database, for DBSIZE and INFO keyspace. */
+  /** The number of keys, and of keys with a TTL, per logical database. For DBSIZE and INFO keyspace. */
   keyspace(): readonly { database: number; keys: number; expires: number }[]
 }

@@ -1,4 +1,4 @@
-/** The memory of created keys: exact but for three keys of one bucket, bounded, and the same after save and load. */
+/** Tests of RecentCreations: exact unless three keys share a bucket, bounded, and unchanged by save and load. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { must } from '../../lib/assert.ts'
@@ -17,7 +17,7 @@ function reloaded(creations: RecentCreations): RecentCreations {
   return loaded
 }
 
-/** `count` keys of KEY's bucket with other hashes, as notes. */
+/** The hashes of `count` other keys in KEY's bucket. */
 function neighbours(count: number): number[] {
   const own = creationHash(0, KEY)
   const found: number[] = []

@@ -1,8 +1,8 @@
 /**
- * When keys came into being lately, so that EXEC can tell that a key which was absent when it was watched never came
- * since, whatever was deleted or flushed meanwhile. Replicated state, bounded: keys share buckets by their hash. A
- * bucket tells its newest key from the others; of those it knows only the latest time, and takes a key for one that
- * came when two others of its bucket did: that costs a client one more try and never a lost update.
+ * Recent key creations. They let EXEC prove that a key which was absent at WATCH has not been created since, whatever
+ * was deleted or flushed meanwhile. This is bounded replicated state: keys share buckets by hash. A bucket identifies
+ * only its newest key, and keeps just the latest revision of the others. So a key may look created when two others in
+ * its bucket were. That costs the client a retry, but never a lost update.
  */
 import type { ByteReader } from '../../lib/byte-reader.ts'
 import type { ByteWriter } from '../../lib/byte-writer.ts'
@@ -13,18 +13,18 @@ import { RECORD_PREFIX_SIZE } from './keys.ts'
 const BUCKETS = 4_096
 
 export class RecentCreations {
-  /** By bucket: the hash of the key that came last, */
+  /** Per bucket: the hash of the key that was created last. */
   readonly #hash = new Uint32Array(BUCKETS)
-  /** the revision with which it came, */
+  /** Per bucket: the revision at which that key was created. */
   readonly #newest = new Float64Array(BUCKETS)
-  /** and the highest one of the keys that stood there before it. */
+  /** Per bucket: the highest creation revision of the earlier keys. */
   readonly #others = new Float64Array(BUCKETS)
-  /** By logical database, the revision at which it was exchanged last: keys came that were made long before. */
+  /** Per logical database: the revision of its last swap, which brings in keys that were created long before. */
   readonly #swappedAt = new Float64Array(DATABASE_COUNT)
   /** What happened up to this revision is not known. */
   #judgedFrom = Number.POSITIVE_INFINITY
 
-  /** The cluster remembers from this revision on. */
+  /** Starts tracking at this revision. */
   begin(revision: number): void {
     this.#hash.fill(0)
     this.#newest.fill(0)
@@ -33,12 +33,12 @@ export class RecentCreations {
     this.#judgedFrom = revision
   }
 
-  /** Nothing is known: the cluster does not remember yet. */
+  /** Stops tracking, for a cluster version that does not track creations yet. */
   forget(): void {
     this.#judgedFrom = Number.POSITIVE_INFINITY
   }
 
-  /** A key of this creationHash(), absent or due before, has a record since `revision`. */
+  /** Records that a key with this creationHash(), absent or expired before, was created at `revision`. */
   note(hash: number, revision: number): void {
     const bucket = hash & (BUCKETS - 1)
     if (this.#hash[bucket] !== hash) {
@@ -52,7 +52,7 @@ export class RecentCreations {
     this.#swappedAt[database] = revision
   }
 
-  /** True when it is certain that the key of `database`, absent at `revision`, did not come since. */
+  /** True if the key of `database`, absent at `revision`, has certainly not been created since. */
   neverSince(database: number, physicalKey: ByteString, revision: number): boolean {
     if (revision < this.#judgedFrom || revision < (this.#swappedAt[database] as number)) return false
     const hash = creationHash(database, physicalKey)
@@ -82,7 +82,7 @@ export class RecentCreations {
   }
 }
 
-/** FNV-1a over a key as clients know it, 32 bits: a flush changes what it is in the store. */
+/** 32-bit FNV-1a of the logical database and user key. The physical key would change with a flush. */
 export function creationHash(database: number, physicalKey: ByteString): number {
   let hash = Math.imul(0x811c9dc5 ^ database, 0x01000193)
   for (let i = RECORD_PREFIX_SIZE; i < physicalKey.length; i++) {

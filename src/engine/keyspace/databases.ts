@@ -1,7 +1,7 @@
 /**
- * The 16 logical databases: which physical database each one is now, and how many records it holds.
- * Replicated state. A flush gives a database a new physical id, so it costs nothing per key; ids are never
- * reused. Changes made since commit() can be rolled back, because a command that misses leaves no trace (R2).
+ * Database map: the physical id and the record counts of each of the 16 logical databases. Replicated state. A flush
+ * assigns a new physical id, so it costs nothing per key; ids are never reused. Changes since commit() can be rolled
+ * back, because a command that misses must leave no trace (R2).
  */
 
 import { assert, must } from '../../lib/assert.ts'
@@ -35,7 +35,7 @@ export class Databases {
     return this.#ids[database] as number
   }
 
-  /** What physical keys of `database`'s records begin with. */
+  /** The physical key prefix of the records of `database`. */
   prefixOf(database: number): ByteString {
     return must(this.#prefixes[database], 'logical database')
   }
@@ -45,18 +45,18 @@ export class Databases {
     return this.#ids.indexOf(physicalDatabase)
   }
 
-  /** Records, due ones included until their expire command applies (R11). */
+  /** The number of records, including expired ones until their expire command is applied (R11). */
   keysOf(database: number): number {
     return this.#keys[database] as number
   }
 
-  /** Those that hold records. */
+  /** The databases that hold records. */
   inUse(): { database: number; keys: number; expires: number }[] {
     const all = this.#keys.map((keys, database) => ({ database, keys, expires: this.expiresOf(database) }))
     return all.filter(({ keys }) => keys > 0)
   }
 
-  /** Records that have an expiry. */
+  /** The number of records with a TTL. */
   expiresOf(database: number): number {
     return this.#expires[database] as number
   }
@@ -71,7 +71,7 @@ export class Databases {
     this.#expires[database] = expires
   }
 
-  /** A physical id that nothing has or had: tables have such ones, too. */
+  /** Allocates an unused physical id. SQL tables take their ids from here too. */
   takeId(): number {
     assert(this.#nextId <= PHYSICAL_DATABASE_MAX, 'Physical database ids are used up')
     return this.#nextId++
@@ -85,7 +85,7 @@ export class Databases {
     return old
   }
 
-  /** Exchanges what two databases hold. */
+  /** Swaps the contents of two databases. */
   swap(a: number, b: number): void {
     this.#remember(a)
     this.#remember(b)

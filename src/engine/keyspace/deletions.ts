@@ -1,24 +1,24 @@
 /**
- * What was deleted lately, so that EXEC notices that a key which was absent when it was watched came and went since
- * (R14): comparing modRevisions alone, absent = 0, would not. Replicated state, bounded: what it has forgotten counts
- * as changed, which costs a client one more try and never a lost update.
+ * Recent key deletions. They let EXEC detect that a key which was absent at WATCH has been created and deleted since
+ * (R14), which comparing modRevisions cannot. This is bounded replicated state: whatever it has forgotten counts as
+ * changed. That costs the client a retry, but never a lost update.
  */
 import type { ByteReader } from '../../lib/byte-reader.ts'
 import type { ByteWriter } from '../../lib/byte-writer.ts'
 import type { ByteString } from '../../lib/bytes.ts'
 import { DATABASE_COUNT } from '../../protocol/commands.ts'
 
-/** Deletions remembered, beside one flush or exchange of each database. */
+/** How many deletions are remembered, in addition to the last flush or swap of each database. */
 const CAPACITY = 4_096
 
 export class RecentDeletions {
   /** Oldest first: hash of the physical key, modRevision of the record that was deleted. */
   #ring: { readonly hash: number; readonly modRevision: number }[] = []
-  /** By hash, the highest modRevision in the ring. Two keys of one hash are taken for one another: a false alarm. */
+  /** The highest modRevision in the ring for each hash. A hash collision only causes a false conflict. */
   readonly #newest = new Map<number, number>()
-  /** Absences that were seen before this revision cannot be judged any more. */
+  /** A key that was seen absent before this revision can no longer be validated. */
   #judgedFrom = 0
-  /** The same of each logical database: the revision with which it was emptied or exchanged last. */
+  /** The same per logical database: the revision of its last flush or swap. */
   readonly #remappedAt: number[] = new Array(DATABASE_COUNT).fill(0)
 
   /** A record last changed at `modRevision` was deleted. */
@@ -29,12 +29,12 @@ export class RecentDeletions {
     if (this.#ring.length >= 2 * CAPACITY) this.#forgetOldest()
   }
 
-  /** All of `database` came or went with the change of this revision: what was in it meanwhile is not known. */
+  /** `database` was flushed or swapped at this revision, so its earlier contents are unknown. */
   noteDatabase(database: number, revision: number): void {
     this.#remappedAt[database] = revision
   }
 
-  /** True when the key of `database`, absent at `revision` and now, was there in between, or that is not known. */
+  /** True if the key of `database`, absent both at `revision` and now, existed in between or may have. */
   cameAndWent(database: number, physicalKey: ByteString, revision: number): boolean {
     if (revision < this.#judgedFrom || revision < (this.#remappedAt[database] as number)) return true
     return (this.#newest.get(hashOf(physicalKey)) ?? 0) > revision
@@ -50,7 +50,7 @@ export class RecentDeletions {
     for (const revision of this.#remappedAt) writer.u64(revision)
   }
 
-  /** `version` is that of the whole state: before 3, databases were not told apart. */
+  /** `version` is that of the saved state. Before version 3 there was one revision for all databases. */
   load(reader: ByteReader, version: number): void {
     this.#judgedFrom = reader.u64()
     this.#ring = []

@@ -1,6 +1,6 @@
 /**
- * The expiry index: one row per key that expires, in order of time, so that due keys are found without a
- * search; and the arguments of the internal command that deletes them (R12).
+ * TTL expiry index: one row per key with a TTL, ordered by expiry time, so that expired keys are found without a scan
+ * of the keyspace. Also the arguments of the internal command that deletes them (R12).
  *
  *   row key     0 u32 | 0x01 | expiresAt u64 BE | physical database u32 BE | user key
  *   row value   u64 modRevision of the record (little-endian): rewritten with every change of the record
@@ -33,12 +33,12 @@ const PREFIX = `${bigEndian32(SYSTEM_DATABASE)}\x01`
 const KEY_AT = PREFIX.length + 12
 const ARGUMENT_KEY_AT = 20
 
-/** The physical key of a key's row. */
+/** The physical key of a key's index row. */
 export function expiryRowKey(expiresAt: number, physicalDatabase: number, key: ByteString): ByteString {
   return PREFIX + bigEndian64(expiresAt) + bigEndian32(physicalDatabase) + key
 }
 
-/** The value of a key's row. */
+/** The value of a key's index row. */
 export function encodeExpiryValue(modRevision: number): Buffer {
   const out = Buffer.allocUnsafe(8)
   writeU64(out, 0, modRevision)
@@ -46,8 +46,8 @@ export function encodeExpiryValue(modRevision: number): Buffer {
 }
 
 /**
- * Moves the row of a record; 0 = none. Its value is the record's modRevision, so every change of a key that expires
- * rewrites it.
+ * Moves a record's index row from one expiry time to another (0 = none). The row's value is the record's modRevision,
+ * so every change of a key with a TTL rewrites it.
  */
 export function moveExpiryRow(
   rows: Rows,
@@ -72,7 +72,7 @@ export function expiryRangeBetween(afterMs: number, untilMs: number): KeyRange {
   return { from: expiryRangeUntil(afterMs).to, to: expiryRangeUntil(untilMs).to }
 }
 
-/** The key that a row of the index stands for; null when it is no such row. */
+/** Decodes an index row. Null if the row does not belong to the index. */
 export function parseExpiryRow(row: ByteString, value: Buffer): DueKey | null {
   if (!row.startsWith(PREFIX) || row.length < KEY_AT || value.length !== 8) return null
   const at = PREFIX.length

@@ -1,6 +1,6 @@
 /**
- * From the integers that clients send to the log time at which a key expires (R12). Redis keeps expiry times up to 2^63
- * - 1 ms; here they end at 2^53 - 1 ms (in 285 000 years): later ones are refused as invalid.
+ * Conversion of the TTLs and absolute expiry times that clients send into log time (R12). Redis accepts times up to
+ * 2^63-1 ms. Here the limit is 2^53-1 ms (in 285 000 years), and later times are rejected as invalid.
  */
 import type { Integer } from '../../protocol/integers.ts'
 
@@ -10,19 +10,19 @@ export const MILLISECOND_MS = 1
 const EXPIRES_AT_MAX = Number.MAX_SAFE_INTEGER
 /** Seconds below this overflow 64 bits as milliseconds. */
 const SECONDS_MIN = -(2n ** 63n / 1000n)
-/** Any time before all others that occur. */
+/** A time before all others. */
 const LONG_AGO = -Number.MAX_SAFE_INTEGER
 
 /**
- * For options such as EX and PXAT: `amount` units after `fromMs`, which is the present, or the log time of 1970; null
- * unless the amount is positive and the result can be kept.
+ * For options such as EX and PXAT: the time `amount` units after `fromMs`, which is now or the log time of the Unix
+ * epoch. Null unless the amount is positive and the result is in range.
  */
 export function positiveExpiry(amount: Integer, unitMs: number, fromMs: number): number | null {
   const at = amount > 0 ? anyExpiry(amount, unitMs, fromMs) : null
   return at === null ? null : Math.max(1, at)
 }
 
-/** For EXPIRE: also a time that is past; null when the result cannot be kept. */
+/** For EXPIRE, which also accepts a time in the past. Null if the result is out of range. */
 export function anyExpiry(amount: Integer, unitMs: number, fromMs: number): number | null {
   if (typeof amount === 'bigint') {
     if (amount > 0 || (unitMs === SECOND_MS && amount < SECONDS_MIN)) return null

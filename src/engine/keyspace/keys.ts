@@ -1,18 +1,18 @@
 /**
- * Physical keys: where the engine's rows lie in the store. They order as bytes and are ByteStrings.
+ * Physical keys: the layout of the engine's rows in the store. They are ByteStrings and sort bytewise.
  *
  *   record   database u32 BE (1…) | 0x01 | user key
  *   system   0 u32               | kind | …          rows that no flush drops (expiry-index.ts)
  *
- * The last part of a key is never escaped: nothing follows it. Kinds 0x02-0xff of a database are free for
- * rows of typed values, whose keys go on behind the user key and so must escape and end it.
+ * The last part of a key is never escaped, because nothing follows it. Kinds 0x02-0xff of a database are available for
+ * the rows of typed values. A key that continues after the user key must escape and terminate it.
  */
 import { assert } from '../../lib/assert.ts'
 import { bigEndian32 } from '../../lib/big-endian.ts'
 import { type ByteString, fromByteString, toByteString } from '../../lib/bytes.ts'
 
 const RECORD_KIND = '\x01'
-/** Bytes in front of the user key in a record's physical key. */
+/** The number of bytes before the user key in a record's physical key. */
 export const RECORD_PREFIX_SIZE = 5
 /** Physical database ids are 1 to this, inclusive. */
 export const PHYSICAL_DATABASE_MAX = 2 ** 32 - 2
@@ -23,18 +23,18 @@ export interface KeyRange {
   readonly to: ByteString
 }
 
-/** What the records of a physical database begin with; a record's key is this and the user key. */
+/** The key prefix of a physical database's records. A record's key is this prefix plus the user key. */
 export function recordPrefix(physicalDatabase: number): ByteString {
   return bigEndian32(physicalDatabase) + RECORD_KIND
 }
 
-/** Longer keys are put together as strings. */
+/** Longer keys are built by string concatenation. */
 const SHORT_KEY = 64
 const short = Buffer.alloc(RECORD_PREFIX_SIZE + SHORT_KEY)
 
 /**
- * The physical key of a record: `prefix`, a recordPrefix(), and the user key. Made in one piece where that is cheap:
- * two strings that are joined are copied once more when somebody looks at their bytes.
+ * The physical key of a record: a recordPrefix() plus the user key. Short keys are built as one flat string, because a
+ * concatenated string is copied again when its bytes are first read.
  */
 export function recordKey(prefix: ByteString, key: Buffer): ByteString {
   if (key.length > SHORT_KEY) return prefix + toByteString(key)

@@ -1,7 +1,7 @@
 /**
- * What EXEC knows of a watched key that is absent as it was when it was watched: whether it may have come and gone in
- * between. Two bounded memories of the replicated state; where both are silent the answer is yes, which costs a client
- * one more try and never a lost update.
+ * Presence tracking for WATCH: whether a key that is absent both at WATCH and at EXEC may have existed in between. It
+ * combines two bounded histories in the replicated state. If neither can rule it out, the answer is yes, which costs
+ * the client a retry but never a lost update.
  */
 import type { ByteString } from '../../lib/bytes.ts'
 import { DATABASE_COUNT } from '../../protocol/commands.ts'
@@ -11,21 +11,21 @@ import { RecentDeletions } from './deletions.ts'
 export class Presence {
   readonly deletions = new RecentDeletions()
   readonly creations = new RecentCreations()
-  /** Logical databases that the command in execution emptied or exchanged, a bit each, */
+  /** A bit mask of the logical databases that the executing command flushed or swapped. */
   #remapped = 0
-  /** and those that it exchanged. */
+  /** A bit mask of those that it swapped. */
   #swapped = 0
-  /** Records that it deleted: physical key and modRevision, */
+  /** The records that it deleted: physical key and modRevision. */
   readonly #removed: { readonly key: ByteString; readonly modRevision: number }[] = []
-  /** and keys that came into being with it, by creationHash(). */
+  /** The keys that it created, by creationHash(). */
   readonly #created: number[] = []
 
-  /** A record that was last changed at `modRevision` is gone. */
+  /** A record that was last changed at `modRevision` was deleted. */
   removed(key: ByteString, modRevision: number): void {
     this.#removed.push({ key, modRevision })
   }
 
-  /** The key was absent, or due, and has a record now. */
+  /** The key was absent or expired, and has a record now. */
   created(key: ByteString, database: number): void {
     this.#created.push(creationHash(database, key))
   }
@@ -41,7 +41,7 @@ export class Presence {
 
   /** The command takes effect with `revision`. */
   commit(revision: number): void {
-    // Setting a length costs, even one that is right.
+    // Setting an array's length is costly even if the length does not change.
     if (this.#created.length > 0) {
       for (const hash of this.#created) this.creations.note(hash, revision)
       this.#created.length = 0
@@ -66,7 +66,7 @@ export class Presence {
     this.#swapped = 0
   }
 
-  /** False when it is certain that the key of `database`, absent at `revision` and now, was absent all the time. */
+  /** False if the key of `database`, absent both at `revision` and now, was certainly absent all the time. */
   mayHaveComeAndGone(database: number, physicalKey: ByteString, revision: number): boolean {
     if (!this.deletions.cameAndWent(database, physicalKey, revision)) return false
     return !this.creations.neverSince(database, physicalKey, revision)

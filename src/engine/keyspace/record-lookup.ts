@@ -1,4 +1,4 @@
-/** Finds the stored record of a user key. It remembers the last one: a write after a read of a key looks it up once. */
+/** Record lookup by user key. It caches the last result, so reading and then writing a key takes one lookup. */
 import type { ByteString } from '../../lib/bytes.ts'
 import type { Rows } from '../state/rows.ts'
 import { ValuePrefix } from '../state/value-prefix.ts'
@@ -13,9 +13,9 @@ export class RecordLookup {
   #database = 0
   #found: KeyRecord | null = null
   #hasValue = false
-  /** Of the last lookup. */
+  /** The physical key of the last lookup. */
   physicalKey: ByteString = ''
-  /** The sizes of the records that the command looked up, each time. It limits scripts below COST_METER_LEVEL. */
+  /** The total size of the records that the command looked up. It limits scripts below COST_METER_LEVEL. */
   readBytes = 0
 
   constructor(rows: Rows, databases: Databases) {
@@ -23,13 +23,13 @@ export class RecordLookup {
     this.#databases = databases
   }
 
-  /** The last result is out of date. */
+  /** Invalidates the cached result. */
   forget(): void {
     this.#key = null
     this.#found = null
   }
 
-  /** The record as it is stored, due or not. */
+  /** The stored record, expired or not. */
   record(database: number, key: Buffer): KeyRecord | null {
     const isLast = key === this.#key && database === this.#database
     if (isLast && (this.#found === null || this.#hasValue)) return this.#found

@@ -1,4 +1,4 @@
-/** Memory of records is used again: the tests of the engine and of the doors notice who keeps a record and no copy. */
+/** Test that record memory is reused, so that engine and frontend tests catch code that keeps a record uncopied. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { EngineClient } from '../../testing/engine/engine-client.ts'

@@ -1,12 +1,12 @@
 /**
- * Memory for the records that commands write. Most write one, and a small one: it is made in the same place each time.
- * What was taken is valid until the next command begins; store and listeners copy what they keep.
+ * Scratch buffer for the records that commands write. Most commands write one small record, which is built in the same
+ * memory each time. It is valid until the next command begins, so the store and listeners copy what they keep.
  */
 const PAD_BYTES = 1024
 
 export class RecordPad {
   readonly #memory = Buffer.alloc(PAD_BYTES)
-  /** The first bytes of the memory, by their number. */
+  /** Cached views of the start of the buffer, by length. */
   readonly #starts: (Buffer | null)[] = new Array(PAD_BYTES + 1).fill(null)
   #isTaken = false
 
@@ -15,7 +15,7 @@ export class RecordPad {
     this.#isTaken = false
   }
 
-  /** `size` bytes of any content. */
+  /** Returns `size` uninitialized bytes. */
   take(size: number): Buffer {
     if (this.#isTaken || size > PAD_BYTES) return Buffer.allocUnsafe(size)
     this.#isTaken = true

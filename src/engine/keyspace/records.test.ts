@@ -1,4 +1,4 @@
-/** The stored forms: records, physical keys and expiry rows. */
+/** Tests of the stored formats of records, physical keys and expiry index rows. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'

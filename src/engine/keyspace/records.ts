@@ -1,5 +1,5 @@
 /**
- * The value of a record's row: what is known of one user key, then its value. Little-endian.
+ * Record format: the stored metadata of one user key, followed by its value. Little-endian.
  *
  *   offset size
  *        0    1  format version: 1, or 2 with a content type
@@ -19,7 +19,7 @@ import type { RecordPad } from './record-pad.ts'
 
 const PLAIN = 1
 const WITH_CONTENT_TYPE = 2
-/** Bytes in front of the value, or of the content type. */
+/** The number of bytes before the value, or before the content type if there is one. */
 export const RECORD_HEADER_SIZE = 40
 
 /** The numbers are part of the format. */
@@ -47,7 +47,7 @@ export interface RecordHeader {
   expiresAt: number
 }
 
-/** The type alone, of a whole record. */
+/** Reads only the type of an encoded record. */
 export function typeOf(record: Buffer): RecordType {
   return record[1] as RecordType
 }
@@ -56,10 +56,10 @@ export function typeOf(record: Buffer): RecordType {
 export class KeyRecord implements Readonly<RecordHeader> {
   /** The record, or at least its first PREFIX_BYTES. */
   readonly #bytes: Buffer
-  /** Bytes of the whole row's value. */
+  /** The size of the whole record. */
   readonly size: number
 
-  /** Asserts that `bytes` is a record of a version this program knows. */
+  /** Asserts that `bytes` is a record in a known format. */
   constructor(bytes: Buffer, size = bytes.length) {
     assert(bytes.length >= RECORD_HEADER_SIZE, () => `Record has ${bytes.length} bytes, expected at least 40`)
     assert(
@@ -74,7 +74,7 @@ export class KeyRecord implements Readonly<RecordHeader> {
     return typeOf(this.#bytes)
   }
 
-  /** The type as TYPE answers it. */
+  /** The name that TYPE reports. */
   get typeName(): string {
     return TYPE_NAMES[this.type]
   }
@@ -132,7 +132,7 @@ export class KeyRecord implements Readonly<RecordHeader> {
 /** A record of which only the first PREFIX_BYTES may be in memory. */
 export type KeyHeader = Omit<KeyRecord, 'value'>
 
-/** The row's value, in memory of `pad`; copies `value` and `contentType` (at most 255 bytes). */
+/** Encodes a record into memory from `pad`. Copies `value` and `contentType` (at most 255 bytes). */
 export function encodeRecord(
   pad: RecordPad,
   header: Readonly<RecordHeader>,

@@ -1,4 +1,4 @@
-/** R12: what a time of the log was and is on the clocks of people. */
+/** Tests of the conversion between log time and wall time, for past and future times (R12). */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { ByteReader } from '../../lib/byte-reader.ts'

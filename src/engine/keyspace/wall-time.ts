@@ -1,13 +1,13 @@
 /**
- * Log time and wall time (R12). Records, stamps and the expiry index are in log time, which only counts what passes;
- * people write and read times of their clocks. What lies between the two is replicated, so that every replica gives the
- * same meaning to a time that a client names.
+ * Conversion between log time and wall time (R12). Records, stamps and the expiry index use log time, which counts only
+ * elapsed time, while clients use wall-clock time. The offset between the two is replicated, so every replica
+ * interprets a client's time in the same way.
  */
 import type { ByteReader } from '../../lib/byte-reader.ts'
 import type { ByteWriter } from '../../lib/byte-writer.ts'
 
 const MS_MAX = Number.MAX_SAFE_INTEGER
-/** So many former offsets are remembered; the oldest of them stands for all before. */
+/** How many former offsets are kept. The oldest one also applies to all earlier times. */
 const FORMER_MAX = 32
 
 /** An offset that held for log times before `untilMs`. */
@@ -27,13 +27,13 @@ export class WallTime {
     return this.#offsetMs
   }
 
-  /** From `fromMs` of log time on, later than all that was written, `offsetMs` holds. */
+  /** `offsetMs` applies from log time `fromMs` on, which must be later than every write so far. */
   set(offsetMs: number, fromMs: number): void {
     this.#former = [...this.#former, { untilMs: fromMs, offsetMs: this.#offsetMs }].slice(-FORMER_MAX)
     this.#offsetMs = offsetMs
   }
 
-  /** As it is now, for a state that is kept. */
+  /** A copy of the current offsets, for a pinned state. */
   copy(): WallTime {
     const copy = new WallTime()
     copy.#offsetMs = this.#offsetMs
@@ -41,17 +41,17 @@ export class WallTime {
     return copy
   }
 
-  /** A time that a client named; never 0, which stands for none. */
+  /** Converts a client's time to log time. Never returns 0, which means none. */
   toLog(wallMs: number): number {
     return Math.min(Math.max(1, wallMs + this.#offsetMs), MS_MAX)
   }
 
-  /** A time to come, or the present one, that a client is told; 0 = none, and stays it. */
+  /** Converts a present or future log time for a client. 0 means none and stays 0. */
   toWall(logMs: number): number {
     return logMs === 0 ? 0 : Math.max(1, logMs - this.#offsetMs)
   }
 
-  /** What clocks showed when it was `logMs`: whoever asks again is told the same, whatever became of the clocks. */
+  /** The wall time at a past `logMs`. The answer is stable, even if clocks are adjusted later. */
   pastToWall(logMs: number): number {
     const held = this.#former.find(({ untilMs }) => logMs < untilMs)
     return Math.max(1, logMs - (held ?? this).offsetMs)
@@ -64,7 +64,7 @@ export class WallTime {
     for (const { fromMs, offsetMs } of this.#periods()) {
       const logMs = wallMs + offsetMs
       if (logMs >= fromMs && logMs < untilMs) return logMs
-      // Clocks were put forward, past this time.
+      // Clocks jumped forward over this time.
       if (logMs >= untilMs && isBeforeNext) return untilMs
       isBeforeNext = logMs < fromMs
       untilMs = fromMs
@@ -72,7 +72,7 @@ export class WallTime {
     return null
   }
 
-  /** Since when which offset held; the newest first. */
+  /** Each offset with the time from which it applied, newest first. */
   #periods(): { readonly fromMs: number; readonly offsetMs: number }[] {
     const offsets = [...this.#former.map(({ offsetMs }) => offsetMs), this.#offsetMs]
     const starts = [Number.NEGATIVE_INFINITY, ...this.#former.map(({ untilMs }) => untilMs)]
@@ -97,7 +97,7 @@ export class WallTime {
     })
   }
 
-  /** As in a state from before there was an offset. */
+  /** Resets to a state that predates offsets. */
   clear(): void {
     this.#offsetMs = 0
     this.#former = []

@@ -1,4 +1,4 @@
-/** Commands of HTTP and of idempotency keys, by the names that the program has for them. */
+/** Internal commands for the HTTP KV API and for idempotency keys. */
 import { kv, kvLeased, kvPut, kvRead, kvRefused } from './kv.ts'
 import { once, onceRefused, remember } from './once.ts'
 

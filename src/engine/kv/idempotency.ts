@@ -1,8 +1,8 @@
 /**
- * Idempotency keys (R13): which requests were executed lately, and their first replies. Replicated state: one row per
- * key in the store, so that a million of them cost no memory and no time at a flush, and one row per sequence to find
- * the oldest. Bounded in number, bytes and age; each new key takes away at most EVICTIONS old ones, so that the work
- * of a command is bounded too.
+ * Idempotency key table (R13): recently executed requests and their first replies. Replicated state. Each key is a row
+ * in the store, so that a million of them cost no memory and no time at a flush, and a second row per sequence finds
+ * the oldest. The table is bounded in count, bytes and age. Each new key evicts at most EVICTIONS old ones, which
+ * bounds the work of a command.
  *
  *   key row        0 u32 | 0x02 | idempotency key   ->  u64 stamp, u64 sequence, u32 length, fingerprint, reply
  *   sequence row   0 u32 | 0x03 | sequence u64 BE   ->  u64 stamp, u32 cost, idempotency key
@@ -21,12 +21,12 @@ const KEY_PREFIX = `${bigEndian32(SYSTEM_DATABASE)}\x02`
 const SEQUENCE_PREFIX = `${bigEndian32(SYSTEM_DATABASE)}\x03`
 /** Two, so that the table shrinks when its limits are lowered or its keys have grown old. */
 const EVICTIONS = 2
-/** What a key counts for besides its own bytes, its fingerprint's and its reply's. */
+/** The size charged per key, in addition to the key, fingerprint and reply. */
 const ROW_COST = 64
-/** What the next key may cost. */
+/** The most that the next key can take. */
 const ROOM_WANTED = ROW_COST + 3 * limits.idempotencyKeyBytes + limits.keptReplyBytes
 
-/** What the table says of a request: nothing, its first reply, or that its key belongs to another request. */
+/** The result of a lookup: the key is new, has a first reply, or belongs to a different request. */
 export type Remembered =
   | { readonly kind: 'fresh' }
   | { readonly kind: 'executed'; readonly reply: Buffer }
@@ -51,7 +51,7 @@ export class IdempotencyTable {
   #committedNext = 0
   #committedBytes = 0
 
-  /** What the table knows of the request, at the time of the command. */
+  /** Looks the request up as of the command's time. */
   recall(context: IdempotencyHost, { key, fingerprint }: KvIdempotency): Remembered {
     const row = context.rows.get(keyRow(key))
     if (row === null || isOld(context, readU64(row, 0))) return FRESH
@@ -61,8 +61,8 @@ export class IdempotencyTable {
   }
 
   /**
-   * Remembers the reply of a request that recall() found fresh; `shortReply` stands for one that is too large to be
-   * kept, or that the table has no room for although it gave up what one command may.
+   * Stores the reply of a request that recall() found fresh. `shortReply` is stored instead if the reply is too large,
+   * or if there is no room for it even after this command's evictions.
    */
   remember(
     context: IdempotencyHost,
@@ -82,7 +82,7 @@ export class IdempotencyTable {
     this.#bytes += cost
   }
 
-  /** Rows that remember() may read: for prefetching. */
+  /** The rows that remember() may read, for prefetching. */
   declared({ key }: KvIdempotency): ByteString[] {
     return [keyRow(key), sequenceRow(this.#first), sequenceRow(this.#first + 1)]
   }
@@ -105,7 +105,7 @@ export class IdempotencyTable {
     writer.u64(this.#bytes)
   }
 
-  /** Null: the state is of a version that had no such table. */
+  /** `reader` is null if the saved state predates this table. */
   load(reader: ByteReader | null): void {
     this.#first = reader?.u64() ?? 0
     this.#next = reader?.u64() ?? 0
@@ -113,7 +113,7 @@ export class IdempotencyTable {
     this.commit()
   }
 
-  /** Too many, too large, or the oldest too old. */
+  /** Whether there are too many keys or bytes, or the oldest key has expired. */
   #isOverdue(context: IdempotencyHost): boolean {
     if (this.#first === this.#next) return false
     if (this.#next - this.#first >= limits.idempotencyKeys) return true
@@ -125,14 +125,14 @@ export class IdempotencyTable {
   #forgetFirst(context: IdempotencyHost): void {
     const sequence = this.#first++
     const row = context.rows.get(sequenceRow(sequence))
-    // Its key was used again after it had grown old.
+    // The key was reused after it had expired.
     if (row === null) return
     this.#bytes -= readU32(row, 8)
     context.rows.put(sequenceRow(sequence), null)
     context.rows.put(KEY_PREFIX + toByteString(row.subarray(12)), null)
   }
 
-  /** An old row of the same key: the new one takes its place. */
+  /** Releases an expired entry for the same key, which the new one replaces. */
   #forgetKey(context: IdempotencyHost, key: Buffer): void {
     const row = context.rows.get(keyRow(key))
     if (row === null) return

@@ -1,4 +1,4 @@
-/** Which KV commands go through the log: those that change something, and those whose answer is to be kept. */
+/** Tests of which KV commands go through the log: those that write, and those whose reply must be stored. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { KvRequest } from '../../protocol/kv.ts'

@@ -1,11 +1,11 @@
-/** How doors make the KV command (protocol/kv.ts): a read when nothing in it changes anything. */
+/** Builder of the KV command (protocol/kv.ts) for frontends. A request that changes nothing becomes a read. */
 import type { Command, CommandSpec } from '../../protocol/commands.ts'
 import { encodeKv, type KvRequest } from '../../protocol/kv.ts'
 import { internalCommands } from '../commands/command-table.ts'
 
 /**
- * The command of a request that checkKv() passed; decodeKvReply() reads its reply. Without a write it costs no log
- * entry, unless it has an idempotency key: its repeats get the first answer, too (R13).
+ * The command for a request that passed checkKv(); decodeKvReply() decodes its reply. A request without writes needs no
+ * log entry, unless it has an idempotency key, because its retries must get the first reply too (R13).
  */
 export function kvCommand(database: number, request: KvRequest): Command {
   return { spec: kvSpec(request), database, args: encodeKv(request) }
@@ -13,7 +13,7 @@ export function kvCommand(database: number, request: KvRequest): Command {
 
 const NO_ARGS = encodeKv({ compares: [], then: [], otherwise: [], idempotency: null })
 
-/** Reads nothing: its reply says that the state as a whole may be read, because nothing in it is due (R12). */
+/** A read of no keys. Its reply means that the whole state may be read, because no expiry is pending (R12). */
 export function stateCommand(database: number): Command {
   return { spec: internalCommands.kvRead, database, args: NO_ARGS }
 }
@@ -23,7 +23,7 @@ export function isStateCommand(command: Command): boolean {
   return command.args === NO_ARGS
 }
 
-/** Puts grow data (R6); updates and deletions go on when growth is refused. */
+/** Puts grow data (R6). Updates and deletes are still allowed while growth is rejected. */
 function kvSpec({ then, otherwise, idempotency }: KvRequest): CommandSpec {
   const operations = [...then, ...otherwise]
   if (operations.some((one) => one.kind === 'put' && one.expiry.kind === 'lease'))

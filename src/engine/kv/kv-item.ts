@@ -1,4 +1,4 @@
-/** What replies, listings and watches tell of a record. */
+/** Conversion of a record into the KvItem that replies, listings and watches report. */
 import type { KvItem } from '../../protocol/kv-reply.ts'
 import { HEAD_START_SIZE, membersOf } from '../keyspace/collections/head.ts'
 import { type KeyHeader, KeyRecord, RecordType, typeOf } from '../keyspace/records.ts'
@@ -29,7 +29,7 @@ export function itemOf(record: KeyHeader | null, withValue: boolean, wallTime: W
   }
 }
 
-/** As much of an encoded record as itemOf() looks at: small collections hold their entries behind it. */
+/** Trims an encoded record to what itemOf() reads, by dropping the inline entries of a collection. */
 export function withoutEntries(bytes: Buffer): Buffer {
   if (typeOf(bytes) === RecordType.string) return bytes
   return bytes.subarray(0, bytes.length - new KeyRecord(bytes).value.length + HEAD_START_SIZE)

@@ -1,10 +1,10 @@
-/** Which keys the operations of a KV command leave under which lease. */
+/** Attachment of the keys that a KV command wrote to their leases. */
 import { type ByteString, toByteString } from '../../lib/bytes.ts'
 import type { KvLease, KvOperation } from '../../protocol/kv.ts'
 import type { CommandContext } from '../context.ts'
 import { putUnder } from '../leases/leased-keys.ts'
 
-/** Behind the operations: all of them have one revision, so of each key only the last write may count. */
+/** Runs after the operations. They all share one revision, so only the last write of each key may count. */
 export function putUnderLeases(context: CommandContext, operations: readonly KvOperation[]): void {
   const last = new Map<ByteString, KvOperation>()
   for (const operation of operations) {

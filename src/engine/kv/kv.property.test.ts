@@ -1,6 +1,6 @@
 /**
- * The KV command against a model of a few lines: same answers, same revisions, same state on two replicas of which one
- * misses at random and is saved and loaded again in between.
+ * Property test of the KV command against a small model. Replies and revisions must match, and two replicas must end in
+ * the same state, although one misses at random and is saved and reloaded in between.
  */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -17,7 +17,7 @@ const START_MS = 1_000_000
 
 type ModelItem = KvItem & { readonly value: Buffer }
 
-/** What the command should do, said the simplest way. */
+/** The simplest statement of what the command should do. */
 class Model {
   readonly items = new Map<string, ModelItem>()
   readonly remembered = new Map<string, { fingerprint: string; reply: KvReply }>()

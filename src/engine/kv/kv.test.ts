@@ -1,4 +1,4 @@
-/** The KV command: what it reads, what it changes, and what it remembers. */
+/** Tests of the KV command: its reads, its writes and its idempotency keys. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { ByteReader } from '../../lib/byte-reader.ts'

@@ -1,6 +1,6 @@
 /**
- * The KV command (protocol/kv.ts): compares, then one of two lists of operations. Everything is judged where it
- * applies: of many that race on one condition exactly one finds it true.
+ * The KV command (protocol/kv.ts): a list of comparisons, then one of two lists of operations. Comparisons are
+ * evaluated at apply time, so when many writers race on one condition, exactly one finds it true.
  */
 import { assert } from '../../lib/assert.ts'
 import { toByteString } from '../../lib/bytes.ts'
@@ -28,7 +28,7 @@ const TOO_LARGE = errorCodeReply(
   `one request may return or rewrite at most ${limits.kvReplyBytes} bytes of values; split it into smaller requests`,
 )
 const REUSED = errorCodeReply('IDEMPOTENCY_REUSED')
-/** What a replay finds in the place of a reply that was too large to be kept; an error, so it is never marked. */
+/** Stored instead of a reply that is too large. It is an error, so it is never marked as replayed. */
 const NOT_KEPT = errorCodeReply('REPLY_NOT_KEPT')
 const DISK_FULL = errorCodeReply('DISK_FULL')
 
@@ -86,7 +86,9 @@ export const kvRead = internalCommand(12, 'internal|kvread', {
   summary: 'Compares, then reads keys.',
 })
 
-/** Stands for a write where that is refused for want of space (R6): only a repeat gets a reply. Never logged. */
+/**
+ * Replaces a write that is rejected for lack of disk space (R6), so that a retry still gets its reply. Never logged.
+ */
 export const kvRefused = internalCommand(15, 'internal|kvrefused', {
   syntax: 'part:string...',
   does: 'read',
@@ -97,7 +99,7 @@ export const kvRefused = internalCommand(15, 'internal|kvrefused', {
   },
 })
 
-/** Null: nothing came with this key before. */
+/** The reply for a retry; null if the idempotency key is new. */
 function replyToRepeat(context: CommandContext, idempotency: KvIdempotency): Buffer | null {
   const known = context.idempotency.recall(context, idempotency)
   if (known.kind === 'fresh') return null
@@ -116,7 +118,7 @@ function holds(context: CommandContext, compare: KvCompare): boolean {
   }
 }
 
-/** A collection is equal to no value. */
+/** A collection never equals a value. */
 function isValue(record: KeyRecord | null, value: Buffer): boolean {
   return record !== null && record.type === RecordType.string && record.value.equals(value)
 }
@@ -136,8 +138,8 @@ function holdsNumber(number: number, operator: '=' | '!=' | '<' | '>', values: r
 }
 
 /**
- * Bytes of values that the reply will hold and that updates copy into new records, known before anything changes: an
- * error leaves no trace. Few operations cannot hold too many.
+ * The bytes of values that the reply will hold or that updates will copy. This is computed before any change, so that
+ * an error leaves no trace. A request with few operations cannot exceed the limit.
  */
 function valueBytes(context: CommandContext, operations: readonly KvOperation[]): number {
   if (operations.length * limits.valueBytes <= limits.kvReplyBytes) return 0

@@ -1,4 +1,4 @@
-/** Commands that take effect once (protocol/once.ts), on the engine. */
+/** Tests of exactly-once commands (protocol/once.ts) in the engine. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { must } from '../../lib/assert.ts'

@@ -1,4 +1,4 @@
-/** A command that takes effect once (protocol/once.ts): its first reply is remembered, and repeats get it. */
+/** Exactly-once execution under an idempotency key (protocol/once.ts). The first reply is stored for retries. */
 
 import type { KvIdempotency } from '../../protocol/kv.ts'
 import { decodeIdempotency, decodeOnce, encodeOnceReply } from '../../protocol/once.ts'
@@ -10,7 +10,7 @@ import { RESULTS_LEVEL } from '../level.ts'
 import { CommandAborted } from '../state/abort.ts'
 
 const REUSED = errorCodeReply('IDEMPOTENCY_REUSED')
-/** What a repeat gets in the place of a reply that was too large to be kept. */
+/** What a retry gets instead of a reply that was too large to store. */
 const NOT_KEPT = errorCodeReply('REPLY_NOT_KEPT')
 const DISK_FULL = errorCodeReply('DISK_FULL')
 
@@ -56,7 +56,7 @@ export const remember = internalCommand(16, 'internal|remember', {
   },
 })
 
-/** Looks a key up, and stands for `once` where that is refused for want of space (R6). Never logged. */
+/** Looks a key up. Also replaces `once` when that is rejected for lack of disk space (R6). Never logged. */
 export const onceRefused = internalCommand(14, 'internal|oncerefused', {
   syntax: 'idempotency:string command:string',
   does: 'read',
@@ -69,7 +69,7 @@ function changesOf(context: CommandContext): number {
   return context.engineLevel < RESULTS_LEVEL ? context.staged : context.revision + context.effects.published
 }
 
-/** Null: nothing came with this key before. */
+/** The reply for a retry; null if the idempotency key is new. */
 export function replyToRepeat(context: CommandContext, idempotency: KvIdempotency): Buffer | null {
   const known = context.idempotency.recall(context, idempotency)
   if (known.kind === 'fresh') return null

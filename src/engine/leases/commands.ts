@@ -1,4 +1,4 @@
-/** What is done with leases. Numbers are decimal; `asker` is the owner of an account, or empty for root. */
+/** Lease commands. Numbers are decimal, and `caller` is the account's owner string, or empty for root. */
 import { limits } from '../../protocol/limits.ts'
 import { arrayReply, bulkReply, integerReply } from '../../protocol/reply.ts'
 import { internalCommand } from '../commands/command.ts'
@@ -8,14 +8,14 @@ import { LEASE_GONE, type Lease, livingLease, saveLease, storedLease } from './l
 import { endLease, keysOf } from './leased-keys.ts'
 
 const level = LEASES_LEVEL
-/** What one command may end, in leases and keys; the last lease may have all that one can. */
+/** The leases plus keys after which a command stops. The last lease may still add a full set of keys. */
 const ENDED_MAX = limits.leaseKeys
 
 function numberOf(arg: Buffer | undefined): number {
   return Number(arg?.toString('latin1'))
 }
 
-/** A command on one living lease. */
+/** Defines a command on one active lease. */
 function onLease(act: (context: CommandContext, lease: Lease) => Buffer) {
   const execute = (context: CommandContext, [id, asker]: readonly Buffer[]): Buffer => {
     const lease = livingLease(context, numberOf(id), String(asker))
@@ -24,7 +24,7 @@ function onLease(act: (context: CommandContext, lease: Lease) => Buffer) {
   return { syntax: 'id:string asker:string', level, execute }
 }
 
-/** Its id is the revision of this command (R11), which no other lease has or had, also before a restore. */
+/** The lease's id is the revision of this command (R11), which is unique even across a restore. */
 const grantLease = internalCommand(54, 'internal|grantlease', {
   syntax: 'ttl:string asker:string',
   does: 'grow',
@@ -42,7 +42,7 @@ const grantLease = internalCommand(54, 'internal|grantlease', {
   },
 })
 
-/** No revision: no key changes. */
+/** Takes no revision, because no key changes. */
 const renewLease = internalCommand(55, 'internal|renewlease', {
   ...onLease((context, lease) => {
     saveLease(context, { ...lease, endsAt: context.stampMs + lease.ttlMs }, lease)
@@ -62,7 +62,7 @@ const revokeLease = internalCommand(56, 'internal|revokelease', {
   summary: 'Ends a lease now, with its keys.',
 })
 
-/** Answers its time, what is left of that, and a pair of database and key for each key. */
+/** Replies with the TTL, the remaining time, and a pair of database and key for each key. */
 const readLease = internalCommand(57, 'internal|readlease', {
   ...onLease((context, lease) => {
     const keys = keysOf(context, lease).filter(({ database }) => database >= 0)
@@ -77,7 +77,7 @@ const readLease = internalCommand(57, 'internal|readlease', {
   summary: 'Tells of a lease.',
 })
 
-/** R12: ends those that are due by the stamp; one that was renewed meanwhile stays. Answers how much it has ended. */
+/** R12: ends the leases that have expired by the stamp, but not those renewed since. Replies with leases plus keys. */
 const endLeases = internalCommand(58, 'internal|endleases', {
   isNeverRefused: true,
   syntax: 'id:string...',
@@ -96,7 +96,7 @@ const endLeases = internalCommand(58, 'internal|endleases', {
   },
 })
 
-/** Whether endLeases, whose reply this is, may have left some that are due. */
+/** Whether this reply of endLeases shows a full batch, so that expired leases may remain. */
 export function endedMost(reply: Buffer): boolean {
   return Number(reply.toString('latin1', 1)) >= ENDED_MAX
 }

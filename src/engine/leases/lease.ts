@@ -1,7 +1,7 @@
 /**
- * Leases: one lifetime for many keys, which its holder renews without touching them. The records of those keys know
- * nothing of it. A key is under a lease for as long as it has the revision with which it was put there: whatever writes
- * it afterwards takes it out, and no other command pays for leases.
+ * Leases: one TTL for many keys, which the holder renews without touching them. Records do not reference their lease. A
+ * key belongs to a lease as long as it has the revision at which it was attached. Any later write detaches it, so no
+ * other command pays for leases.
  *
  *   lease   0 u32 | 0x0b | id u64 BE                  ->  u64 ttlMs, u64 endsAt, u32 keys, u32 their bytes, text owner
  *   key     0 u32 | 0x0c | id u64 BE | physical key   ->  u64 modRevision
@@ -19,7 +19,7 @@ const LEASE = `${bigEndian32(0)}\x0b`
 const END = `${bigEndian32(0)}\x0d`
 const NOTHING = Buffer.alloc(0)
 
-/** Also for that of somebody else: nobody learns which ids there are. */
+/** Also returned for another user's lease, so that nobody can learn which ids exist. */
 export const LEASE_GONE = errorCodeReply('LEASE_GONE')
 
 export interface Lease {
@@ -28,14 +28,14 @@ export interface Lease {
   readonly ttlMs: number
   /** In log time. */
   readonly endsAt: number
-  /** Its rows of keys, and the bytes of those keys; some may have left it. */
+  /** The number of its key rows, and the bytes of those keys. Some of the keys may be detached by now. */
   readonly keys: number
   readonly keyBytes: number
   /** The account that it was granted to; '' is root. */
   readonly owner: string
 }
 
-/** As it is stored, due or not. */
+/** The stored lease, expired or not. */
 export function storedLease({ rows }: CommandContext, id: number): Lease | null {
   const bytes = rows.get(LEASE + bigEndian64(id))
   if (bytes === null) return null
@@ -50,14 +50,14 @@ export function storedLease({ rows }: CommandContext, id: number): Lease | null 
   }
 }
 
-/** One that is not due (R12), and that `asker` may use: his own, or any for root. */
+/** The lease if it has not expired (R12) and `caller` may use it. Users may use their own leases, and root any. */
 export function livingLease(context: CommandContext, id: number, asker: string): Lease | null {
   const lease = storedLease(context, id)
   if (lease === null || (asker !== '' && asker !== lease.owner)) return null
   return context.hides(lease.endsAt) ? null : lease
 }
 
-/** `before`: as it was stored until now. */
+/** `before` is the lease as it was stored until now. */
 export function saveLease({ rows }: CommandContext, lease: Lease, before: Lease | null): void {
   const writer = new ByteWriter()
   writer.u64(lease.ttlMs)
@@ -80,12 +80,12 @@ function endRow({ endsAt, id }: Lease): ByteString {
   return END + bigEndian64(endsAt) + bigEndian64(id)
 }
 
-/** The rows of those that are due at `nowMs`. */
+/** The index rows of the leases that have expired by `nowMs`. */
 export function leaseEndsUntil(nowMs: number): KeyRange {
   return { from: END, to: END + bigEndian64(Math.floor(nowMs) + 1) }
 }
 
-/** Whose end one of those rows is. */
+/** The lease id in such a row. */
 export function leaseOfEnd(row: ByteString): number {
   const at = row.length - 8
   return readBigEndian32(row, at) * 2 ** 32 + readBigEndian32(row, at + 4)

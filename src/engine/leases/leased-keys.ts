@@ -1,4 +1,4 @@
-/** The keys under a lease (lease.ts has the rows): putting them there, finding those that still are, deleting them. */
+/** Leased keys: attaching keys to a lease, finding those still attached, and deleting them. lease.ts has the layout. */
 import { bigEndian32, bigEndian64, readBigEndian32 } from '../../lib/big-endian.ts'
 import { type ByteString, readU64, writeU64 } from '../../lib/bytes.ts'
 import { limits } from '../../protocol/limits.ts'
@@ -17,7 +17,7 @@ const TOO_MANY = errorCodeReply(
 
 export interface LeasedKey {
   readonly row: ByteString
-  /** -1: it has left the lease. */
+  /** -1 if the key is no longer attached. */
   readonly database: number
   readonly key: Buffer
 }
@@ -26,13 +26,13 @@ function prefixOf(id: number): ByteString {
   return KEYS + bigEndian64(id)
 }
 
-/** All that were put under it, in the order of their rows. */
+/** Every key that has a row under the lease, in row order. */
 export function keysOf(context: CommandContext, lease: Lease): LeasedKey[] {
   if (lease.keys === 0) return []
   const prefix = prefixOf(lease.id)
   const rows = context.rows.range(prefix, prefixOf(lease.id + 1), lease.keys, REVISION_SIZE)
   const found: LeasedKey[] = []
-  // C2: what is not in memory is one miss.
+  // C2: all records that are not in memory cause a single miss.
   context.rows.needEach(rows, ({ key: row, value }) => {
     const physicalKey = row.slice(prefix.length)
     const database = context.databases.logicalOf(readBigEndian32(physicalKey, 0))
@@ -43,7 +43,7 @@ export function keysOf(context: CommandContext, lease: Lease): LeasedKey[] {
   return found
 }
 
-/** Puts keys of the current database, which this command has written, under a lease; else the command is undone. */
+/** Attaches keys that this command wrote in the current database. Aborts the command if the lease is gone or full. */
 export function putUnder(context: CommandContext, id: number, asker: string, keys: readonly Buffer[]): void {
   const before = livingLease(context, id, asker)
   if (before === null) throw new CommandAborted(LEASE_GONE)
@@ -61,7 +61,7 @@ export function putUnder(context: CommandContext, id: number, asker: string, key
   saveLease(context, lease, before)
 }
 
-/** Rows of keys that have left stay until their room is wanted. */
+/** The rows of detached keys are removed only when their space is needed. */
 function withoutLeft(context: CommandContext, lease: Lease): Lease {
   const left = keysOf(context, lease).filter(({ database }) => database < 0)
   for (const { row } of left) context.rows.put(row, null)
@@ -77,7 +77,7 @@ function isOverfull({ keys, keyBytes }: Lease): boolean {
   return keys > limits.leaseKeys || keyBytes > limits.leaseKeyBytes
 }
 
-/** The lease and all keys that are under it go in one step. */
+/** Atomically deletes the lease and all keys attached to it. */
 export function endLease(context: CommandContext, lease: Lease): void {
   for (const { row, database, key } of keysOf(context, lease)) {
     context.rows.put(row, null)

@@ -1,4 +1,4 @@
-/** Leases against a model that knows of each key under which lease it is, on a store whose reads miss. */
+/** Tests of leases against a model that tracks the lease of each key, on a store whose reads miss. */
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { bigEndian32 } from '../../lib/big-endian.ts'
@@ -117,7 +117,7 @@ describe('a lease', () => {
   })
 })
 
-/** By database: of each key its lease, 0 for none. */
+/** Per database: the lease of each key, 0 for none. */
 class Model {
   keys = [new Map<string, number>(), new Map<string, number>()] as const
   readonly ends = new Map<number, number>()

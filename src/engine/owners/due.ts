@@ -1,9 +1,9 @@
 /**
- * Work on the rows of one owner that falls due: a list in the order of time, across all tables and owners. An owner has
- * one entry in each of his tables at most, and the facts of his rows there say which.
+ * Retention queue: pending cleanup of the rows of each owner, ordered by time across all tables and owners. An owner
+ * has at most one entry per table, and the owner's `facts` row in that table points to it.
  *
  *   0 u32 | 0x08 | minute u32 BE | table u32 BE | owner     ─► nothing
- *   facts of an owner's rows                                ─► u64 floor, u32 minute of the entry; 0: there is none
+ *   the owner's `facts` row                                 ─► u64 floor, u32 minute of the entry; 0: there is none
  */
 
 import { bigEndian32, readBigEndian32 } from '../../lib/big-endian.ts'
@@ -17,9 +17,9 @@ import { floorOf } from '../write-plans/forget.ts'
 
 const MINUTE_MS = 60_000
 const HOUR_MS = 60 * MINUTE_MS
-/** What is not due yet is looked for again after so long: the time may be altered. */
+/** Work that is not due yet is checked again after this long, because ALTER TABLE may shorten the retention. */
 export const AGAIN_MS = 24 * HOUR_MS
-/** Changes that one command looks at; what it does not come to stays due. */
+/** The most changes that one command processes. The rest stays due. */
 export const CHANGES_MAX = 1_000
 /** A command also stops at this cost, about 100 ms: removing a row from 64 indexes costs much more than one change. */
 const BATCH_COST = 100_000_000
@@ -30,12 +30,12 @@ const MINUTE_AT = 8
 const NOTHING = Buffer.alloc(0)
 
 interface OwnerFacts {
-  /** From above this `_seq` on all deletions are remembered. */
+  /** All deletions after this `_seq` still have their tombstones. */
   readonly floorSeq: number
   readonly minute: number
 }
 
-/** An entry of the list. */
+/** An entry of the queue. */
 export interface DueEntry {
   readonly minute: number
   readonly table: number
@@ -46,7 +46,7 @@ export function isBatchFull({ isMetered, meter }: CommandContext): boolean {
   return isMetered && meter.cost >= BATCH_COST
 }
 
-/** What is due by `nowMs`. */
+/** The entries that are due by `nowMs`. */
 export function dueRange(nowMs: number): Pick<RowRange, 'from' | 'to'> {
   return { from: LIST, to: LIST + bigEndian32(minuteOf(nowMs) + 1) }
 }
@@ -62,26 +62,26 @@ export function readFacts(rows: Rows, places: TablePlaces): OwnerFacts {
   return { floorSeq: floorOf(facts), minute: facts === null ? 0 : readU32(facts, MINUTE_AT) }
 }
 
-/** How long deletions of a table are remembered. */
+/** How long a table keeps its tombstones. */
 export function retentionMs({ options }: TableDefinition): number {
   return options.deletedRetentionHours * HOUR_MS
 }
 
-/** When rows of a stream that came at `cameMs` are to be removed: their time is over in all of that minute. */
+/** When to sweep stream rows inserted at `insertedMs`. A minute is added so that they are expired throughout it. */
 export function removalMs({ options }: TableDefinition, cameMs: number, nowMs: number): number {
   return Math.min(cameMs + options.ttlSeconds * 1000 + MINUTE_MS, nowMs + AGAIN_MS)
 }
 
 /**
- * Something is to be done at `dueMs` (log time), unless the owner's entry says an earlier time. `lastSeq`: without an
- * entry he has no changes up to it.
+ * Schedules a sweep at `dueMs` (log time), unless the owner has an entry already. Without an entry, the owner has no
+ * changes up to `lastSeq`.
  */
 export function noteDue(rows: Rows, places: TablePlaces, dueMs: number, lastSeq = 0): void {
   const { floorSeq, minute } = readFacts(rows, places)
   if (minute === 0) writeFacts(rows, places, Math.max(floorSeq, lastSeq), dueMs)
 }
 
-/** `dueMs`: when the owner's rows are to be looked at; null: nothing is to be done. */
+/** `dueMs` is when to sweep the owner's rows next; null if there is nothing to do. */
 export function writeFacts(rows: Rows, places: TablePlaces, floorSeq: number, dueMs: number | null): void {
   const minute = dueMs === null ? 0 : minuteOf(dueMs)
   if (minute > 0) rows.putIndex(LIST + bigEndian32(minute) + places.prefix, NOTHING)
@@ -91,7 +91,7 @@ export function writeFacts(rows: Rows, places: TablePlaces, floorSeq: number, du
   rows.put(places.facts, facts)
 }
 
-/** The owner's rows are going, whatever there was to do. */
+/** Removes the queue entry of an owner whose rows are being purged. */
 export function forgetDue(rows: Rows, places: TablePlaces): void {
   const { minute } = readFacts(rows, places)
   if (minute > 0) rows.putIndex(LIST + bigEndian32(minute) + places.prefix, null)

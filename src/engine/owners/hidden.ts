@@ -1,12 +1,12 @@
-/** Q15: which rows of a stream a read does not see any more. */
+/** Visibility of expired rows of STREAM tables to reads (Q15). */
 
 import type { TablePlaces } from '../../sql/rows/places.ts'
 import type { TableDefinition } from '../../sql/schema/definition.ts'
 import type { CommandContext } from '../context.ts'
 
 /**
- * Rows up to this `_seq` have expired by the time of the read. Where the applied stamp still shows one of them, the
- * read wants a tick (R12): whoever leads next must not show it once more.
+ * Rows up to this `_seq` have expired by the time of the read. If one of them is still visible at the applied stamp,
+ * the read requires a tick (R12), so that the next leader cannot show the row again.
  */
 export function hiddenSeq(context: CommandContext, table: TableDefinition, places: TablePlaces): number {
   const { rows, tables, nowMs, stampMs } = context

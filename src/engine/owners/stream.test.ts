@@ -1,4 +1,4 @@
-/** Q15: rows of streams are there for as long as their table says, wherever anybody looks. */
+/** Tests that rows of STREAM tables are visible for exactly their TTL, on every read path (Q15). */
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -50,7 +50,7 @@ class Streams extends SqlEngine {
     return outcome.kind === 'done' ? (outcome.statements[0]?.count ?? 0) : 0
   }
 
-  /** What a query reads at `ms`, on this state; 'tick': it must not answer before the log says that it is so late. */
+  /** What a query reads at `ms` on this state. 'tick' means that it must wait for the log to reach that time. */
   read(owner: string, ms = this.nowMs): Value[][] | 'tick' {
     const { from, to } = TablePlaces.of(this.table, owner).range(kinds.row)
     const command = { spec: internalCommands.readRows, database: 0, args: rangeToRead(from, to, 10_000) }
@@ -63,7 +63,7 @@ class Streams extends SqlEngine {
     })
   }
 
-  /** As the leader does it, until nothing is due. */
+  /** Sweeps as the leader would, until nothing is due. */
   sweepAll(): number {
     for (let commands = 0; ; commands++) {
       const { from, to } = dueRange(this.nowMs)
@@ -73,7 +73,7 @@ class Streams extends SqlEngine {
     }
   }
 
-  /** All that is stored of an owner. */
+  /** The number of stored rows of any kind for an owner. */
   stored(owner: string): number {
     const { prefix } = TablePlaces.of(this.table, owner)
     return this.dump().filter(([key]) => key.startsWith(prefix)).length
@@ -92,7 +92,7 @@ test('Q15: a row is there until its time is over, and then in nobody’s way', (
     [2, 2, 2],
     [3, 3, 3],
   ])
-  // R12: nobody says that they are gone before all are told so.
+  // R12: no node may report the rows as gone before the log has reached that time.
   assert.equal(engine.read('ann', cameMs + 60_000), 'tick')
   assert.deepEqual(engine.read('bob', cameMs + 60_000), [[1, 1, 1]])
   engine.nowMs = cameMs + 60_000
@@ -100,7 +100,7 @@ test('Q15: a row is there until its time is over, and then in nobody’s way', (
   assert.deepEqual(engine.read('ann'), [[3, 3, 3]])
   assert.equal(engine.as('ann', 'DELETE FROM t WHERE id = 1'), 0)
   assert.equal(engine.as('ann', 'DELETE FROM t WHERE n < 3'), 0)
-  // The key of one, and the unique value of the other.
+  // Reuse the key of one expired row and the unique value of the other.
   assert.equal(engine.as('ann', 'INSERT INTO t VALUES (1, 5, 2)'), 1)
   assert.equal(engine.as('ann', 'INSERT INTO t VALUES (2, 6, 6) ON CONFLICT DO NOTHING'), 1)
   assert.equal(engine.run('INSERT INTO t VALUES (3, 7, 7)').kind, 'failed')
@@ -219,7 +219,7 @@ test('after a restore `_seq` is ahead of the time, and rows expire when they sho
   restored.nowMs = engine.nowMs
   restored.table = engine.table
   let last = engine.engine.tables.lastSeq
-  // Some hours, in which the time catches up.
+  // Run for some hours, while the time catches up with `_seq`.
   for (let id = 2; id < 60; id++) {
     restored.as('ann', `INSERT INTO t VALUES (${id}, ${id}, ${id})`)
     assert(restored.engine.tables.lastSeq > last)
@@ -259,7 +259,7 @@ test('Q15: whatever is written, swept or altered, a stream is what its model say
       const kind = random.below(10)
       if (kind === 0) sql.sweepAll()
       else if (kind === 1 && random.below(3) === 0) {
-        // The old time counts until then.
+        // The old TTL applies until then.
         pass(sql.nowMs + 1)
         sql.ttlSeconds = 5 + random.below(60)
       } else if (kind < 4) {

@@ -1,6 +1,6 @@
 /**
- * Q15: removes the rows of one owner in a STREAM table whose time is over, oldest first. Their order is that of their
- * changes, and so is that of what is remembered of deleted ones, which goes when the rows would have gone.
+ * TTL expiry for STREAM tables (Q15): removes one owner's expired rows, oldest first, in the order of the change log.
+ * Tombstones are in the same order, and are removed when their rows would have expired.
  */
 
 import type { ByteString } from '../../lib/bytes.ts'
@@ -14,11 +14,11 @@ import { FIRST_ROWS } from '../write-plans/sample.ts'
 import { shapeOf } from '../write-plans/table-shape.ts'
 import { CHANGES_MAX, isBatchFull, removalMs, writeFacts } from './due.ts'
 
-/** Rows are read where indexes lead to them: beyond so many bytes the others wait for the next command. */
+/** Rows must be read if the table has indexes. After this many bytes the rest waits for the next command. */
 const READ_BYTES = 4 * 1024 * 1024
-/** What is read counts as a change more for each of these: a command is about many owners. */
+/** Every this many bytes read count as one more change, because a command serves many owners. */
 const CHANGE_BYTES = 4 * 1024
-/** So many times as many as before are read next, if they are no larger. */
+/** Each batch of rows may be this many times larger than all before it, if the rows stay as small. */
 const MORE_ROWS = 8
 
 interface ExpiredChange {
@@ -27,7 +27,7 @@ interface ExpiredChange {
   readonly isDeletion: boolean
 }
 
-/** All up to `floorSeq` are gone already. Looks at `most` changes at most, and says what it did, in changes. */
+/** Everything up to `floorSeq` is already gone. Processes at most `limit` changes, and returns its work in changes. */
 export function sweepStream(
   context: CommandContext,
   table: TableDefinition,
@@ -38,7 +38,7 @@ export function sweepStream(
   const { rows, tables, stampMs } = context
   const lastSeq = Math.max(floorSeq, tables.expiredSeq(table, stampMs))
   const { from, to } = places.changes(floorSeq, lastSeq)
-  // As many, however many are left: what was fetched for a miss is the answer then.
+  // Always request the same number, so that a range that was fetched after a miss matches the retry.
   const changes = rows.range(from, to, CHANGES_MAX, limits.sqlKeyBytes + 1).slice(0, most)
   const found = changes.map(({ key, value }) => ({ ...readChange(value), seq: seqOfChange(key) }))
   const { done, bytes } = removeSome(context, table, places, found)
@@ -49,13 +49,13 @@ export function sweepStream(
   }
   const later = places.changes(lastSeq)
   const [next] = rows.range(later.from, later.to, 1, 1)
-  // Whoever has no rows leaves nothing: most of those who were here do not come back.
+  // An owner without rows leaves no state behind, since most owners never return.
   if (next === undefined) rows.put(places.facts, null)
   else writeFacts(rows, places, lastSeq, removalMs(table, tables.timeOf(seqOfChange(next.key)), stampMs))
   return cost
 }
 
-/** The first of them, as many as may be read together; says how many, and what was read. */
+/** Removes as many of the first changes as one command may read. Returns their number and the bytes read. */
 function removeSome(
   context: CommandContext,
   table: TableDefinition,
@@ -72,7 +72,7 @@ function removeSome(
     const room = done === 0 ? FIRST_ROWS : Math.ceil(((READ_BYTES - bytes) * done) / (bytes + 1))
     const count = isRead ? Math.min(room, MORE_ROWS * Math.max(done, FIRST_ROWS)) : expired.length
     const next = expired.slice(done, done + count)
-    // What is not in memory is one miss, whatever lies before it.
+    // All rows that are not in memory cause a single miss, whatever precedes them.
     rows.needEach(next, ({ key, seq, isDeletion }) => {
       if (isFull()) return
       done++

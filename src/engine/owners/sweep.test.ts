@@ -1,4 +1,4 @@
-/** What falls due of the rows of owners. */
+/** Tests of the retention sweep of per-owner rows. */
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -52,7 +52,7 @@ class Owners extends SqlEngine {
     return this.store.range(from, to, 1_000).map(({ key }) => fromByteString(key))
   }
 
-  /** As the leader proposes it, until nothing is due. */
+  /** Sweeps as the leader would, until nothing is due. */
   sweepAll(): number {
     for (let commands = 0; ; commands++) {
       const { due } = this
@@ -61,7 +61,7 @@ class Owners extends SqlEngine {
     }
   }
 
-  /** Deletions that an owner's rows remember, and where resuming ends. */
+  /** The number of the owner's tombstones, and whether resuming is cut off by a floor. */
   memory(owner: string): [number, boolean] {
     const places = TablePlaces.of(this.table, owner)
     const { from, to } = places.range(kinds.deleted)
@@ -135,7 +135,7 @@ test('many deletions go some at a time, and a table that is gone leaves no work'
 test('where `_seq` is ahead of the time, deletions are looked at once a minute', () => {
   const engine = new Owners()
   engine.create('CREATE USER TABLE s (id INT PRIMARY KEY) WITH (DELETED_RETENTION_HOURS = 0)')
-  // As restored by a cluster that had no accounts yet.
+  // Simulates a restore of a cluster that predates accounts.
   engine.engine.tables.beginAnew(engine.nowMs + HOUR_MS, null)
   engine.as('ann', 'INSERT INTO s VALUES (1); DELETE FROM s')
   let commands = 0

@@ -1,7 +1,7 @@
 /**
- * Does what the due list names, some changes with each command: removes the expired rows of streams (stream.ts), and
- * forgets what an owner has deleted elsewhere, when its time is over. The owner's floor goes along there, and nobody
- * can resume from below it (Q14).
+ * Retention sweep: processes entries of the retention queue, a batch of changes per command. In STREAM tables it
+ * removes expired rows (stream.ts). In other tables it is the tombstone GC for each owner, and raises the owner's
+ * floor, below which no subscriber can resume (Q14).
  */
 
 import { type ByteString, toByteString } from '../../lib/bytes.ts'
@@ -17,13 +17,13 @@ import { writtenSeqOf } from '../tables/parquet/owner-records.ts'
 import { AGAIN_MS, CHANGES_MAX, isBatchFull, readEntry, readFacts, retentionMs, writeFacts } from './due.ts'
 import { sweepStream } from './stream.ts'
 
-/** What an owner counts as while something of his is not in memory: it is fetched with that of others. */
+/** The work charged for an owner whose rows miss. They are fetched together with those of other owners. */
 const MISSED = 20
 const MINUTE_MS = 60_000
 
 function execute(context: CommandContext, args: readonly Buffer[]): Buffer {
   let left = CHANGES_MAX
-  // C2: what is not in memory of many owners is one miss.
+  // C2: the rows of all owners that are not in memory cause a single miss.
   context.rows.needEach(args, (arg) => {
     if (left <= 0) return
     const most = left
@@ -34,17 +34,17 @@ function execute(context: CommandContext, args: readonly Buffer[]): Buffer {
   return integerReply(CHANGES_MAX - left)
 }
 
-/** Whether the command did as much as one may: there is more to do at once. */
+/** Whether the command used its whole batch, so that more work is due at once. */
 export function wasFull(reply: Buffer): boolean {
   return Number(reply.toString('latin1', 1, reply.length - 2)) >= CHANGES_MAX
 }
 
-/** Looks at `most` changes at most, and says what it did, in changes. */
+/** Processes at most `limit` changes, and returns its work in changes. */
 function sweepOwner(context: CommandContext, entry: ByteString, most: number): number {
   const { rows, tables, stampMs } = context
   const { minute, table: id, places } = readEntry(entry)
   const table = tables.catalogue.tableById(id)
-  // A table that is gone took the facts along.
+  // Dropping a table also dropped the owner's state.
   const facts = table === null ? null : readFacts(rows, places)
   rows.putIndex(entry, null)
   if (table === null || facts?.minute !== minute) return 1
@@ -54,7 +54,7 @@ function sweepOwner(context: CommandContext, entry: ByteString, most: number): n
   const writtenSeq = table.kind === 'user' ? writtenSeqOf(context, id, places) : overSeq
   const lastSeq = Math.max(facts.floorSeq, Math.min(overSeq, writtenSeq))
   const { from, to } = places.changes(facts.floorSeq, lastSeq)
-  // As many, however many are left: what was fetched for a miss is the answer then.
+  // Always request the same number, so that a range that was fetched after a miss matches the retry.
   const changes = rows.range(from, to, CHANGES_MAX, limits.sqlKeyBytes + 1).slice(0, most)
   for (const { key: place, value } of changes) {
     const { isDeletion, key } = readChange(value)
@@ -66,7 +66,7 @@ function sweepOwner(context: CommandContext, entry: ByteString, most: number): n
   const floorSeq = isAll ? lastSeq : seqOfChange((changes.at(-1) as Row).key)
   const deleted = places.range(kinds.deleted)
   const hasMore = rows.range(deleted.from, deleted.to, 1, 0).length > 0
-  // Where an older cluster was restored `_seq` is ahead of the time for up to an hour: nothing is over until then.
+  // After a restore of an older cluster, `_seq` is up to an hour ahead of the time, and nothing expires until then.
   const restMs = Math.max(MINUTE_MS, Math.min(keptMs, AGAIN_MS))
   const againMs = writtenSeq < overSeq ? AGAIN_MS : restMs
   const nextMs = stampMs + (isAll ? againMs : 0)

@@ -1,7 +1,7 @@
 /**
- * What scripts can do counts for about the time it takes: each of these does one thing a few hundred times, and must
- * be ended by the cost meter, and by the limits of the cluster version before it. Where the work were not counted, it
- * would go through to its end.
+ * Tests that scripts are charged roughly for the time that they take. Each script repeats one operation a few hundred
+ * times and must be aborted, both by the cost meter and by the limits of the previous cluster version. If the work were
+ * not charged, the script would complete.
  */
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
@@ -14,7 +14,7 @@ const TIMES = 600
 const MEGABYTE = "string.rep('x', 1000000)"
 const LIST = 'local t = {} for i = 1, 7000 do t[i] = i end'
 
-/** What is made first, and what is then done again and again. */
+/** The setup code, and the operation that is repeated. */
 const WORK: Readonly<Record<string, readonly [prepare: string, work: string]>> = {
   'comparing long strings for equality': [`local a, b = ${MEGABYTE}, ${MEGABYTE}`, 'local c = a == b'],
   'comparing long strings for order': [`local a, b = ${MEGABYTE}, ${MEGABYTE}`, 'local c = a < b'],

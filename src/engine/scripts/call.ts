@@ -1,6 +1,6 @@
 /**
- * redis.call() and redis.pcall(): one command of a script. Scripts may call what the engine executes, except scripts,
- * and the few commands below that need nothing but the run. An error is raised, or with pcall given, as a table.
+ * redis.call() and redis.pcall(): run one command from a script. A script may call any engine command except scripts,
+ * and the few local commands below. call() raises an error as a table, and pcall() returns that table.
  */
 
 import type { Arguments } from '../../lua/arguments.ts'
@@ -36,7 +36,7 @@ const INVALID_CHECK = 'ERR Invalid command passed to redis.acl_check_cmd()'
 const WRONG_CHECK_COUNT = 'ERR Wrong number of args for redis.acl_check_cmd()'
 const READ_ONLY = 'ERR Write commands are not allowed from read-only scripts.'
 
-/** Commands of connections and nodes: known, and refused. */
+/** Connection and node commands, which exist but are not allowed in scripts. */
 const REFUSED = new Set(
   (
     'acl auth asking bgrewriteaof bgsave client cluster command config debug discard dump eval eval_ro evalsha ' +
@@ -48,7 +48,7 @@ const REFUSED = new Set(
 
 type Own = (run: ScriptRun, args: readonly Buffer[]) => Buffer
 
-/** Answered here. */
+/** Commands that need only the script's run, and are answered here. */
 const OWN: Readonly<Record<string, { readonly spec: CommandSpec; readonly answer: Own }>> = {
   echo: {
     spec: ownSpec('echo', 'message:string', '@connection'),
@@ -95,8 +95,8 @@ export function callCommand(run: ScriptRun, args: Arguments, raises: boolean): L
 }
 
 /**
- * redis.acl_check_cmd(): whether the account may run the command, or the text of an error. The rules for commands
- * that only a frontend knows cannot be evaluated here, so only root is told that it may run those.
+ * redis.acl_check_cmd(): whether the account may run the command, or an error text. The rules for commands that only a
+ * frontend knows cannot be evaluated here, so those are reported as allowed only for root.
  */
 export function mayCall(run: ScriptRun, args: Arguments): boolean | string {
   const { rules, meter } = run.context
@@ -135,7 +135,7 @@ function isError(reply: Buffer | string): boolean {
   return typeof reply === 'string' || reply[0] === 0x2d
 }
 
-/** The reply, or the text of an error that is the script's, not the command's. */
+/** Returns the command's reply, or an error text if the script's call itself is invalid. */
 function execute(run: ScriptRun, words: readonly Buffer[]): Buffer | string {
   const name = nameOf(words[0])
   const own = ownCommand(name)
@@ -157,25 +157,25 @@ function execute(run: ScriptRun, words: readonly Buffer[]): Buffer | string {
   return refusal ?? shown(run, words, run.execute({ code: spec.code, database: run.database, args }))
 }
 
-/** The error when the account that runs the script may not give the command. */
+/** The error text if the script's account may not run the command; otherwise null. */
 function denied({ context }: ScriptRun, spec: CommandSpec, args: readonly Buffer[]): string | null {
   const denial = context.rules?.refusal(spec, args, context.meter) ?? null
   return denial === null ? null : `ERR ACL failure in script: ${denialText(denial)}`
 }
 
-/** The command has run: MONITOR shows it as the script wrote it, in the database where it left the script. */
+/** Reports an executed command to MONITOR, as the script wrote it and with the database selected afterwards. */
 function shown(run: ScriptRun, words: readonly Buffer[], reply: Buffer): Buffer {
   run.context.scripts.called(run.database, words)
   return reply
 }
 
-/** A command that is refused by name, from the level on that has its type, or an unknown one. */
+/** The error for an unsupported stream command, from the cluster version with streams on, or for an unknown one. */
 function absent(run: ScriptRun, words: readonly Buffer[]): string {
   const isKnown = run.context.engineLevel >= ORDERS_LEVEL
   return (isKnown ? refuseGroups(nameOf(words[0]), nameOf(words[1])) : null) ?? unknown(run, words)
 }
 
-/** Scripts can read this text, so older programs in the cluster must give the same. */
+/** Scripts can read this text, so it must match that of older binaries in the cluster. */
 function unknown({ context }: ScriptRun, [name, sub]: readonly Buffer[]): string {
   if (context.engineLevel < SCRIPT_SEEDS_LEVEL) return UNKNOWN
   const isContainer = sub !== undefined && context.findCommand(`${nameOf(name)}|help`) !== null
@@ -187,7 +187,7 @@ function nameOf(word: Buffer | undefined): string {
   return word === undefined || word.length > NAME_MAX ? '' : word.toString('latin1').toLowerCase()
 }
 
-/** Seconds and microseconds: of the entry's stamp, so that all nodes agree. */
+/** Seconds and microseconds. They come from the entry's stamp, so that all nodes agree. */
 function timeReply(nowMs: number): Buffer {
   return arrayReply([Math.floor(nowMs / 1000), (nowMs % 1000) * 1000].map((part) => textReply(String(part))))
 }

@@ -1,4 +1,4 @@
-/** Commands that run and keep scripts. */
+/** The scripting commands: EVAL, EVALSHA and SCRIPT. */
 import type { CommandRow } from '../commands/command.ts'
 import {
   evalReadOnly,

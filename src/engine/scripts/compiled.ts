@@ -1,6 +1,6 @@
 /**
- * Scripts ready to run: compiled once per process and kept within bounds. Nothing here is state: the same text gives
- * the same program on every node, whether it was kept or not.
+ * Cache of compiled scripts, bounded and per process. It is not replicated state: the same text compiles to the same
+ * program on every node, whether or not it was cached.
  */
 import { sha1Hex } from '../../lib/sha1.ts'
 import { compileProgram } from '../../lua/compile-statement.ts'
@@ -10,9 +10,9 @@ import type { Command } from '../../protocol/commands.ts'
 import { limits } from '../../protocol/limits.ts'
 import { usesReceivers } from './publish-use.ts'
 
-/** What error texts call every script. */
+/** The chunk name of every script in error texts. */
 export const CHUNK = 'user_script'
-/** Programs kept, and the heap that they may take. */
+/** The most programs in the cache, and the heap that they may take. */
 const KEPT = 1_000
 const KEPT_BYTES = 48 * 1024 * 1024
 
@@ -22,7 +22,7 @@ export interface CompiledScript {
   readonly program: LuaFunction | null
   /** Why it does not compile; '' when it does. */
   readonly failure: string
-  /** It says of itself that it writes nothing (a first line with flags=no-writes). */
+  /** The script declares that it does not write (a shebang with flags=no-writes). */
   readonly isReadOnly: boolean
   /** An upper bound of the heap that it takes. */
   readonly heapBytes: number
@@ -32,7 +32,7 @@ const PUBLISH = /publish/i
 const LEXED_BYTES = 512
 
 const kept = new Map<string, CompiledScript>()
-/** Whether a script may look at what PUBLISH gives, by its digest. */
+/** By digest: whether the script may use the result of PUBLISH. */
 const publishing = new Map<string, boolean>()
 let keptBytes = 0
 
@@ -60,8 +60,8 @@ export function legacyCompiledScript(source: Buffer): CompiledScript {
 }
 
 /**
- * Whether a command is a script that may look at what PUBLISH gives, or is told by its arguments to publish, or is not
- * kept here. It compiles nothing, because no cost meter bounds its caller.
+ * Whether the command is a script that may use the result of PUBLISH, has PUBLISH among its arguments, or is not cached
+ * here. This compiles nothing, because no cost meter bounds its caller.
  */
 export function mayUseReceivers({ spec: { name }, args }: Command): boolean {
   if (name !== 'eval' && name !== 'evalsha') return false
@@ -75,7 +75,7 @@ export function mayUseReceivers({ spec: { name }, args }: Command): boolean {
   )
 }
 
-/** Of a text that was not compiled yet. A transaction may hold thousands, so only short ones are split into tokens. */
+/** The same for a text that is not compiled yet. A transaction may hold thousands, so only short ones are tokenized. */
 function mayPublish(text: string): boolean {
   if (text.length > LEXED_BYTES) return PUBLISH.test(text)
   try {
@@ -86,12 +86,12 @@ function mayPublish(text: string): boolean {
   }
 }
 
-/** Programs that this process keeps. */
+/** The number of programs in this process's cache. */
 export function keptScripts(): number {
   return kept.size
 }
 
-/** Drops them all: SCRIPT FLUSH, after which nobody can name them. */
+/** Empties the cache, for SCRIPT FLUSH. */
 export function dropKeptScripts(): void {
   kept.clear()
   publishing.clear()

@@ -1,4 +1,4 @@
-/** Scripts and the cost meter: what shares it, what cannot escape it, and what must fit into it. */
+/** Tests of scripts and the cost meter: what shares it, what cannot escape it, and what must fit into it. */
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { SeededRandom } from '../../lib/random.ts'

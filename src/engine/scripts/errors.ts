@@ -1,4 +1,4 @@
-/** Errors as scripts see them, tables with a field `err`, and as clients get them. */
+/** Script errors: tables with a field `err` inside scripts, and error replies for clients. */
 
 import type { Machine } from '../../lua/machine.ts'
 import { numberText } from '../../lua/numbers.ts'
@@ -14,7 +14,7 @@ export function errorTable(machine: Machine, text: string): LuaTable {
   return machine.recordOf('err', text)
 }
 
-/** The table of an error that a script makes, as Redis has it: a single word gets the general code. */
+/** The table for redis.error_reply(). As in Redis, a single word gets the generic code ERR. */
 export function errorTableOf(machine: Machine, text: string): LuaTable {
   machine.budget.charge(text.length * LINE_BYTE_COST)
   let end = text.length
@@ -23,7 +23,7 @@ export function errorTableOf(machine: Machine, text: string): LuaTable {
   return errorTable(machine, line.includes(' ') ? line : `ERR ${line}`)
 }
 
-/** What Redis makes of a text that must be a line: it ends at a zero byte, and line ends are spaces. */
+/** Makes a text fit one line as Redis does: it ends at a zero byte, and line breaks become spaces. */
 export function onOneLine(machine: Machine, text: string): string {
   machine.budget.charge(text.length * LINE_BYTE_COST)
   machine.budget.borrow(text.length)

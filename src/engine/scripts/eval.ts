@@ -1,4 +1,4 @@
-/** EVAL, EVALSHA, their read-only forms, and SCRIPT: programs that run here, in the entry's place, on every replica. */
+/** EVAL, EVALSHA, their read-only forms, and SCRIPT. A writing script runs at apply time on every replica. */
 import { must } from '../../lib/assert.ts'
 import { grouped } from '../../lib/grouped.ts'
 import { COMPILE_BYTE_COST, TOKEN_BYTES } from '../../lua/compile-statement.ts'
@@ -39,7 +39,7 @@ const row = {
 
 const NEGATIVE_KEYS = errorReply("ERR Number of keys can't be negative")
 const TOO_MANY_KEYS = errorReply("ERR Number of keys can't be greater than number of args")
-/** R6: not by a flag, which Redis' command has not. */
+/** R6: checked explicitly, because the Redis command has no denyoom flag. */
 const DISK_FULL = errorCodeReply('DISK_FULL')
 const NO_SCRIPT = errorReply('NOSCRIPT No matching script. Please use EVAL.')
 const NOT_BUSY = errorReply('NOTBUSY No scripts in execution right now.')
@@ -67,7 +67,7 @@ const HELP = [
   '    Print this help.',
 ]
 
-/** Keeps the script for EVALSHA, unless growth is refused. */
+/** Also stores the script for EVALSHA, unless growth is rejected. */
 export const evalScript = command(1000, 'eval', {
   ...row,
   syntax: 'script:string numkeys:integer [key:key]... [arg:string]...',
@@ -86,7 +86,7 @@ export const evalScript = command(1000, 'eval', {
   },
 })
 
-/** The same as a read: it changes nothing, so it keeps nothing either. */
+/** EVAL as a read. It changes nothing, so it does not store the script either. */
 export const evalReadOnly = command(1002, 'eval_ro', {
   ...row,
   syntax: 'script:string numkeys:integer [key:key]... [arg:string]...',
@@ -166,7 +166,7 @@ export const scriptFlush = command(1012, 'script|flush', {
   },
 })
 
-/** Nothing runs while a command waits: a script has its end within itself. */
+/** No script can be running while this command executes. A script that runs too long is ended by its limits. */
 export const scriptKill = command(1013, 'script|kill', {
   ...row,
   syntax: '',

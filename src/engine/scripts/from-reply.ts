@@ -1,4 +1,4 @@
-/** Replies of commands as values of Lua, the way Redis hands them to scripts. */
+/** Conversion of command replies into Lua values, as Redis does it for scripts. */
 import { OBJECT_BYTES } from '../../lua/budget.ts'
 import type { Machine } from '../../lua/machine.ts'
 import type { LuaTable } from '../../lua/table.ts'
@@ -77,7 +77,7 @@ class ReplyReader {
     return line
   }
 
-  /** A line that the script gets as a string. */
+  /** Charges for a line that the script gets as a string. */
   #kept(line: string): string {
     this.#machine.budget.hold(OBJECT_BYTES + line.length)
     return line
@@ -92,7 +92,7 @@ class ReplyReader {
     return text
   }
 
-  /** No value is false in RESP2, so that it may be in a list; nil in RESP3. */
+  /** A null reply is false in RESP2, so that a list can hold it, and nil in RESP3. */
   #nothing(): LuaValue {
     return this.#protocol === 2 ? false : undefined
   }
@@ -119,7 +119,7 @@ class ReplyReader {
     return this.#protocol === 2 ? this.#array(count) : this.#map(count, PAIR_HEADER_BYTES)
   }
 
-  /** `between` bytes stand in front of each name. */
+  /** `between` bytes are skipped before each key. */
   #map(count: number, between = 0): LuaTable {
     if (this.#protocol === 2) return this.#array(2 * count)
     const map = this.#machine.newTable()

@@ -18,7 +18,7 @@ import type { ScriptRun } from './script-run.ts'
 const ARGUMENT_COST = 150
 
 const missing = native('__index', (args, machine) => {
-  // The level of this function lies above that of the code that asked.
+  // Attribute the error to the code that read the variable, one stack level up.
   machine.level--
   return machine.raise(`Script attempted to access nonexistent global variable '${machine.text(args.at(2))}'`)
 })

@@ -1,7 +1,7 @@
 /**
- * Calls every function that a script can reach with large and awkward arguments, and compares the call's time and
- * result with what the cost meter was charged. The functions are found by walking the globals, so a new one is covered
- * at once.
+ * Cost test of the Lua libraries. It calls every function that a script can reach with large and awkward arguments, and
+ * compares the call's time and result with what the cost meter was charged. The functions are found by walking the
+ * globals, so a new one is covered at once.
  */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

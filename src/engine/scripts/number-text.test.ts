@@ -1,4 +1,4 @@
-/** Numbers of scripts: what redis-server 7.4 made of each, and 7.0 below engine level 5. */
+/** Tests of number formatting in scripts against redis-server 7.4, and against 7.0 below cluster version 5. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { ORDERS_LEVEL, SCRIPT_NUMBERS_LEVEL } from '../level.ts'

@@ -1,23 +1,23 @@
-/** Numbers of scripts as commands and replies show them: as Redis 7.4 does, and at older levels as 7.0 did. */
+/** Formatting of Lua numbers for commands and replies: as in Redis 7.4, and as in 7.0 at older cluster versions. */
 import { general } from '../../lua/numbers.ts'
 import { doubleText as shownDouble } from '../../protocol/doubles.ts'
 import { ORDERS_LEVEL, SCRIPT_NUMBERS_LEVEL } from '../level.ts'
 
 /** Whole numbers up to this one are written in full. */
 const WHOLE_MAX = 2 ** 62
-/** A number gets fewer zeros than this before or behind its digits; then an exponent is shorter. */
+/** A number is padded with fewer zeros than this before or after its digits. Otherwise it gets an exponent. */
 const ZEROS = 7
-/** But for fractions whose first digit is this near to the point. */
+/** A fraction whose first digit is this close to the point never gets an exponent. */
 const NEAR = 4
 
-/** What a command is given for a number. */
+/** The text of a number that is passed to a command. */
 export function argumentText(value: number, engineLevel: number): string {
   if (Number.isSafeInteger(value) && !Object.is(value, -0)) return String(value)
   if (engineLevel < SCRIPT_NUMBERS_LEVEL) return general(value, 17, false)
   return value === 0 ? '0' : shortForm(value, engineLevel)
 }
 
-/** What {double = value} is in a reply. */
+/** The text of {double = value} in a reply. */
 export function doubleText(value: number, engineLevel: number): string {
   return engineLevel < SCRIPT_NUMBERS_LEVEL ? longForm(value) : shortForm(value, engineLevel)
 }
@@ -30,7 +30,7 @@ function longForm(value: number): string {
   return general(value, 17, false).replace('-nan', 'nan')
 }
 
-/** The fewest digits that give back the number: now and then others than Redis takes. */
+/** The fewest digits that round-trip. They occasionally differ from those that Redis chooses. */
 function fewestDigits(value: number): string {
   if (value === 0 || !Number.isFinite(value)) return longForm(value)
   if (Number.isInteger(value) && Math.abs(value) <= WHOLE_MAX) return BigInt(value).toString()

@@ -1,4 +1,4 @@
-/** Which scripts are told the receivers of what they publish. */
+/** Tests of the detection of scripts that use the result of PUBLISH. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { usesReceivers } from './publish-use.ts'

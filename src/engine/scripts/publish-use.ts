@@ -1,18 +1,18 @@
 /**
- * Whether a script looks at what PUBLISH gives, as its text tells. Most publish in a statement of its own, and need not
- * be told how many subscribers there are, which costs their transaction something (protocol/receivers.ts).
+ * Static check of whether a script uses the result of PUBLISH. Most scripts publish in a statement of its own, and so
+ * need no subscriber counts, which are costly for their transaction (protocol/receivers.ts).
  */
 import { Lexer, type Token } from '../../lua/lexer.ts'
 
 const PUBLISH = /publish/i
-/** Keywords and symbols behind which a statement may begin. */
+/** Keywords and symbols after which a statement may begin. */
 const BEFORE_STATEMENT = new Set('; ) ] } ... end then do else repeat break nil true false'.split(' '))
 
-/** Of a program that compiles. False only when each string with PUBLISH is the first argument of a statement's call. */
+/** The source must compile. False only if every string with PUBLISH is the first argument of a call statement. */
 export function usesReceivers(source: string): boolean {
   if (!PUBLISH.test(source)) return false
   const lexer = new Lexer(source, '')
-  /** The tokens before the one that is looked at, and the one before the last name with its fields: `redis.call`. */
+  /** The two previous tokens, and the token before the last dotted name, such as `redis.call`. */
   let last: Token | null = null
   let secondLast: Token | null = null
   let beforeName: Token | null = null
@@ -28,7 +28,7 @@ export function usesReceivers(source: string): boolean {
   return false
 }
 
-/** Names and values never stand behind one another within a statement. */
+/** Within a statement, a name never directly follows another name or a value. */
 function mayEndStatement(token: Token | null): boolean {
   if (token === null || token.kind === 'string' || token.kind === 'number') return true
   return token.kind === 'name' || BEFORE_STATEMENT.has(token.text)

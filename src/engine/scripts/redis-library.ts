@@ -1,4 +1,4 @@
-/** The library `redis` of scripts. */
+/** The `redis` library of Lua scripts. */
 import { sha1Hex } from '../../lib/sha1.ts'
 import { type Arguments, native } from '../../lua/arguments.ts'
 import type { Machine } from '../../lua/machine.ts'
@@ -13,7 +13,7 @@ type RunFunction = (run: ScriptRun, args: Arguments, machine: Machine) => LuaVal
 
 /** No command has a longer name. */
 const NAME_MAX = 64
-/** The cost of a digest of nothing, in units of the cost meter, and the heap that a digest takes. */
+/** The fixed cost of a digest, in units of the cost meter, and the heap that a digest takes. */
 const DIGEST_COST = 4_000
 const DIGEST_BYTES = 400
 const LOG_LEVELS = ['LOG_DEBUG', 'LOG_VERBOSE', 'LOG_NOTICE', 'LOG_WARNING']
@@ -102,7 +102,7 @@ const CONSTANTS: Readonly<Record<string, LuaValue>> = {
   REDIS_VERSION_NUM: REDIS_VERSION.split('.').reduce((sum, part) => sum * 256 + Number(part), 0),
 }
 
-/** Made anew for each run, because its functions work on it. */
+/** Built for each run, because its functions close over the run. */
 export function redisLibrary(run: ScriptRun): LuaTable {
   const table = new LuaTable()
   for (const [name, body] of Object.entries(FUNCTIONS)) {

@@ -1,4 +1,4 @@
-/** A script may call what the account that runs it may give: a read brings the rules, a write its warrant. */
+/** Tests of ACL checks in scripts. A read carries the account's rules, and a write its authorization stamp. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { must } from '../../lib/assert.ts'
@@ -15,7 +15,7 @@ import { COST_METER_LEVEL } from '../level.ts'
 const ACL = '~own:* resetchannels &own -@all +eval +eval_ro +get +set +publish +ping'
 const ANN: Account = { ...newAccount('ann', null), acl: ACL }
 
-/** Calls, and what redis.pcall() gives of them; null: no error. */
+/** Calls, and the error that redis.pcall() returns for each; null for none. */
 const CALLS: readonly (readonly [call: string, error: string | null])[] = [
   ["'get', 'own:1'", null],
   ["'get', 'other'", 'No permissions to access a key'],

@@ -23,7 +23,7 @@ const LOOKAHEAD_COST = 2_000_000
 /** Staged changes are copied out of the buffer pool after this many commands. */
 const UNPOOL_EVERY = 256
 
-/** What library functions of a run know of it. */
+/** The state of a run, as library functions see it. */
 export class ScriptRun {
   readonly context: CommandContext
   readonly isReadOnly: boolean

@@ -1,14 +1,14 @@
-/** What the scripts of the command in execution share, and what is told of them. */
+/** State shared by the scripts of the executing command, and the calls that they report to MONITOR. */
 import { copyToKeep } from '../../lib/bytes.ts'
 import { channelKey, type ReceiverCounts, wantedReply } from '../../protocol/receivers.ts'
 import { CommandAborted } from '../state/abort.ts'
 import type { CompiledScript } from './compiled.ts'
 import { ScriptSeeds } from './seeds.ts'
 
-/** Hears of each command that a script called, in their order, once the script has taken effect. */
+/** Receives each command that a script called, in order, once the script has taken effect. */
 export type ScriptCallListener = (database: number, words: readonly Buffer[]) => void
 
-/** Names of channels that are asked for together. */
+/** The most bytes of channel names whose subscriber counts are requested at once. */
 const WANTED_BYTES = 64 * 1024
 /**
  * MONITOR is shown the calls of one command up to this much memory, and each word takes this much besides its bytes.
@@ -27,19 +27,19 @@ export class ScriptWork {
   readonly seeds = new ScriptSeeds()
   #listener: ScriptCallListener | null = null
   #isHeard = false
-  /** Of the client's node; null: nobody there is subscribed to anything. */
+  /** The subscriber counts of the client's node; null if it has no subscribers. */
   receivers: ReceiverCounts | null = null
   readonly #wanted = new Set<string>()
   #wantedBytes = 0
   #calls: { readonly database: number; readonly words: readonly Buffer[] }[] = []
   #callsBytes = 0
 
-  /** Null: nobody wants to know, and nothing is kept. */
+  /** Without a listener, no calls are recorded. */
   listen(listener: ScriptCallListener | null): void {
     this.#listener = listener
   }
 
-  /** A command begins, or begins again; `isOwn`: a client of this node gave it. */
+  /** A command starts or restarts. `isOwn` means that it came from a client of this node. */
   begin(isOwn: boolean): void {
     this.steps = 0
     this.callSteps = 0
@@ -67,12 +67,12 @@ export class ScriptWork {
     return 0
   }
 
-  /** Ends the transaction without effect when a script was told 0 for want of a number. */
+  /** Aborts the transaction if a script was given 0 because a subscriber count was missing. */
   endIfWanting(): void {
     if (this.#wantedBytes > 0) throw new CommandAborted(wantedReply([...this.#wanted]))
   }
 
-  /** The command left nothing behind. */
+  /** Discards the recorded calls, because the command was undone. */
   forgetCalls(): void {
     if (this.#calls.length > 0) this.#calls = []
     this.#callsBytes = 0
@@ -86,7 +86,7 @@ export class ScriptWork {
     this.#calls.push({ database, words: words.map((word) => copyToKeep(word, 0, word.length)) })
   }
 
-  /** The command has taken effect. */
+  /** Passes the recorded calls to the listener, once the command has taken effect. */
   tell(): void {
     if (this.#calls.length === 0) return
     const calls = this.#calls

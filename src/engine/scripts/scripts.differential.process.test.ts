@@ -1,6 +1,6 @@
 /**
- * Random scripts: on the engine and on redis-server, reply for reply; and on two engines whose stores miss different
- * reads, state for state.
+ * Differential test of random scripts. Replies must equal those of redis-server, and two engines whose stores miss
+ * different reads must end in the same state.
  */
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
@@ -19,7 +19,7 @@ function engine(seed: number, missShare: number): EngineClient {
   return new EngineClient(new MapStore({ random: new SeededRandom(seed), missShare }))
 }
 
-/** What is not the same by nature: 0/0 has a sign in C that JavaScript does not show. */
+/** Removes an inherent difference: 0/0 has a sign in C that JavaScript does not show. */
 function comparable(reply: string): string {
   return withoutNames(reply)
     .replaceAll('-nan', 'nan')

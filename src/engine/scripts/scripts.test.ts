@@ -1,4 +1,4 @@
-/** Scripts as commands: what EVALSHA knows, what a failed or endless script leaves, transactions, reads, misses. */
+/** Tests of script commands: stored scripts, failed and endless scripts, transactions, reads and misses. */
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { must } from '../../lib/assert.ts'
@@ -18,7 +18,7 @@ import { keptScripts } from './compiled.ts'
 const NO_SCRIPT = '-NOSCRIPT No matching script. Please use EVAL.\r\n'
 const ENDLESS = "redis.call('set', 'k', 'new') while true do end"
 
-/** Endless scripts end soon. */
+/** Lowers the cost limit, so that endless scripts end soon. */
 function quickly(run: () => void): () => void {
   return () => withCostLimit(200_000_000, run)
 }

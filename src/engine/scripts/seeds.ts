@@ -1,6 +1,7 @@
 /**
- * Chance within commands: another one for each, the same on every node and when a command runs again (R2), or one that
- * reads by chance would miss other rows each time. Scripts seed math.random() with it, collections draw members.
+ * Deterministic random seeds for commands. Each command gets a different seed, which is the same on every node and when
+ * the command runs again (R2); otherwise a random read would miss different rows each time. Scripts seed math.random()
+ * with it, and collections sample members.
  */
 import type { HalfSipHash } from '../../lib/half-sip-hash.ts'
 import { type Random, SeededRandom } from '../../lib/random.ts'
@@ -13,14 +14,14 @@ export class ScriptSeeds {
   #atMs = 0
   /** Null for writes. */
   #read: Command | null = null
-  /** Reads have no place in the log; they run at one node, which numbers them. */
+  /** Reads have no log position. They run on one node, which numbers them. */
   readonly #places = new WeakMap<Command, string>()
   #reads = 0
   #scripts = 0
   /** Null until the command draws. */
   #draws: Random | null = null
 
-  /** The scripts that run next are of this write. */
+  /** The scripts that run next belong to this write. */
   beginWrite(session: number, sequence: number, stampMs: number): void {
     this.#read = null
     this.#session = session
@@ -30,7 +31,7 @@ export class ScriptSeeds {
     this.#draws = null
   }
 
-  /** The same for a read; the time tells it from those of other nodes and earlier processes. */
+  /** The same for a read. The time distinguishes it from reads of other nodes and earlier processes. */
   beginRead(command: Command, nowMs: number): void {
     this.#read = command
     this.#atMs = nowMs
@@ -38,13 +39,13 @@ export class ScriptSeeds {
     this.#draws = null
   }
 
-  /** For the next script: what makes its seed, of 32 bits. */
+  /** Returns a function that computes the 32-bit seed of the next script. */
   next(): () => number {
     const text = `${this.#place()}:${++this.#scripts}`
     return () => Number.parseInt(sha1Hex(Buffer.from(text)).slice(0, 8), 16)
   }
 
-  /** C7: the next uniform integer in [0, 2^32) of the command; `hash` has a secret of the cluster. */
+  /** C7: the command's next uniform integer in [0, 2^32). `hash` is keyed with a secret of the cluster. */
   draw(hash: HalfSipHash): number {
     if (this.#draws === null) {
       const place = this.#place()

@@ -1,12 +1,12 @@
 /**
- * The scripts that EVALSHA knows: replicated rows, so that a client finds them on every node and after every failover.
- * Bounded in number and bytes: the one that was stored first goes first.
+ * Stored scripts for EVALSHA. They are replicated rows, so a client finds them on every node and after a failover.
+ * Their number and size are bounded, and the oldest script is evicted first.
  *
  *   script row     0 u32 | 0x04 | SHA-1, 20 bytes   ->  u64 sequence, text
  *   sequence row   0 u32 | 0x05 | sequence u64 BE   ->  SHA-1
- *   table row      0 u32 | 0x06                     ->  u64 first, u64 next, u64 bytes
+ *   counters row   0 u32 | 0x06                     ->  u64 first, u64 next, u64 bytes
  *
- * Sequences in [first, next) have rows, all of them.
+ * Every sequence in [first, next) has a row.
  */
 
 import { bigEndian32, bigEndian64 } from '../../lib/big-endian.ts'
@@ -18,7 +18,7 @@ const SYSTEM_DATABASE = 0
 const SCRIPT_PREFIX = `${bigEndian32(SYSTEM_DATABASE)}\x04`
 const SEQUENCE_PREFIX = `${bigEndian32(SYSTEM_DATABASE)}\x05`
 const TABLE_ROW = `${bigEndian32(SYSTEM_DATABASE)}\x06`
-/** What a script counts for besides its text. */
+/** The size charged per script, in addition to its text. */
 const ROW_COST = 128
 const SHA_DIGITS = /^[0-9a-f]{40}$/
 
@@ -28,14 +28,14 @@ interface Table {
   bytes: number
 }
 
-/** The text of a script by its digest in hexadecimal, in any case; null when it is not known. */
+/** The text of a script by its case-insensitive hexadecimal digest; null if it is not stored. */
 export function storedScript(context: CommandContext, sha: string): Buffer | null {
   const key = scriptRow(sha)
   const row = key === null ? null : context.rows.get(key)
   return row === null ? null : row.subarray(8)
 }
 
-/** Makes the script known; no effect when it is. */
+/** Stores the script, unless it is stored already. */
 export function storeScript(context: CommandContext, sha: string, text: Buffer): void {
   const key = scriptRow(sha)
   if (key === null || context.rows.get(key) !== null) return
@@ -51,7 +51,7 @@ export function storeScript(context: CommandContext, sha: string, text: Buffer):
   writeTable(context, table)
 }
 
-/** Forgets all of them. */
+/** Removes all stored scripts. */
 export function flushScripts(context: CommandContext): void {
   const table = readTable(context)
   while (table.first < table.next) dropFirst(context, table)

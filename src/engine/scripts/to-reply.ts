@@ -1,4 +1,4 @@
-/** What a script returned as a reply, the way Redis converts it. */
+/** Conversion of a script's return value into a reply, as Redis does it. */
 
 import { toInt64 } from '../../lua/format.ts'
 import { type Machine, REAL_TEXT_COST } from '../../lua/machine.ts'
@@ -8,14 +8,14 @@ import { limits } from '../../protocol/limits.ts'
 import { onOneLine } from './errors.ts'
 import { doubleText } from './number-text.ts'
 
-/** Tables inside each other; Redis answers deeper ones with an error in their place. */
+/** The deepest nesting of tables. As in Redis, a deeper table is replaced with an error. */
 const DEPTH_MAX = 200
 const TOO_DEEP = '-ERR reached lua stack limit\r\n'
 const NULL = '$-1\r\n'
 
-/** What one value counts for besides its bytes. */
+/** The steps charged per value, in addition to its bytes. */
 const VALUE_STEPS = 6
-/** In units of the cost meter: writing one piece into the reply. */
+/** In units of the cost meter: writing one chunk into the reply. */
 const PIECE_COST = 100
 
 export class ReplyTooLarge extends Error {
@@ -25,7 +25,7 @@ export class ReplyTooLarge extends Error {
 }
 
 /**
- * Converts the value of one script. The pieces are collected first and copied once, into a buffer of the right size.
+ * Converts the value of one script. The chunks are collected first and copied once, into a buffer of the right size.
  */
 export class ValueWriter {
   readonly #machine: Machine

@@ -1,6 +1,6 @@
 /**
- * C18: replies that tell what a command took away, and are too large for the dedupe table in memory. They are rows of
- * the store until the floor passes them or their session closes:
+ * Spilled replies (C18): replies that contain data that a command removed, and are too large for the in-memory dedupe
+ * table. They are stored as rows until the floor passes them or their session closes:
  *
  *   0 u32 | 0x42 | session u64 BE | sequence u64 BE | part u16 BE      up to 1 MiB of the reply
  */
@@ -23,7 +23,7 @@ export class KeptRows {
       this.#store.put(key, reply.subarray(part * PART_BYTES, (part + 1) * PART_BYTES))
   }
 
-  /** Of a reply of `size` bytes; throws MISS. */
+  /** Reads a reply of `size` bytes. May throw MISS. */
   get(session: number, sequence: number, size: number): Buffer {
     const parts = keysOf(session, sequence, size).map((key) => this.#store.get(key) ?? Buffer.alloc(0))
     return Buffer.concat(parts)

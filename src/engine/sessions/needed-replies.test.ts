@@ -1,4 +1,4 @@
-/** R13: a replica leaves out the replies that nobody can ask for, and ends in the same state as that of the client. */
+/** Tests that a replica skips replies that nobody can request, yet ends in the same state as the gateway node (R13). */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { must } from '../../lib/assert.ts'
@@ -20,7 +20,7 @@ const command = (...words: Word[]): Command => must(speller.command(...words), '
 const transaction = (...commands: Command[]): Command => transactionCommand([], commands)
 const GETSET = command('getset', 'k', 'new')
 
-/** Applies it on a replica that has a value of `bytes` at k; what comes back, and all that is replicated. */
+/** Applies the command on a replica with a value of `bytes` at k. Returns the reply and all replicated state. */
 function applied({ spec, database, args }: Command, bytes: number, isOwn: boolean) {
   const client = new EngineClient()
   const { engine, store } = client

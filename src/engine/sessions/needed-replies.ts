@@ -1,14 +1,14 @@
 /**
- * Replies are made when somebody may ask for them (R13). One that is for a client of another node serves the dedupe
- * table alone, and that does not keep a large one: all it needs to know is that it is large.
+ * Reply elision (R13): a reply is built only if someone can request it. A reply for a client of another node serves
+ * only the dedupe table, which does not keep large replies and only needs to know that the reply is large.
  */
 import { limits } from '../../protocol/limits.ts'
 import { arrayReply, bulkReply, simpleReply } from '../../protocol/reply.ts'
 
-/** Stands for a reply that was not made. It is no error, for the command has done its work; it reaches nobody. */
+/** A placeholder for a reply that was not built. It is not an error, since the command succeeded. No client sees it. */
 export const UNMADE_REPLY = simpleReply('UNMADE')
 
-/** What a command knows of the fate of its reply. */
+/** How a command's reply will be used. */
 export interface Audience {
   /** It goes to a client of this node, or to the command that called this one. */
   readonly isHeard: boolean
@@ -21,12 +21,12 @@ export function valueReply(audience: Audience, value: Buffer): Buffer {
   return isNeeded(audience, value.length) ? bulkReply(value) : UNMADE_REPLY
 }
 
-/** arrayReply() of `items` with `bytes` together, as the whole reply of a write. */
+/** arrayReply() of `items`, which total `bytes`, as the whole reply of a write. */
 export function joinedReply(audience: Audience, items: readonly Buffer[], bytes: number): Buffer {
   return isNeeded(audience, bytes) ? arrayReply(items) : UNMADE_REPLY
 }
 
-/** Of a reply that has at least so many bytes. */
+/** Whether a reply of at least `bytes` must be built. */
 function isNeeded({ isHeard, isTaking }: Audience, bytes: number): boolean {
   return isHeard || isTaking || bytes <= limits.keptReplyBytes
 }

@@ -22,7 +22,7 @@ import { CommandAborted } from '../state/abort.ts'
 import { type KeptRows, keysOf } from './kept-rows.ts'
 import { UNMADE_REPLY } from './needed-replies.ts'
 
-/** Stands in the window for a reply that was too large, or one too many, to be kept. */
+/** Stored in the window instead of a reply that was too large, or for which there was no room. */
 const NOT_KEPT_REPLY = errorCodeReply('REPLY_NOT_KEPT')
 /**
  * Stands for a dropped error, which NOT_KEPT would report as a success. A script may have written before its error.
@@ -47,14 +47,14 @@ const CONSTANTS = [
 ] as const
 const SAVED_EMPTY = 0
 const SAVED_LOST_ERROR = 253
-/** Of a reply in rows its size follows. */
+/** A spilled reply. Its size follows. */
 const SAVED_ROWS = 254
 const SAVED_BYTES = 255
 
 /** 'fresh': never executed and may be. 'below': under the floor. 'above': beyond the window. */
 export type SequenceState = 'fresh' | 'below' | 'above'
 
-/** One process of one peer, as the dedupe table knows it. */
+/** The session of one process of one peer. */
 export class NodeSession {
   /** The log index of the entry that opened it. */
   readonly id: number
@@ -67,7 +67,7 @@ export class NodeSession {
   #end = 0
   #keptBytes = 0
   readonly #rows: KeptRows
-  /** C18: sizes of replies that are rows, by sequence. In the window stands that they were not kept. */
+  /** C18: the sizes of spilled replies, by sequence. The window holds NOT_KEPT_REPLY for them. */
   readonly #inRows = new Map<number, number>()
   #rowsBytes = 0
 
@@ -84,15 +84,15 @@ export class NodeSession {
   }
 
   /**
-   * The reply of an executed sequence, or null when it was not executed or lies outside the window; of one that is in
-   * rows, that it was not kept.
+   * The reply of an executed sequence, or null if it was not executed or is outside the window. For a spilled reply
+   * this returns NOT_KEPT_REPLY.
    */
   replyOf(sequence: number): Buffer | null {
     if (sequence < this.#floor || sequence >= this.#end) return null
     return this.#replies[sequence % limits.sessionWindow] as Buffer | null
   }
 
-  /** The same, and those in rows; throws MISS. */
+  /** Like replyOf(), but also reads spilled replies. May throw MISS. */
   storedReply(sequence: number): Buffer | null {
     const size = this.#inRows.get(sequence)
     return size === undefined ? this.replyOf(sequence) : this.#rows.get(this.id, sequence, size)
@@ -103,20 +103,20 @@ export class NodeSession {
     return keysOf(this.id, sequence, this.#inRows.get(sequence) ?? 0)
   }
 
-  /** Undoes the command whose reply must not be lost when there is no room for it; else the bytes of its rows. */
+  /** For a reply that must not be lost: returns the bytes that will be spilled, or aborts if there is no room. */
   claimRoom(reply: Buffer): number {
     const bytes = reply.length <= limits.keptReplyBytes ? 0 : reply.length
     if (this.#rowsBytes + bytes > limits.keptRowsBytes) throw new CommandAborted(NO_ROOM)
     return bytes
   }
 
-  /** What a sequence without a reply is. */
+  /** Classifies a sequence that has no reply. */
   stateOf(sequence: number): SequenceState {
     if (sequence < this.#floor) return 'below'
     return sequence < this.#floor + limits.sessionWindow ? 'fresh' : 'above'
   }
 
-  /** Remembers that `sequence`, which was fresh, is executed. `isPrecious`: its reply is kept whatever its size. */
+  /** Records that the fresh `sequence` was executed. With `mustKeep`, its reply is kept whatever its size. */
   record(sequence: number, reply: Buffer, isPrecious = false, engineLevel = FIRST_LEVEL): void {
     const cost = reply === UNMADE_REPLY ? Number.POSITIVE_INFINITY : costOf(reply)
     const keep = cost <= limits.keptReplyBytes && this.#keptBytes + cost <= limits.keptRepliesBytes
@@ -142,7 +142,7 @@ export class NodeSession {
     if (this.#end < this.#floor) this.#end = this.#floor
   }
 
-  /** The session closes: nothing of it stays in the store. */
+  /** Closes the session and removes its rows from the store. */
   close(): void {
     for (const sequence of [...this.#inRows.keys()]) this.#removeRows(sequence)
   }
@@ -201,7 +201,7 @@ export class NodeSession {
   }
 }
 
-/** Bytes a kept reply counts for; constants are shared and count for nothing. */
+/** The bytes charged for a kept reply. Constants are shared and cost nothing. */
 function costOf(reply: Buffer): number {
   return reply === LOST_ERROR_REPLY || constantOf(reply) >= 0 || isSmallIntegerReply(reply) ? 0 : reply.length
 }
@@ -211,7 +211,7 @@ function constantOf(reply: Buffer): number {
   return -1
 }
 
-/** Twice for each write on each node, and most differ in their first bytes: equals() would leave JavaScript. */
+/** Runs twice per write on each node. Most replies differ early, so a loop beats the native call of equals(). */
 function isSame(reply: Buffer, constant: Buffer): boolean {
   if (reply === constant) return true
   if (reply.length !== constant.length) return false
@@ -233,7 +233,7 @@ function saveReply(writer: ByteWriter, reply: Buffer | null): void {
   }
 }
 
-/** A copy: it does not keep the whole state alive. Of one in rows the size. */
+/** Returns a copy, which does not keep the whole saved state alive. For a spilled reply, returns its size. */
 function loadReply(reader: ByteReader): Buffer | number | null {
   const tag = reader.u8()
   if (tag === SAVED_EMPTY) return null

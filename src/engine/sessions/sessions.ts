@@ -1,6 +1,6 @@
 /**
- * The open sessions of all peers (R13). A session closes when its peer opens another or leaves the cluster,
- * and for no other reason: time and load never close one. Part of the replicated state.
+ * Dedupe table: the open sessions of all peers (R13). A session closes when its peer opens another or leaves the
+ * cluster, and for no other reason: time and load never close one. Part of the replicated state.
  */
 import type { ByteReader } from '../../lib/byte-reader.ts'
 import type { ByteWriter } from '../../lib/byte-writer.ts'
@@ -8,11 +8,11 @@ import { errorCodeReply } from '../../protocol/reply.ts'
 import type { KeptRows } from './kept-rows.ts'
 import { NodeSession } from './session.ts'
 
-/** What a command of a closed session is told: an earlier copy of it may have been applied. */
+/** The reply to a command of a closed session. An earlier copy of it may have been applied. */
 export const CLOSED_SESSION_REPLY = errorCodeReply('UNKNOWN_OUTCOME', 'its session is closed')
-/** What a sequence below the floor is told: its first copy was settled or given up. */
+/** The reply to a sequence below the floor. Its first copy was answered or abandoned. */
 export const BELOW_FLOOR_REPLY = errorCodeReply('UNKNOWN_OUTCOME', 'its sequence is below the floor')
-/** What a sequence beyond the window is told; origins do not number that far ahead. */
+/** The reply to a sequence beyond the window. Gateway nodes never number that far ahead. */
 export const ABOVE_WINDOW_REPLY = errorCodeReply('OVERLOADED', 'its sequence is beyond the window')
 
 /** The dedupe table: open sessions by id. */

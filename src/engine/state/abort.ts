@@ -1,11 +1,11 @@
-/** How a command ends that must leave no trace although it has changed something already. */
+/** Command abort: ends a command that has already staged changes, and undoes them. */
 import type { Resource } from '../../protocol/cost-meter.ts'
 import { limits } from '../../protocol/limits.ts'
 import { errorCodeReply } from '../../protocol/reply.ts'
 
 /**
- * Thrown by a command, passes every caller within the engine: all that the command did is dropped (of a transaction
- * everything), and `reply`, an error, is the answer.
+ * Thrown by a command and caught only by the engine. Everything that the command or its enclosing transaction did is
+ * dropped, and the error `reply` is returned.
  */
 export class CommandAborted extends Error {
   readonly reply: Buffer

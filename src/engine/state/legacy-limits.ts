@@ -19,7 +19,7 @@ export const LEGACY_LIMITS = {
 
 const ADVICE = 'nothing was changed: take smaller steps, or go through it with SCAN, HSCAN or SSCAN'
 
-/** plain: a read by itself, which no other replica runs. */
+/** 'plain' is a standalone read, which no other replica runs. */
 export type WorkKind = 'plain' | 'command' | 'transaction'
 
 export function workOf(runsCommands: boolean, writable: boolean): WorkKind {

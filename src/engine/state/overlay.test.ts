@@ -1,4 +1,4 @@
-/** R2: an overlay against a Map. */
+/** Tests of Overlay against a Map (R2). */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'

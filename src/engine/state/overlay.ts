@@ -1,7 +1,7 @@
 /**
- * The changes of one command before they reach the store (R2): physical key -> new value, null = deleted,
- * each key once. Most commands change one to three keys, where a search through a list is faster than
- * hashing; a long list gets an index.
+ * Overlay: the staged changes of one command before they reach the store (R2). It maps each physical key to its new
+ * value, or to null for a deletion. Most commands change one to three keys, for which a linear search beats hashing; a
+ * long list gets an index.
  */
 import type { ByteString } from '../../lib/bytes.ts'
 import { lowerBound } from '../../lib/lower-bound.ts'
@@ -10,19 +10,19 @@ import type { EngineStore } from './store.ts'
 import type { Unpool } from './unpool.ts'
 
 const INDEXED_FROM = 8
-/** From one new key among so many on, all are sorted; fewer are put in their places. */
+/** If more than one key in this many is new, all keys are sorted again. Otherwise the new ones are inserted. */
 const SORTED_SHARE = 8
 /** The cost of sorting, per key. */
 const SORT_COST = 1_500
 
-/** A small ordered map of staged changes, used again by every command. */
+/** A small ordered map of staged changes, reused by every command. */
 export class Overlay {
   readonly #keys: ByteString[] = []
   readonly #values: (Buffer | null)[] = []
   #size = 0
   /** Position of each key, once there are INDEXED_FROM. */
   readonly #index = new StringMap<number>()
-  /** The first keys, as many as were there when they were asked for in order. */
+  /** The keys that were staged at the last call of keysInOrder(), sorted. */
   #ordered: ByteString[] = []
   /** The positions that were set since unpool() last ran; null before its first run. */
   #recent: Set<number> | null = null
@@ -37,7 +37,7 @@ export class Overlay {
     return at < 0 ? undefined : this.#values[at]
   }
 
-  /** Returns what get() gave before. */
+  /** Returns what get() returned before. */
   set(key: ByteString, value: Buffer | null): Buffer | null | undefined {
     let at = this.#find(key)
     const replaced = at < 0 ? undefined : this.#values[at]
@@ -68,7 +68,7 @@ export class Overlay {
     return SORTED_SHARE * added > known ? SORT_COST * this.#size : added * (SORT_COST + (known >> 2))
   }
 
-  /** Every staged key in order, until the next change. A command may ask for it behind each of many changes. */
+  /** Every staged key in order, valid until the next change. A command may call this after each of many changes. */
   keysInOrder(): readonly ByteString[] {
     const ordered = this.#ordered
     const known = ordered.length
@@ -99,7 +99,7 @@ export class Overlay {
       this.#keys.length = 0
       this.#values.length = 0
     } else {
-      // The lists live on; what they hold must not.
+      // The arrays are reused, but must not keep the values alive.
       for (let at = 0; at < this.#size; at++) this.#values[at] = null
     }
     this.#size = 0

@@ -1,4 +1,4 @@
-/** Ranges over what is stored and what the command in execution has changed. */
+/** Tests of range reads that merge stored rows with the staged changes of the executing command. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'

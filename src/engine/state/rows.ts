@@ -1,7 +1,7 @@
 /**
- * The rows of the store as the command in execution sees them: its own changes stand before what is stored. commit()
- * brings the changes to the store, each key once; rollBack() leaves no trace, so a command that misses a row can simply
- * run again (R2). Also counts what an entry writes (R20).
+ * Row access for the executing command: a view of the store in which its own changes take precedence. commit() writes
+ * the changes to the store, each key once. rollBack() leaves no trace, so a command that misses a row can simply run
+ * again (R2). This also counts what an entry writes (R20).
  */
 import { assert } from '../../lib/assert.ts'
 import type { ByteString } from '../../lib/bytes.ts'
@@ -39,12 +39,12 @@ export class Rows {
   readonly #meter: CostMeter
   readonly #overlay = new Overlay()
   readonly #stored: StoredRows
-  /** Physical databases of which every row goes. */
+  /** The physical databases whose rows are all dropped at commit. */
   readonly #dropped: number[] = []
   /** What earlier commands of this entry added to the memtable, and what this command would add, in bytes. */
   #entryBytes = 0
   #stagedBytes = 0
-  /** The same as LEGACY_ENTRY_BYTES counts it. */
+  /** The same two numbers, as LEGACY_ENTRY_BYTES counts them. */
   #legacyEntryBytes = 0
   #legacyStagedBytes = 0
   #isWritable = false
@@ -83,7 +83,7 @@ export class Rows {
     this.#isWritable = isWritable
   }
 
-  /** StoredRows has the meaning. */
+  /** See StoredRows. */
   get miss(): unknown {
     return this.#stored.miss
   }
@@ -114,7 +114,7 @@ export class Rows {
     this.#stored.cachedCost += cost
   }
 
-  /** What is stored, if the store has it at once; else null. Only for prefetching: it is not charged. */
+  /** The stored value if it is in memory; otherwise null. Only for prefetching, since it is not charged. */
   peek(key: ByteString): Buffer | null {
     try {
       return this.#store.get(key)
@@ -123,12 +123,12 @@ export class Rows {
     }
   }
 
-  /** C2: makes sure of all `keys` before any is read: what is not in memory is one miss. */
+  /** C2: loads all `keys` before any is used. All that are not in memory cause a single miss. */
   need(keys: readonly ByteString[]): void {
     this.needEach(keys, (key) => this.get(key))
   }
 
-  /** The same for whatever `look` reads of each item. */
+  /** The same for whatever `look` reads for each item. */
   needEach<T>(items: readonly T[], look: (item: T) => void): void {
     let miss: unknown = null
     for (const item of items) {
@@ -143,9 +143,9 @@ export class Rows {
   }
 
   /**
-   * Rows with from <= key < to in order, at most `limit`, each with the first `valueBytes` of its value at least. What
-   * they are depends on living rows alone: replicas differ in what is deleted and where it lies. Rows that the command
-   * deleted itself are passed, and count as looked at (C13).
+   * At most `limit` rows with from <= key < to, in order, each with at least the first `valueBytes` of its value. The
+   * result depends only on live rows, because replicas differ in their tombstones and file layout. Rows that the
+   * command itself deleted are skipped but count as visited (C13).
    */
   range(from: ByteString, to: ByteString, limit: number, valueBytes: number): readonly Row[] {
     this.#meter.charge(this.#overlay.sortCost)
@@ -181,7 +181,7 @@ export class Rows {
     return found
   }
 
-  /** Null takes the row away. True when this command changed that row before. */
+  /** A null value deletes the row. Returns true if this command has changed the row before. */
   put(key: ByteString, value: Buffer | null): boolean {
     assert(this.#isWritable, 'Cannot put a row: the command is a read')
     this.#legacyStagedBytes += value?.length ?? 0
@@ -193,7 +193,7 @@ export class Rows {
     this.#stage(key, value)
   }
 
-  /** R20: so much reaches the store with this command, besides its rows. */
+  /** R20: counts bytes that this command writes to the store besides its rows. */
   wrote(bytes: number): void {
     this.#stagedBytes += bytes
     this.#legacyStagedBytes += bytes
@@ -215,7 +215,7 @@ export class Rows {
     this.#legacyEntryBytes += this.#legacyStagedBytes
     this.#stagedBytes = 0
     this.#legacyStagedBytes = 0
-    // Setting a length costs, even one that is right.
+    // Setting an array's length is costly even if the length does not change.
     if (this.#dropped.length === 0) return
     for (const id of this.#dropped) {
       const range = databaseRange(id)

@@ -12,14 +12,14 @@ import { PREFIX_BYTES, prefixOf, ValuePrefix } from './value-prefix.ts'
 
 /** In units of the cost meter. A prefix costs as much as its value, because the whole block is read and checked. */
 const COST = { absentRow: 1_000, row: 5_000, range: 10_000, rangeRow: 700, byte: 1 } as const
-/** An uncached row is read from its file each time that it is wanted, unless it is larger than this and so pinned. */
+/** An uncached row is read from its file on every access, unless it is larger than this and therefore pinned. */
 const REREAD_BYTES_MAX = 64 * 1024
 /** The memory of the objects that refer to a key, and of those that refer to its value, in bytes. */
 export const KEY_OVERHEAD = 100
 const VALUE_OVERHEAD = 100
 /**
- * G5: once starting over would take longer than the first figure, a command waits for the disk instead of missing: for
- * as long as starting over would take, up to the second figure.
+ * G5: once a restart would take longer than BLOCKING_FROM_MS, a command waits for the disk instead of missing. It waits
+ * for as long as the restart would take, up to BLOCKING_MS_MAX.
  */
 const BLOCKING_FROM_MS = 5
 const BLOCKING_MS_MAX = 500
@@ -37,12 +37,12 @@ export class StoredRows {
    * rows to fetch, but nothing that happens then may decide the outcome.
    */
   miss: unknown = null
-  /** How many whole values the command had asked for at that point, and whether the row was wanted as a prefix. */
+  /** How many whole values the command had requested at that point, and whether the missed read was for a prefix. */
   #wholeAtMiss = 0
   #isPrefixMiss = false
   /** Charges for work that another attempt would find cached. */
   cachedCost = 0
-  /** How long the attempt has waited for the disk. It has no part in any result. */
+  /** How long the attempt has waited for the disk. It never affects a result. */
   #blockedMs = 0
   /** The rows that it waited for. No cache has them, and the meter counts one copy however often a row is read. */
   #waitedFor: StringMap<Buffer | ValuePrefix | null> | null = null
@@ -106,7 +106,7 @@ export class StoredRows {
       rows = this.#blocking(error, 'range', () => this.#store.range(from, to, limit, valueBytes))
     }
     let bytes = from.length + to.length
-    // Whether the store has cut a value depends on its caches.
+    // Whether the store truncated a value depends on its caches.
     for (const { key, value } of rows) bytes += key.length + Math.min(value.length, valueBytes)
     this.#meter.charge(COST.rangeRow * rows.length + COST.byte * bytes)
     this.#meter.hold((KEY_OVERHEAD + VALUE_OVERHEAD) * (1 + rows.length) + bytes)

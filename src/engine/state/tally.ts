@@ -1,6 +1,6 @@
 /**
- * What this replica counts while it executes, for INFO and metrics: lookups of reads that found their key or did not,
- * keys that expired. No part of the replicated state; a command that did not come to its end is not counted.
+ * Keyspace statistics for INFO and metrics: hits, misses and expired keys. They are local to this replica and not
+ * replicated state. A command that does not complete is not counted.
  */
 export class Tally {
   hits = 0
@@ -10,14 +10,14 @@ export class Tally {
   #misses = 0
   #expired = 0
 
-  /** A command begins; what an unfinished one before it counted is forgotten. */
+  /** Starts a command, and discards the counts of an unfinished one before it. */
   begin(): void {
     this.#hits = 0
     this.#misses = 0
     this.#expired = 0
   }
 
-  /** A read looked for a key. */
+  /** Counts a key lookup of a read. */
   looked(found: boolean): void {
     if (found) this.#hits++
     else this.#misses++
@@ -27,7 +27,7 @@ export class Tally {
     this.#expired++
   }
 
-  /** The command has come to its end. */
+  /** Adds the counts of the completed command. */
   commit(): void {
     this.hits += this.#hits
     this.misses += this.#misses

@@ -1,6 +1,6 @@
 /**
- * The distinct physical keys that one command asked of the store, in order: what is fetched when one of them is not
- * in memory (R2). One list serves all commands of an engine, so that a command makes none.
+ * Read set: the distinct physical keys that one command requested from the store, in order. They are fetched when one
+ * of them is not in memory (R2). All commands of an engine reuse one list, to avoid allocation.
  */
 import type { ByteString } from '../../lib/bytes.ts'
 import { StringMap } from '../../lib/string-map.ts'
@@ -14,7 +14,7 @@ export class Touched {
   readonly #index = new StringMap<true>()
   size = 0
 
-  /** A command begins: it has asked for nothing. */
+  /** Empties the set for a new command. */
   begin(): void {
     if (this.size > SEARCHED) {
       this.#keys.length = 0

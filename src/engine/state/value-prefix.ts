@@ -1,4 +1,4 @@
-/** The beginning of a stored value, which is all that is held in memory for a command that does not need the rest. */
+/** Value prefix: the start of a stored value, which is all that is held in memory if a command needs no more. */
 
 /** Enough for a record's header, the longest content type, and the id and size of a collection. */
 export const PREFIX_BYTES = 320

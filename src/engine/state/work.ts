@@ -1,7 +1,8 @@
 /**
- * The prices of what Redis commands do, charged to the cost meter before the work (C13). Reading and writing stored
- * rows is charged by stored-rows.ts and rows.ts. Prices are approximate nanoseconds, which a test compares with CPU
- * time (testing/cost). They decide which commands are refused, so they change only with the cluster version.
+ * Cost model: the prices of the work of Redis commands, charged to the cost meter before the work (C13). Reading and
+ * writing stored rows is charged by stored-rows.ts and rows.ts. Prices are approximate nanoseconds, which a test
+ * compares with CPU time (testing/cost). They decide which commands are refused, so they change only with the cluster
+ * version.
  */
 
 import { HASHED_LENGTH_MAX, mapKey } from '../../lib/string-map.ts'
@@ -23,7 +24,7 @@ export const PRICE = {
   changedEntry: 600,
   /** An entry that a search passes over in its record, bucket or node. */
   skippedEntry: 8,
-  /** Splitting a bucket; passing through a node of an order; rewriting one. */
+  /** Splitting a bucket; visiting a B-tree node; rewriting one. */
   splitBucket: 5_000,
   visitedNode: 600,
   changedNode: 1_500,
@@ -35,7 +36,7 @@ export const PRICE = {
   comparison: 100,
   /** Parsing or printing a double that is not an integer. */
   double: 3_000,
-  /** Computing a position and its distance; printing them. */
+  /** Computing a geo position and its distance; printing them. */
   place: 1_500,
   printedPlace: 5_000,
   /** An operand of INCRBYFLOAT, and one with an exponent or many digits, all of which are computed. */
@@ -75,7 +76,7 @@ export class Work {
     this.charge(PRICE.command + args.length * PRICE.argument + bytes * PRICE.argumentByte)
   }
 
-  /** A command of a transaction or script has ended; whoever keeps its reply holds those bytes. */
+  /** Ends a command of a transaction or script. The caller that keeps the reply is charged for its memory. */
   endInner(reply: Buffer): void {
     this.#meter.release(this.#temporaryBytes)
     this.#temporaryBytes = 0

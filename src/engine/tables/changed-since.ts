@@ -1,7 +1,7 @@
 /**
- * Q14: what has changed in a table behind a `_seq`, read on the applied state as GET reads a key: the newest version of
- * each row and what is remembered of deleted ones, in the order of their changes. Q15: of a stream only what has not
- * expired; nobody needs to hear of the rest, so he can come back from any `_seq`.
+ * Change log read (Q14): what has changed in a table after a `_seq`, read from the applied state as GET reads a key. It
+ * returns the newest version of each row and the tombstones of deleted rows, in the order of their changes. Q15:
+ * expired rows of a stream are omitted. No subscriber needs them, so it can resume from any `_seq`.
  */
 
 import { must } from '../../lib/assert.ts'
@@ -22,38 +22,38 @@ import { hiddenSeq } from '../owners/hidden.ts'
 import type { Row } from '../state/store.ts'
 import { floorOf } from '../write-plans/forget.ts'
 
-/** The newest version of a row, by its place; of a deleted one what is remembered of it (rows/changes.ts). */
+/** The newest version of a row with its storage key, or the tombstone of a deleted row (rows/changes.ts). */
 export interface ChangedRow {
   readonly place: ByteString
   readonly value: Buffer
   readonly isDeletion: boolean
 }
 
-/** What one reply may hold; a row beyond it ends the reply. */
+/** The limits of one reply. The row that exceeds them is the last. */
 const CHANGES_MAX = 256
 const REPLY_BYTES = 1024 * 1024
-/** Rows that are looked up together: nobody knows how large they are. */
+/** How many rows are looked up per batch, since their sizes are unknown. */
 const LOOKUPS = 16
 const LINE_END = 0x0a
 /** No change has a higher `_seq`. */
 const NO_CHANGES = 2 ** 53 - 2
 /**
- * The last `_seq` that a former cluster may have given, whose backup or survivor this one began with: who comes from
- * there may know changes that never were here.
+ * The row that holds the last `_seq` that the cluster may have issued before a restore or unsafe recovery. A subscriber
+ * that resumes from before it may have seen changes that this cluster never had.
  */
 const BEGINNING = `${bigEndian32(0)}\x0aresume`
 
 export interface ChangedSince {
-  /** Of the newest change of any table. */
+  /** The `_seq` of the newest change of any table. */
   readonly lastSeq: number
-  /** Deletions up to this one may be forgotten. */
+  /** Tombstones up to this `_seq` may have been removed. */
   readonly floorSeq: number
-  /** Nothing is behind them. */
+  /** There are no changes after these rows. */
   readonly isAll: boolean
   readonly rows: readonly ChangedRow[]
 }
 
-/** `owner`: whose rows, where each has his own. */
+/** `owner` selects the rows in tables that have owners. */
 export function changedSinceArgs(table: number, owner: string, afterSeq: number): Buffer[] {
   const writer = new ByteWriter()
   writer.u32(table)
@@ -62,7 +62,7 @@ export function changedSinceArgs(table: number, owner: string, afterSeq: number)
   return [writer.finish()]
 }
 
-/** Null: there is no such table any more. */
+/** Null if the table no longer exists. */
 export function decodeChangedSince(reply: Buffer): ChangedSince | null {
   if (reply.equals(EMPTY_ARRAY_REPLY)) return null
   const reader = new ByteReader(reply.subarray(reply.indexOf(LINE_END) + 1, reply.length - 2))
@@ -118,14 +118,14 @@ function execute(context: CommandContext, [bytes]: readonly Buffer[]): Buffer {
 }
 
 /**
- * Asks for no changes: the reply says that the state of a stream may be read as a whole, because none of the owner's
- * rows has expired by the time of the read and not by the applied stamp (R12).
+ * A read of no changes. Its reply means that the whole stream may be read, because none of the owner's rows has expired
+ * by the time of the read but not yet by the applied stamp (R12).
  */
 export function settledCommand({ id }: TableDefinition, owner: string): Command {
   return { spec: changedSince, database: 0, args: changedSinceArgs(id, owner, NO_CHANGES) }
 }
 
-/** The row with which another cluster goes on. */
+/** The row that a restored cluster starts with. */
 export function beginningRow(lastSeq: number): Row {
   const value = Buffer.allocUnsafe(8)
   writeU64(value, 0, lastSeq)

@@ -1,4 +1,4 @@
-/** The commands that change the schema of SQL tables, and what is written of them to files. */
+/** Internal commands that change the SQL schema, read rows, and manage Parquet export. */
 
 import { decodeIdempotency } from '../../protocol/once.ts'
 import { bulkReply, integerReply } from '../../protocol/reply.ts'

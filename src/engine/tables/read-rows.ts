@@ -1,8 +1,8 @@
 /**
- * Few rows of SQL tables, read on the applied state as GET reads a key: a query that is bounded so needs no pin. The
- * arguments are a u32 and, when it is 0, physical keys; else the bounds of a range that may have so many rows. The
- * reply is one bulk string with each row that is there, key and value behind their lengths; an empty array: there is
- * too much for one turn.
+ * Small reads of SQL rows, served from the applied state as GET reads a key, so that such a query needs no pin. The
+ * first argument is a u32. If it is 0, physical keys follow; otherwise it is a row limit, and the bounds of a range
+ * follow. The reply is one bulk string with the length-prefixed key and value of each existing row. An empty array
+ * means that the result is too large to read at once.
  */
 
 import { ByteReader } from '../../lib/byte-reader.ts'
@@ -17,9 +17,9 @@ import { SQL_LEVEL } from '../level.ts'
 import { hiddenSeq } from '../owners/hidden.ts'
 import type { Row } from '../state/store.ts'
 
-/** What one reply may hold. */
+/** The size limit of one reply. */
 const REPLY_BYTES = 1024 * 1024
-/** Longer values are cut, so that a range does not hold many of them. */
+/** Longer values are truncated, so that a range cannot hold many large ones. */
 const CUT_BYTES = 64 * 1024
 const LINE_END = 0x0a
 
@@ -39,7 +39,7 @@ function limitArg(limit: number): Buffer {
   return bytes
 }
 
-/** Null: there is too much. */
+/** Null if the result was too large. */
 export function decodeRows(reply: Buffer): Row[] | null {
   if (reply.equals(EMPTY_ARRAY_REPLY)) return null
   const reader = new ByteReader(reply.subarray(reply.indexOf(LINE_END) + 1, reply.length - 2))
@@ -83,7 +83,7 @@ function rowsIn({ rows }: CommandContext, bounds: readonly Buffer[], limit: numb
   return found.length > limit || found.some(({ value }) => value.length >= CUT_BYTES) ? null : found
 }
 
-/** Q15. All are of one owner in one table. */
+/** Q15. All rows belong to one owner in one table. */
 function withoutExpired(context: CommandContext, found: readonly Row[]): readonly Row[] {
   const [{ key }] = found as readonly [Row]
   const table = context.tables.catalogue.tableById(tableAt(key))

@@ -1,4 +1,4 @@
-/** The replicated schema: changes compare what they were made from, leave no trace when undone, and are saved. */
+/** Tests of the replicated schema: changes are compare-and-set, leave no trace when rolled back, and are saved. */
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { limits } from '../../protocol/limits.ts'

@@ -1,6 +1,6 @@
 /**
- * What every node knows of SQL tables in memory: their schema, how many rows they have, and the last of the numbers
- * that are given to changes and rows. Replicated state. Changes made since commit() can be rolled back (R2).
+ * In-memory state of SQL tables: the schema, row counts, and the last `_seq` and row id issued. It is replicated state.
+ * Changes since commit() can be rolled back (R2).
  */
 
 import { assert } from '../../lib/assert.ts'
@@ -17,10 +17,10 @@ import {
 import type { Refusal, SchemaChange } from '../../sql/schema/schema-change.ts'
 import { ColdFiles } from './parquet/cold-files.ts'
 
-/** The year 2024: numbers made of times stay below 2^53 until 2093. */
+/** The start of 2024. Numbers derived from the time stay below 2^53 until 2093. */
 const EPOCH_MS = 1_704_067_200_000
 const PER_MS = 4_096
-/** While `_seq` is ahead of the time it grows slower, until the time has caught up. */
+/** While `_seq` is ahead of the time, it grows more slowly until the time has caught up. */
 const AHEAD_PER_MS = PER_MS / 2
 
 const DEFAULT_NAMESPACE: NamespaceDefinition = {
@@ -36,10 +36,10 @@ interface Counter {
   changes: number
 }
 
-/** `_seq` may be ahead of this before its line begins anew. */
+/** How far `_seq` may be ahead of the time before it gets a new origin. */
 const AHEAD_MS = 1_000
 
-/** From when on `_seq` tells the time although it is ahead of it, and the last one by then. */
+/** The time from which `_seq` tracks elapsed time although it is ahead of the clock, and the last `_seq` by then. */
 interface Beginning {
   readonly ms: number
   readonly seq: number
@@ -54,11 +54,11 @@ interface Undo {
 }
 
 export class Tables {
-  /** Storages, jobs, and what is written of tables outside of the store. */
+  /** Storages, jobs and the export directories of tables. */
   readonly cold = new ColdFiles()
   #schema = Schema.of(0, [DEFAULT_NAMESPACE], [])
   #committedSchema = this.#schema
-  /** Ids of tables that came and went since commit(). */
+  /** The ids of the tables that were created and dropped since commit(). */
   #made: readonly number[] = []
   #left: readonly number[] = []
   /** By the tables' ids. */
@@ -74,8 +74,8 @@ export class Tables {
   hasTime = true
 
   /**
-   * What there is from the start, when the cluster reaches the level of SQL. A new cluster has no time by then, so its
-   * first entry that has one begins again.
+   * Creates the initial schema when the cluster reaches the version that introduced SQL. A new cluster has no time at
+   * that point, so this is called again for its first entry that has one.
    */
   begin(stampMs: number): void {
     this.#schema = Schema.of(0, [{ ...DEFAULT_NAMESPACE, createdMs: stampMs }], [])
@@ -84,12 +84,12 @@ export class Tables {
     this.commit()
   }
 
-  /** Never changed, only replaced. */
+  /** Immutable: a schema change replaces it. */
   get catalogue(): Catalogue {
     return this.#schema
   }
 
-  /** Of the newest change of any table. */
+  /** The `_seq` of the newest change of any table. */
   get lastSeq(): number {
     return this.#lastSeq
   }
@@ -98,12 +98,12 @@ export class Tables {
     return this.#counters.get(id)?.rows ?? 0
   }
 
-  /** How many rows of the table were changed since it was made or emptied, each change counted. */
+  /** The number of row changes since the table was created or truncated. */
   changesOf(id: number): number {
     return this.#counters.get(id)?.changes ?? 0
   }
 
-  /** A row was changed: `rowsChange` is 1 when it came, -1 when it went, else 0. */
+  /** Counts a row change. `rowsChange` is 1 for an insert, -1 for a delete, and otherwise 0. */
   count(id: number, rowsChange: number): void {
     const counter = this.#counters.get(id)
     assert(counter !== undefined, () => `There is no table ${id}`)
@@ -125,7 +125,7 @@ export class Tables {
     return this.#firstSeqAt(ms) - 1
   }
 
-  /** No change with this `_seq` was made later. */
+  /** The latest time at which a change with this `_seq` can have been made. */
   timeOf(seq: number): number {
     const { ms: beganMs, seq: first } = this.#beginning
     const byTime = EPOCH_MS + Math.floor(seq / PER_MS)
@@ -138,14 +138,14 @@ export class Tables {
     return ms < beganMs ? byTime : Math.max(byTime, seq + 1 + (ms - beganMs) * AHEAD_PER_MS)
   }
 
-  /** Q15: rows of a stream that were put up to this `_seq` are not there any more at `ms` (log time); 0 elsewhere. */
+  /** Q15: stream rows written up to this `_seq` have expired at `ms` (log time). 0 for other tables. */
   expiredSeq({ kind, options, expiredSeq }: TableDefinition, ms: number): number {
     return kind === 'stream' ? Math.max(expiredSeq, this.seqAt(ms - options.ttlSeconds * 1000 + 1)) : 0
   }
 
   /**
-   * Another cluster goes on with the tables: behind every number that was given before `lastMs`, without files.
-   * `nowMs`: the time when it begins, if what its members save can hold that; else null.
+   * Prepares the tables for a restored cluster: numbers continue after any that were issued before `lastMs`, and
+   * exported files are forgotten. `nowMs` is the time of the restore, or null if the saved state cannot hold it.
    */
   beginAnew(lastMs: number, nowMs: number | null): void {
     const last = this.seqAt(lastMs)
@@ -156,14 +156,14 @@ export class Tables {
     this.commit()
   }
 
-  /** The first of `count` numbers in a row that no other call gives, made like `_seq`. */
+  /** Reserves `count` consecutive unique ids, derived from the time like `_seq`, and returns the first. */
   takeIds(stampMs: number, count: number): number {
     const first = following(this.#lastId, stampMs)
     this.#lastId = first + count - 1
     return first
   }
 
-  /** Replaces definitions: gives the ids that no table has any more, or why nothing has changed (Q5). */
+  /** Replaces definitions. Returns the ids that no table has any more, or why nothing has changed (Q5). */
   change(
     change: SchemaChange,
     nowMs: number,
@@ -179,7 +179,7 @@ export class Tables {
     for (const { id } of change.tables)
       this.#lastSeq = Math.max(this.#lastSeq, changed.schema.tableById(id)?.floorSeq ?? 0)
     const hasStream = change.tables.some(({ after }) => after?.kind === 'stream')
-    // Its rows are judged by it. A cluster may be restored, or may have begun before 2024, as its clocks say.
+    // Stream expiry relies on `_seq`, which may be ahead after a restore, or if the clocks said it was before 2024.
     if (hasStream && this.#lastSeq > this.#firstSeqAt(nowMs + AHEAD_MS)) {
       this.#beginning = { ms: nowMs, seq: this.#lastSeq }
     }
@@ -213,7 +213,7 @@ export class Tables {
     this.cold.rollBack()
   }
 
-  /** `hasBeginning`: the state's form has a place for it. */
+  /** `hasSeqOrigin`: the format of the saved state includes the origin of `_seq`. */
   save(writer: ByteWriter, hasBeginning: boolean): void {
     writer.u64(this.#lastSeq)
     writer.u64(this.#lastId)
@@ -236,7 +236,7 @@ export class Tables {
     writer.u64(seq)
   }
 
-  /** Null: the state is of a version without tables. */
+  /** `reader` is null if the saved state predates tables. */
   load(reader: ByteReader | null, hasBeginning: boolean): void {
     this.#lastSeq = reader?.u64() ?? 0
     this.#lastId = reader?.u64() ?? 0

@@ -1,4 +1,4 @@
-/** Commands of MULTI and WATCH, by the names that the program has for them. */
+/** Internal commands for MULTI/EXEC and WATCH. */
 import { exec, execRead, receivers, watch } from './transaction.ts'
 
 export const transactionCommands = { exec, execRead, receivers, watch }

@@ -1,6 +1,6 @@
 /**
- * How doors turn MULTI … EXEC and WATCH into single commands: a transaction of reads alone is a read, which
- * costs no log entry.
+ * Builders with which frontends turn MULTI … EXEC and WATCH into single commands. A transaction that only reads is
+ * itself a read, and needs no log entry.
  */
 import type { Command } from '../../protocol/commands.ts'
 import { encodeTransaction, type WatchedKey } from '../../protocol/transaction.ts'
@@ -12,9 +12,8 @@ export function isReadOnly(commands: readonly Command[]): boolean {
 }
 
 /**
- * One command for the whole transaction; its reply is EXEC's: an array, or a null array when a watched key
- * changed. Every command must be a read or a write that checkCommand() passed; local ones are the door's own
- * business.
+ * One command for the whole transaction. Its reply is that of EXEC: an array, or a null array if a watched key changed.
+ * Every command must be a read or write that passed checkCommand(); the frontend handles local commands.
  */
 export function transactionCommand(watched: readonly WatchedKey[], commands: readonly Command[]): Command {
   const spec = isReadOnly(commands) ? internalCommands.execRead : internalCommands.exec
@@ -22,8 +21,8 @@ export function transactionCommand(watched: readonly WatchedKey[], commands: rea
 }
 
 /**
- * A read whose reply is an array of what the transaction compares (R14): the keys' modRevisions; of a key that
- * is absent or due, the negated revision of the state that says so.
+ * A read that replies with the tokens that the transaction will compare (R14): each key's modRevision or, for an absent
+ * or expired key, the negated revision of the state.
  */
 export function watchCommand(database: number, keys: readonly Buffer[]): Command {
   return { spec: internalCommands.watch, database, args: keys }

@@ -1,4 +1,4 @@
-/** MULTI/EXEC as one command: its codec, its comparisons, its databases, and when it is a read. */
+/** Tests of MULTI/EXEC as one command: its codec, its comparisons, its databases, and when it is a read. */
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import fc from 'fast-check'

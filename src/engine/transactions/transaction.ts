@@ -1,6 +1,4 @@
-/**
- * EXEC and WATCH as the engine sees them: a transaction is one command that brings along what it compares.
- */
+/** EXEC and WATCH in the engine. A transaction is a single command that carries the tokens of its watched keys. */
 
 import { AssertionError } from '../../lib/assert.ts'
 import { limits } from '../../protocol/limits.ts'
@@ -19,10 +17,7 @@ const TOO_LARGE = errorCodeReply(
   `the replies of a transaction exceed ${limits.multipleReplyBytes} bytes; nothing was changed: read less in one transaction`,
 )
 
-/**
- * Replies of all commands in order, or a null array when a watched key changed. An error in one stops no
- * other.
- */
+/** Returns all replies in order, or a null array if a watched key changed. One command's error stops no other. */
 function execute(context: CommandContext, args: readonly Buffer[]): Buffer {
   for (const { database, modRevision, key } of decodeWatched(args)) {
     if (hasChangedSince(context, database, key, modRevision)) return NULL_ARRAY_REPLY
@@ -62,7 +57,7 @@ export const execRead = internalCommand(4, 'internal|execread', {
   execute,
 })
 
-/** What EXEC compares of keys of one database: modRevisions, or of absent keys the negated revision. */
+/** Returns the tokens that EXEC compares: each key's modRevision, or the negated revision if it is absent. */
 export const watch = internalCommand(5, 'internal|watch', {
   syntax: 'key:key...',
   does: 'read',
@@ -70,7 +65,7 @@ export const watch = internalCommand(5, 'internal|watch', {
   execute: (context, args) => arrayReply(args.map((key) => integerReply(watchTokenOf(context, key)))),
 })
 
-/** What a transaction brings along for its scripts; `exec` takes it. */
+/** Carries the subscriber counts for the scripts of a transaction. `exec` consumes it. */
 export const receivers = internalCommand(RECEIVERS_CODE, 'internal|receivers', {
   syntax: 'count:string...',
   does: 'write',

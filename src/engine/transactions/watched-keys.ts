@@ -1,6 +1,6 @@
 /**
- * What WATCH remembers of a key and EXEC compares (R14): its modRevision; of one that is absent or due the negated
- * revision of the state that says so.
+ * Watch tokens: what WATCH records for a key and EXEC compares (R14). A token is the key's modRevision or, for an
+ * absent or expired key, the negated revision of the state.
  */
 import type { CommandContext } from '../context.ts'
 
@@ -8,7 +8,9 @@ export function watchTokenOf(context: CommandContext, key: Buffer): number {
   return context.header(key)?.modRevision ?? 0 - context.revision
 }
 
-/** True when the key of `database` has changed since watchTokenOf() gave `token`; coming and going are a change too. */
+/**
+ * True if the key has changed since watchTokenOf() returned `token`. Creating and deleting it again is a change too.
+ */
 export function hasChangedSince(
   context: CommandContext,
   database: number,

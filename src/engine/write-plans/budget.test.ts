@@ -1,4 +1,4 @@
-/** What functions are given in programs is counted, whichever they are and wherever it comes from. */
+/** Tests that every SQL function in a write plan is charged for its input, wherever that comes from. */
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -16,9 +16,9 @@ import { fixedMoment } from '../../testing/sql/expressions.ts'
 import { randomValue } from '../../testing/sql/random-values.ts'
 import { compileGuarded } from './guarded.ts'
 
-/** A text that an INSERT can bring. */
+/** The longest text that an INSERT can carry. */
 const LONGEST = limits.sqlBytes
-/** They come to a result without their text. */
+/** Functions that can return without reading their text. */
 const LAZY = ['and', 'or', 'case', 'case of', 'pg_typeof']
 
 /** Given as a parameter. */
@@ -64,13 +64,13 @@ test('Q8: each function is charged for the longest text that it takes, and takes
         try {
           evaluate({ at: () => text, hasText }, { values, moment: { ...fixedMoment(), spend } })
         } catch (error) {
-          // Not every text is one that a function can read.
+          // A function may reject this text as invalid input.
           const { code } = error as { readonly code?: string }
           if (code === 'TEXT_TOO_LONG_FOR' || code === 'INTERNAL') throw error
         }
         return counted
       }
-      // One that compares a column with a value looks at the length first.
+      // A comparison of a column with a value checks the lengths first.
       const isCompared = isColumn && number === FUNCTION.equal
       assert.ok(run(most) >= (isCompared ? 1 : most * characterSteps(number)), `${name} ${signature.text}`)
       if (most < LONGEST) assert.throws(() => run(most + 1), { code: 'TEXT_TOO_LONG_FOR' }, name)

@@ -1,6 +1,6 @@
 /**
- * Q8: what one command may do to tables. It is counted while it is done, so that nothing much larger is ever made: what
- * ends one replica for want of memory would end all of them, and again when they read their logs.
+ * Write budget (Q8): the limits on what one command may do to tables. Work is counted as it happens, so nothing much
+ * larger is ever built. A command that ran one replica out of memory would crash all of them, and again on replay.
  */
 
 import type { CostMeter } from '../../protocol/cost-meter.ts'
@@ -54,7 +54,7 @@ export class Budget {
     throw new SqlFailure('TOO_MANY_ROWS', [`${this.#rows}`, `${limits.sqlChangedRows}`])
   }
 
-  /** Of rows, with their keys, and of index rows. */
+  /** Counts the bytes of rows, their keys and their index entries. */
   takeBytes(count: number): void {
     this.expectBytes(count)
     this.#bytes += count
@@ -67,19 +67,19 @@ export class Budget {
     throw new SqlFailure('TOO_MANY_BYTES', [`${bytes}`, `${limits.sqlChangedBytes}`])
   }
 
-  /** Of rows that statements mean, whatever becomes of them. */
+  /** Counts the bytes of the rows that statements match, whether or not they change. */
   takeFound(bytes: number): void {
     this.#found += bytes
     if (this.#found <= limits.sqlFoundBytes) return
     throw new SqlFailure('TOO_MUCH_FOUND', [`${this.#found}`, `${limits.sqlFoundBytes}`])
   }
 
-  /** What takeFound() has left. */
+  /** The bytes that takeFound() still allows. */
   get foundBytesLeft(): number {
     return limits.sqlFoundBytes - this.#found
   }
 
-  /** Of functions and operators (costs.ts), below the cluster version of the cost meter. */
+  /** Counts the steps of functions and operators (costs.ts), below the cluster version of the cost meter. */
   takeSteps(count: number): void {
     this.#steps += count
     if (this.#steps > limits.sqlSteps) throw new SqlFailure('TOO_MANY_STEPS', [`${limits.sqlSteps}`])

@@ -1,4 +1,4 @@
-/** Commands that change rows of tables. Doors make none of them: statements become programs (query/). */
+/** Internal commands that change table rows. Frontends never build them: query/ turns statements into write plans. */
 
 import { internalCommand } from '../commands/command.ts'
 import { SQL_LEVEL } from '../level.ts'
@@ -16,7 +16,7 @@ const changeRows = internalCommand(30, 'internal|changerows', {
   execute: runPrograms,
 })
 
-/** The same for programs that only delete: they go on when disks are low (R6). */
+/** The same for write plans that only delete, which are still allowed when disk space is low (R6). */
 const deleteRows = internalCommand(31, 'internal|deleterows', {
   runsCommands: true,
   syntax: 'head:string [statement:string]...',

@@ -1,6 +1,6 @@
 /**
- * Templates of programs ready to run: compiled once per process and kept within bounds. Nothing here is state: the same
- * bytes give the same program on every node, whether it was kept or not.
+ * Cache of compiled write plan templates, bounded and per process. It is not replicated state: the same bytes compile
+ * to the same plan on every node, whether or not it was cached.
  */
 
 import { toByteString } from '../../lib/bytes.ts'
@@ -10,10 +10,10 @@ import type { Assignment, Basis, Target, Template } from '../../sql/write-plan/p
 import { compileGuarded } from './guarded.ts'
 
 const KEPT = 2_000
-/** Of the templates: their closures take some twenty times as much. */
+/** Counts the encoded templates. Their closures take about twenty times as much. */
 const KEPT_BYTES = 2 * 1024 * 1024
 
-/** Null: the column's default. */
+/** A null `value` means the column's default. */
 export interface CompiledAssignment {
   readonly column: number
   readonly value: Evaluate | null

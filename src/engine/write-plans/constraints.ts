@@ -1,6 +1,6 @@
 /**
- * NOT NULL, the lengths of texts, and CHECK. What concerns several rows, keys and unique indexes, is judged where rows
- * are stored.
+ * Row constraints: NOT NULL, text lengths and CHECK. Primary keys and unique indexes involve several rows, and are
+ * enforced where rows are stored.
  */
 
 import { SqlFailure } from '../../sql/errors/failure.ts'
@@ -27,7 +27,7 @@ export function checkRow(row: Tuple, shape: TableShape, moment: Moment): void {
   }
 }
 
-/** So is a condition that is neither true nor false. */
+/** A condition that evaluates to NULL passes too. */
 export function obeys(row: Tuple, { evaluate, values }: CheckShape, moment: Moment): boolean {
   return evaluate(row, { values, moment }) !== false
 }

@@ -1,4 +1,4 @@
-/** Q8: the cost meter bounds the CPU time and memory of SQL writes at apply. */
+/** Tests that the cost meter bounds the CPU time and memory of SQL writes at apply (Q8). */
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -84,7 +84,7 @@ test('Q8: values that are no longer needed are not counted, so large rows can be
 
 test('Q8: work adds up over the statements of a transaction, which is undone whole on every replica', () => {
   const { sql, table } = wide(1_000_000)
-  // Charged for the slowest input, and quick with this one.
+  // These are charged for the slowest possible input, but run quickly with this one.
   const updates = (count: number) =>
     Array.from(
       { length: count },

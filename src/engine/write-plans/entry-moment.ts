@@ -1,6 +1,4 @@
-/**
- * Q7: the time and the ids of a program where it is applied: one NOW() for all of it, and ids in the order of the log.
- */
+/** The StatementContext of a write plan at apply time (Q7): one NOW() for the whole plan, and ids in log order. */
 
 import { uniqueBytes } from '../../lib/unique-bytes.ts'
 import type { CostMeter } from '../../protocol/cost-meter.ts'
@@ -17,7 +15,7 @@ export class EntryMoment implements Moment {
   readonly meter: CostMeter
   readonly nowMicros: number
   readonly user: string
-  /** Computed before: programs do not ask for it. */
+  /** Evaluated during planning, so write plans never read it. */
   readonly version = ''
 
   constructor(context: CommandContext, { nowMs, user }: ProgramHead, budget: Budget) {

@@ -1,4 +1,4 @@
-/** Q15: rows of a stream whose time is over, and all that leads to them. */
+/** Removal of an expired row of a STREAM table, with its index entries and its change log entry (Q15). */
 
 import type { ByteString } from '../../lib/bytes.ts'
 import type { Meter } from '../../protocol/cost-meter.ts'
@@ -13,11 +13,11 @@ import type { IndexShape, TableShape } from './table-shape.ts'
 export interface ExpiredRow {
   readonly key: ByteString
   readonly seq: number
-  /** Null: nobody has read it, for there are no indexes. */
+  /** Null if the row was not read, because the table has no indexes. */
   readonly bytes: Buffer | null
 }
 
-/** Nobody is told of it. */
+/** Emits no row event. */
 export function removeExpired(
   { rows, tables, meter }: CommandContext,
   { table, indexes }: TableShape,
@@ -29,7 +29,7 @@ export function removeExpired(
     const row = new StoredRow(meter).set(table, place, bytes)
     for (const index of indexes) {
       const indexed = placeOf(places, index, row, key, meter)
-      // An index that was made since knows nothing of the row, and may have another one there.
+      // An index that was created since may lack this row, and hold another one under the same key.
       if (indexed !== null && (indexed.holder === null || isHeld(rows, indexed))) {
         rows.putIndex(indexed.key, null)
       }
@@ -40,7 +40,7 @@ export function removeExpired(
   tables.count(table.id, -1)
 }
 
-/** Null: the row is too long for the index, and not in it. */
+/** Null if the row is too long for the index, and therefore not in it. */
 function placeOf(
   places: TablePlaces,
   index: IndexShape,

@@ -29,7 +29,7 @@ export interface TableWork {
 }
 
 const KINDS = ['fill', 'check', 'drop'] as const
-/** What constraints see of who acts, and when. */
+/** The user and time that constraints see. */
 const HEAD = { isKept: true, rowsFor: 0, nowMs: 0, user: 'root', owner: '' }
 
 /** A batch ends early at this cost, about 50 ms, so that other commands do not wait long behind it. */
@@ -53,8 +53,8 @@ export function workOf(table: TableDefinition): readonly TableWork[] {
 }
 
 /**
- * `keys`: primary keys; of a dropped index what its rows have behind its place. Where rows have owners: what
- * placeInTable() gives of either.
+ * `keys` are primary keys or, for a dropped index, the keys of its entries after the index prefix. In a table with
+ * owners, they are what placeInTable() returns for either.
  */
 export function encodeFill(
   { id, version }: TableDefinition,
@@ -88,7 +88,7 @@ export function fillRows(context: CommandContext, [head, ...args]: readonly Buff
   }
 }
 
-/** Nobody learns of a row of somebody else what is wrong with it. */
+/** Errors are masked, so that they reveal nothing about another user's row. */
 function runForOwners(
   context: CommandContext,
   table: TableDefinition,

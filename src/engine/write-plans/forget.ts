@@ -1,6 +1,6 @@
 /**
- * Forgets deletions whose time is over: some with each command, which the leader names by their `_seq`. From then on
- * nobody can resume from below the highest of them: that is the table's floor.
+ * Tombstone GC at apply: removes a batch of tombstones whose retention has passed. The leader names them by `_seq`. The
+ * highest one becomes the table's floor, below which no subscriber can resume.
  */
 
 import { ByteReader } from '../../lib/byte-reader.ts'
@@ -31,7 +31,7 @@ export function forgetDeletions(context: CommandContext, [bytes]: readonly Buffe
   let count = 0
   for (const seq of seqs) {
     const bytesOfChange = rows.get(places.change(seq))
-    // The key came again, or went for another time.
+    // The key has been inserted again, or deleted again later.
     if (bytesOfChange === null) continue
     const { isDeletion, key } = readChange(bytesOfChange)
     if (!isDeletion) continue
@@ -44,7 +44,7 @@ export function forgetDeletions(context: CommandContext, [bytes]: readonly Buffe
   return integerReply(count)
 }
 
-/** Facts of a table: from above this `_seq` on all deletions are remembered. */
+/** The table's `facts` row: all deletions after this `_seq` still have their tombstones. */
 function encodeFloor(seq: number): Buffer {
   const bytes = Buffer.allocUnsafe(8)
   writeU64(bytes, 0, seq)

@@ -1,6 +1,6 @@
 /**
- * Expressions as programs evaluate them where they are applied. A mistake in the evaluator must not end every node,
- * again and again as each reads the same log: it fails the statement, on all replicas alike.
+ * Guarded evaluation of expressions at apply. A bug in the evaluator must not crash every node, again and again as each
+ * replays the same log. It fails the statement instead, on all replicas alike.
  */
 
 import { CostLimitExceeded } from '../../protocol/cost-meter.ts'
@@ -10,7 +10,7 @@ import type { Evaluate, Expression } from '../../sql/expression/expression.ts'
 
 export function compileGuarded(expression: Expression): Evaluate {
   const evaluate = compile(expression)
-  // What only looks something up cannot fail.
+  // A plain lookup cannot fail.
   if (expression.kind !== 'call') return evaluate
   return (row, frame) => {
     try {

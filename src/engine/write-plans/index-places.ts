@@ -1,4 +1,4 @@
-/** Where the rows of a table stand in its indexes. */
+/** Index entries: the storage keys of a row in its table's indexes. */
 
 import { type ByteString, toByteString } from '../../lib/bytes.ts'
 import type { Meter } from '../../protocol/cost-meter.ts'
@@ -9,7 +9,7 @@ import type { Rows } from '../state/rows.ts'
 import { COST } from './budget.ts'
 import type { IndexShape } from './table-shape.ts'
 
-/** `holder`: the row's key where it has the place for itself, else null. */
+/** `holder` is the row's key if the entry must be unique; otherwise null. */
 export interface IndexPlace {
   readonly index: IndexShape
   readonly key: ByteString
@@ -51,12 +51,12 @@ export function keyValuesOf(row: Tuple, columns: readonly number[], meter: Meter
 /** The memory that encoding a key may take for each byte of its values. */
 const ENCODING_BYTES = 10
 
-/** Another row may stand there. */
+/** Whether another row may hold this entry. */
 export function isShared({ index, holder }: IndexPlace): boolean {
   return holder !== null && index.definition.state === 'filling'
 }
 
-/** While a unique index fills, a row that is not in it yet may want the place of another. */
+/** Whether this row holds the entry. During backfill of a unique index, a row that is not indexed yet may collide. */
 export function isHeld(rows: Rows, { key, holder }: IndexPlace): boolean {
   const bytes = rows.get(key)
   return bytes !== null && toByteString(bytes) === holder

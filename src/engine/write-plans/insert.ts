@@ -1,4 +1,4 @@
-/** INSERT where it is applied, with ON CONFLICT. */
+/** INSERT at apply, including ON CONFLICT. */
 
 import type { ByteString } from '../../lib/bytes.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
@@ -65,7 +65,7 @@ function makeRows(
   )
 }
 
-/** The row that is there, and the one that was to be inserted as `excluded`. */
+/** The existing row, together with the proposed row as `excluded`. */
 class ConflictingRows implements Tuple {
   readonly #there: Tuple
   readonly #excluded: Tuple
@@ -80,14 +80,14 @@ class ConflictingRows implements Tuple {
   }
 }
 
-/** ON CONFLICT: row by row, since each may meet those before it. */
+/** ON CONFLICT runs row by row, since each row may conflict with those before it. */
 class Upsert {
   readonly #rows: TableRows
   readonly #conflict: CompiledConflict
   readonly #frame: Frame
   readonly #changed: ChangedRow[] = []
   readonly #returned: ReturnedRow[] = []
-  /** Keys of rows that this statement put or looked at to change them. */
+  /** The keys of the rows that this statement inserted or selected for an update. */
   readonly #taken = new Set<ByteString>()
 
   constructor(rows: TableRows, conflict: CompiledConflict, frame: Frame) {
@@ -106,7 +106,7 @@ class Upsert {
     return { changed: this.#changed, returned: this.#returned }
   }
 
-  /** The key of the row that is in the way; null when none is, or none that the clause is about. */
+  /** The key of the conflicting row; null if there is no conflict that the clause covers. */
   #conflicting(row: NewRow): ByteString | null {
     const { shape } = this.#rows
     const { arbiter } = this.#conflict

@@ -1,4 +1,4 @@
-/** A row as a statement makes it, before it is stored. */
+/** A row that a statement has built but not yet stored. */
 
 import type { Meter } from '../../protocol/cost-meter.ts'
 import type { Frame, Moment } from '../../sql/expression/expression.ts'
@@ -20,7 +20,7 @@ export class NewRow implements Tuple {
     this.#values = values
   }
 
-  /** All columns have their defaults but for those that `assignments` names, which see `source`. */
+  /** Every column gets its default, except those in `assignments`, whose expressions read `source`. */
   static inserted(
     shape: TableShape,
     assignments: readonly CompiledAssignment[],
@@ -39,7 +39,7 @@ export class NewRow implements Tuple {
     return row
   }
 
-  /** As `before`, but for the assigned columns, whose expressions see `source`. */
+  /** A copy of `before` with the assigned columns replaced. Their expressions read `source`. */
   static updated(
     shape: TableShape,
     before: Tuple,
@@ -56,7 +56,7 @@ export class NewRow implements Tuple {
     return row
   }
 
-  /** Its `_seq` is not given before all of its statement is judged. */
+  /** The row has no `_seq` until the whole statement is validated. */
   at(column: number): Value {
     return column === DELETED_COLUMN ? false : (this.#values[column] ?? null)
   }
@@ -82,7 +82,7 @@ function emptyValues({ size }: TableShape, { meter }: Moment): Value[] {
   return new Array(size).fill(null)
 }
 
-/** Whether assignments leave a row as it is: it is not changed then. */
+/** Whether the assignments leave the row as it is. Such a row does not count as changed. */
 export function isSame(
   before: Tuple,
   after: Tuple,

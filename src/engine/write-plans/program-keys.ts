@@ -1,6 +1,6 @@
 /**
- * Q9: the rows that a program will look at, as far as it says so without running: they are fetched together with what
- * the other commands of its entry want.
+ * Prefetch for write plans (Q9): the rows that a plan will read, as far as they are known without running it. They are
+ * fetched together with those of the other commands in its entry.
  */
 
 import type { ByteString } from '../../lib/bytes.ts'
@@ -30,7 +30,7 @@ export function programKeys(
     const target = template.kind === 'insert' ? template.source : template.target
     const searched = target === null ? null : tables.catalogue.tableById(target.table)
     if (searched !== null) {
-      // Those that were searched for are known not to be too large together.
+      // Rows that the gateway node found by a search are known not to be too large in total.
       const known = inputs.found === null ? sampleOf(inputs.keys) : inputs.keys
       const places = TablePlaces.reachedBy(owner, searched)
       keys.push(...known.map((key) => places.row(key)), ...countsOf(searched, places))
@@ -45,12 +45,12 @@ export function programKeys(
   return keys
 }
 
-/** What every change of an owner's rows counts. */
+/** The counter row that every change of an owner's rows updates. */
 function countsOf({ id, kind }: TableDefinition, { prefix }: TablePlaces): ByteString[] {
   return kind === 'user' ? [new OwnerRecords(id).counts(placeInTable(prefix))] : []
 }
 
-/** Of rows whose keys are written down; others get theirs when they are inserted. */
+/** The keys of rows whose primary keys are literal values. Other rows get their keys when they are inserted. */
 function insertedKeys(
   table: TableDefinition,
   places: TablePlaces,
@@ -69,11 +69,11 @@ function insertedKeys(
     const key = parts.length === 0 || parts.includes(null) ? null : keyOf(types, parts)
     return key === null ? [] : [key]
   })
-  // Rows may be in the way, and large.
+  // Conflicting rows may exist and be large, so fetch only a sample.
   return [...sampleOf(keys).map((key) => places.row(key)), ...keys.map((key) => places.deleted(key))]
 }
 
-/** Null: the program will fail with it. */
+/** Null if the key is invalid. The write plan will then fail on it. */
 function keyOf(types: readonly SqlType[], values: readonly Value[]): ByteString | null {
   try {
     return encodeKey(types, values)

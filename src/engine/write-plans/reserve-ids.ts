@@ -1,12 +1,14 @@
-/** Ids that a node gives by itself, as in SELECT SNOWFLAKE_ID(): it reserves some, with chance to go with them. */
+/**
+ * Id reservation: a block of ids and a random value, for ids that a node issues itself, as in SELECT SNOWFLAKE_ID().
+ */
 
 import { arrayReply, integerReply } from '../../protocol/reply.ts'
 import type { CommandContext } from '../context.ts'
 
-/** With one command. */
+/** The number of ids that one command reserves. */
 export const RESERVED_IDS = 65_536
 
-/** The first of them, and 32 bits that other clusters do not have. */
+/** Replies with the first id, and 32 random bits that distinguish this cluster from others. */
 export function reserveIds(context: CommandContext): Buffer {
   const first = context.tables.takeIds(context.stampMs, RESERVED_IDS)
   return arrayReply([integerReply(first), integerReply(context.draw())])

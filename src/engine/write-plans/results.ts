@@ -115,13 +115,13 @@ export class Results {
   }
 }
 
-/** Tells the meter what a query keeps, and releases the values that it has only looked at. */
+/** Reports the memory that a query keeps to the meter, and releases the values that it has only read. */
 class QueryMemory {
   readonly #meter: CostMeter
   /** What was held before the query, and the rows of its result. */
   #keptBytes: number
   #operatorBytes = 0
-  /** Operators ask it between rows. It never ends. */
+  /** The time slice that operators check between rows. It never ends. */
   readonly slice: Slice = {
     goesOn: () => {
       this.endRow()

@@ -6,7 +6,7 @@
 import type { ByteString } from '../../lib/bytes.ts'
 import type { ResultRows } from '../../sql/write-plan/results-reply.ts'
 
-/** As it is stored; of a deleted one as it was. */
+/** A stored row. For a deleted row, its last version. */
 export interface ReturnedRow {
   readonly key: ByteString
   readonly bytes: Buffer
@@ -23,13 +23,13 @@ export class ReturnedRows {
   #program = 0
   #rows: Returned | null = null
 
-  /** Tells the programs of this node that want rows apart. */
+  /** Returns a number that identifies one of this node's write plans that return rows. */
   nextNumber(): number {
     this.#lastNumber = (this.#lastNumber % 0xffff_ffff) + 1
     return this.#lastNumber
   }
 
-  /** `program`: its number. */
+  /** Keeps the rows of the write plan with that number. */
   keep(program: number, rows: Returned): void {
     this.#program = program
     this.#rows = rows

@@ -1,4 +1,4 @@
-/** Random statements against a model, searched for earlier than they are applied. */
+/** Property test of random statements against a model. Each is applied some time after its rows were searched. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { SeededRandom } from '../../lib/random.ts'
@@ -44,7 +44,7 @@ function runAll(statements: readonly ModelStatement[], before: ModelTable): (Mod
   return outcomes
 }
 
-/** In a table with owners each has rows of his own, with the same keys. */
+/** In a table with owners, each owner has separate rows with the same keys. */
 const TABLES = [
   { kind: 'SHARED', owners: [''] },
   { kind: 'USER', owners: ['a', 'a\0', 'b'] },
@@ -60,7 +60,7 @@ test('Q6, Q9, Q12: statements searched for earlier do what they say when they ar
     const table = modelTable(sql, kind)
     modelTable(other, kind)
     const models = new Map<string, ModelTable>(owners.map((owner) => [owner, new Map()]))
-    /** Searched for, and not applied yet. */
+    /** Statements whose rows were searched, but which are not applied yet. */
     const waiting: {
       readonly owner: string
       readonly statements: readonly ModelStatement[]

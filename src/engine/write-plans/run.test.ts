@@ -1,4 +1,4 @@
-/** Programs on tables, statement by statement. */
+/** Tests of write plans, statement by statement. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { must } from '../../lib/assert.ts'
@@ -34,7 +34,7 @@ function withUnique(
   return sql.replace(table.id, { ...table, version: table.version + 1, indexes: [index] })
 }
 
-/** An expression of so many ages. */
+/** An expression that references `age` `count` times. */
 function differences(count: number): string {
   const half = count >> 1
   return count === 1 ? 'age' : `(${differences(half)} - ${differences(count - half)})`
@@ -228,7 +228,7 @@ test('Q8: below the cluster version of the cost meter, steps and rows limit a wr
     ],
   ] as const
   for (const [text, expected] of cases) assert.match(String(result(sql.run(text))), expected)
-  // The cluster's own answer, which is no outcome of a program.
+  // This error comes from the engine, and is not an outcome of the write plan.
   const many = Array.from({ length: 70 }, () => 'UPDATE people SET age = 7 WHERE age = 7').join(';')
   assert.throws(() => sql.run(many), /more than 65536 rows/)
   assert.equal(checkTable(sql.store, table), 1000)
@@ -261,7 +261,7 @@ test('Q8: large rows are not all fetched before it is known that they are too ma
     store.missShare = 0
     return said
   }
-  /** Large rows among those that were fetched. */
+  /** The number of large rows among those that were fetched. */
   const large = (): number => [...fetched].filter((key) => (store.get(key)?.length ?? 0) > 1_000_000).length
   const ids = (from: number, to: number): number[] =>
     Array.from({ length: to - from }, (_none, at) => from + at)
@@ -284,17 +284,17 @@ test('Q8: large rows are not all fetched before it is known that they are too ma
   assert.deepEqual(add(2000, 3000, ''), [1000])
   assert.ok(fetches <= 12, `${fetches} fetches`)
   assert.equal(checkTable(store, table), 2100)
-  // Keys without rows tell nothing of the size of others.
+  // Keys without rows say nothing about the size of other rows.
   const named = [-1, ...ids(0, 70), ...ids(10_000, 14_000)]
   assert.match(String(cold(`UPDATE t SET n = 1 WHERE k IN (${named.join()})`)), tooMany)
   assert.ok(fetched.size < 200, `${fetched.size} rows`)
-  // All statements of a transaction have one limit, however few rows each of them means.
+  // All statements of a transaction share one limit, however few rows each of them matches.
   const same = Array.from({ length: 10 }, (_none, at) => {
     return `UPDATE t SET n = n WHERE k IN (${ids(10 * at, 10 * at + 10).join()})`
   })
   assert.match(String(result(sql.run(same.join('; ')))), tooMany)
   assert.deepEqual(result(sql.run(same.slice(0, 6).join('; '))), [0, 0, 0, 0, 0, 0])
-  // The leader names rows for an index without looking at them, and fewer when they were too many.
+  // The leader proposes rows for a backfill without reading them, and proposes fewer if they were too large.
   const columns = [must(table.columns[2], 'n').id]
   const index = { id: 1, name: 't_n', columns, isUnique: false, state: 'filling', problem: '' } as const
   const filling = sql.replace(table.id, { ...table, version: table.version + 1, indexes: [index] })

@@ -1,6 +1,6 @@
 /**
- * Runs programs where they are applied: their statements one after the other, all or nothing. Each sees what those
- * before it did, and nothing of its own.
+ * Write plan executor: runs the statements of a plan at apply time, in order and atomically. Each statement sees the
+ * changes of those before it, but not its own.
  */
 
 import { asSqlFailure } from '../../sql/errors/cost-limit.ts'

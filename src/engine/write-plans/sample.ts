@@ -1,9 +1,9 @@
-/** Which rows are looked at first when nobody knows how large they are. */
+/** Row sampling: which rows to read first when their sizes are unknown. */
 
-/** So many are looked at together, however large they are. */
+/** This many rows are read together, however large they are. */
 export const FIRST_ROWS = 16
 
-/** A few of them from everywhere; all when they are few. */
+/** An evenly spaced sample of the items, or all of them if there are few. */
 export function sampleOf<T>(items: readonly T[]): readonly T[] {
   if (items.length <= FIRST_ROWS) return items
   const step = items.length / FIRST_ROWS

@@ -1,6 +1,6 @@
 /**
- * The rows of one table as programs change them. Beside each row stand its change row, which leads from its `_seq` to
- * its key, and its index rows; a deleted one leaves a row that remembers it, with a change row of its own.
+ * Row writer for one table, used by write plans. Each row has a change log entry, which maps its `_seq` to its key, and
+ * its index entries. A deleted row leaves a tombstone, which has its own change log entry.
  */
 
 import { must } from '../../lib/assert.ts'
@@ -26,34 +26,34 @@ import type { ReturnedRow } from './returned-rows.ts'
 import { FIRST_ROWS, sampleOf } from './sample.ts'
 import type { IndexShape, TableShape } from './table-shape.ts'
 
-/** What becomes of one row: without `before` it is inserted, without `after` deleted. */
+/** A change of one row: an insert has no `before`, and a delete has no `after`. */
 export interface RowChange {
   readonly before: ReturnedRow | null
   readonly after: Tuple | null
 }
 
-/** As it is now; a deleted one as it was. */
+/** The new version of a row. For a deleted row, its last version. */
 export interface ChangedRow extends ReturnedRow {
   readonly seq: number
 }
 
-/** What a statement did: rows that it changed, and those that it gives back. */
+/** The result of a statement: the rows that it changed, and those that it returns. */
 export interface Effect {
   readonly changed: readonly ChangedRow[]
   readonly returned: readonly ReturnedRow[]
 }
 
-/** A change with what it leaves and enters. */
+/** A change with the index entries that it removes (`left`) and adds (`entered`). */
 interface Step extends RowChange {
   readonly key: ByteString
-  /** Of a row that is known by it; else 0. */
+  /** The `_seq` of a row that uses it as its key; otherwise 0. */
   readonly seq: number
   readonly left: readonly IndexPlace[]
   readonly entered: readonly IndexPlace[]
 }
 
 const NOWHERE: readonly IndexPlace[] = []
-/** So many times as many as were looked at before are looked at next: these may be larger, or there. */
+/** Batches grow by at most this factor, because the next rows may be larger, or may exist where others did not. */
 const MORE_ROWS = 8
 
 export class TableRows {
@@ -64,9 +64,9 @@ export class TableRows {
   readonly meter: CostMeter
   readonly #before: StoredRow
   readonly #budget: Budget
-  /** Somebody wants to hear of its rows. */
+  /** The table has subscribers for row events. */
   readonly #isWatched: boolean
-  /** Q15: rows up to this `_seq` are not there any more. */
+  /** Q15: rows up to this `_seq` have expired. */
   readonly #expiredSeq: number
 
   constructor(context: CommandContext, shape: TableShape, places: TablePlaces, budget: Budget) {
@@ -95,14 +95,14 @@ export class TableRows {
     return this.#expiredSeq > 0 && seqOf(bytes) <= this.#expiredSeq
   }
 
-  /** Makes sure of the rows with these keys: what is not in memory is one miss. */
+  /** Loads the rows with these keys. All that are not in memory cause a single miss. */
   need(keys: readonly ByteString[]): void {
     if (keys.length > 1) this.#context.rows.need(keys.map((key) => this.places.row(key)))
   }
 
   /**
-   * The same of rows whose sizes nobody knows: a few of them tell how many more may be fetched together. All are in
-   * memory until the command is done, so they have a limit.
+   * The same for rows of unknown size: a sample determines how many more can be fetched together. All of them stay in
+   * memory until the command ends, so their total size is limited.
    */
   needSome(keys: readonly ByteString[]): void {
     const first = sampleOf(keys)
@@ -127,8 +127,8 @@ export class TableRows {
   }
 
   /**
-   * Makes sure of all that inserting these rows will look at, the rows in their way included; `readsOthers`: those that
-   * unique indexes lead to, too.
+   * Loads everything that inserting these rows will read, including conflicting rows. With `readsOthers`, it also loads
+   * the rows that unique indexes point to.
    */
   needInserted(inserted: readonly Tuple[], readsOthers: boolean): void {
     const { rows } = this.#context
@@ -151,7 +151,7 @@ export class TableRows {
     return encodeKey(keyTypes, keyValuesOf(row, table.primaryKey, this.meter))
   }
 
-  /** The key of the row that has what `row` wants to have for itself; null when none does. */
+  /** The key of the row that conflicts with `row` in a unique index; null if there is none. */
   holderOf(index: IndexShape, row: Tuple): ByteString | null {
     const { key, holder } = this.#placeIn(index, row, '?')
     const bytes = holder === null ? null : this.#context.rows.get(key)
@@ -160,8 +160,8 @@ export class TableRows {
   }
 
   /**
-   * Changes rows together: what some leave is free for the others, so that constraints hold at the end of the statement
-   * and not between its rows. Throws SqlFailure.
+   * Changes rows as a set. Keys that some rows vacate are free for the others, so constraints are checked at the end of
+   * the statement and not between its rows. Throws SqlFailure.
    */
   change(changes: readonly RowChange[]): readonly ChangedRow[] {
     this.#budget.takeRows(changes.length)
@@ -175,7 +175,7 @@ export class TableRows {
     return mapRows(steps, (step, at) => this.#enter(step) ?? (deleted[at] as ChangedRow))
   }
 
-  /** Rows of streams are removed, and what an owner has deleted is forgotten, when the time is over. */
+  /** Schedules the expiry of stream rows, or the GC of an owner's tombstones. */
   #noteDue(hasDeleted: boolean): void {
     const { rows, tables, stampMs } = this.#context
     const { table } = this.shape
@@ -184,7 +184,7 @@ export class TableRows {
     else if (isOwned(table) && hasDeleted) noteDue(rows, this.places, stampMs + retentionMs(table))
   }
 
-  /** Q15: what has expired is in nobody's way. */
+  /** Q15: an expired row must not cause a conflict. */
   #clear(steps: readonly Step[]): void {
     const { rows } = this.#context
     const wanted = steps.flatMap(({ entered }) => entered.filter(({ holder }) => holder !== null))
@@ -200,7 +200,7 @@ export class TableRows {
     })
   }
 
-  /** For files: each owner has his own. */
+  /** Updates the owner's counters for Parquet export. */
   #countChanges(changes: readonly RowChange[]): void {
     const came = changes.filter(({ before }) => before === null).length
     const gone = changes.filter(({ after }) => after === null).length
@@ -208,7 +208,7 @@ export class TableRows {
     countChanges(this.#context, this.shape.table, owner, came - gone, changes.length)
   }
 
-  /** Puts rows that were there before into an index that fills. Throws SqlFailure. */
+  /** Adds existing rows to an index that is being backfilled. Throws SqlFailure. */
   enterIndex(index: IndexShape, found: readonly { readonly key: ByteString; readonly row: Tuple }[]): void {
     const { rows } = this.#context
     const places = found.map(({ key, row }) => this.#placeIn(index, row, key))
@@ -242,7 +242,7 @@ export class TableRows {
     return { before, after, key, seq, left, entered }
   }
 
-  /** Rows of tables without a primary key have one of their own, in the order in which they came; of streams `_seq`. */
+  /** A table without a primary key gives each row a hidden key in insertion order. A stream uses `_seq`. */
   #newKeyOf(before: ReturnedRow | null, after: Tuple, seq: number): ByteString {
     const { hasKey, keyTypes } = this.shape
     if (hasKey) return this.keyOf(after)
@@ -266,14 +266,14 @@ export class TableRows {
       for (const place of left) if (isShared(place)) needed.push(place.key)
       for (const place of entered) if (place.holder !== null) needed.push(place.key)
     }
-    // Those of one row are looked at right away, and the program has declared them.
+    // A single key is read right away, and the write plan has declared it for prefetching.
     if (needed.length > 1) this.#context.rows.need(needed)
     if (steps.length > 1 && this.shape.hasKey) this.#needFree(steps)
   }
 
   /**
-   * New keys must be free, but for those that the statement leaves. Few are looked at first: a row in the way may be
-   * large, and ends the statement. Throws SqlFailure.
+   * Checks that the new keys are free, except those that the statement vacates. Only a few are read at first, because a
+   * conflicting row may be large and ends the statement anyway. Throws SqlFailure.
    */
   #needFree(steps: readonly Step[]): void {
     const left = new Set(steps.map(({ before }) => before?.key))
@@ -291,7 +291,7 @@ export class TableRows {
     }
   }
 
-  /** Takes away what the row does not keep. Gives the row when it is deleted, or goes to another key. */
+  /** Removes the row's obsolete entries. Returns the row if it is deleted or moves to another key. */
   #leave({ before, after, key, left }: Step): ChangedRow | null {
     if (before === null) return null
     const { rows, tables, stampMs } = this.#context
@@ -337,7 +337,7 @@ export class TableRows {
     this.#context.effects.row({ table: this.#id, prefix, place: this.places.row(key), before, after, seq })
   }
 
-  /** A key that was deleted and comes again has its old birth: subscribers may still know its row. */
+  /** A key that is deleted and inserted again keeps its creation `_seq`, since subscribers may still know its row. */
   #bornOf(key: ByteString, row: Tuple, seq: number): number {
     const { rows } = this.#context
     const { table, hasKey } = this.shape
@@ -351,7 +351,7 @@ export class TableRows {
     return deleted.seq <= this.#expiredSeq ? seq : deleted.born
   }
 
-  /** For texts of errors: the names of columns, and what the row has there. */
+  /** For error texts: the names of the columns, and the row's values in them. */
   valuesIn(
     ids: readonly number[],
     row: Tuple,

@@ -1,4 +1,4 @@
-/** What changes of a table's rows need of its definition, made once for each schema version. */
+/** Table shape: what writes need from a table's definition, compiled once per schema version. */
 
 import { must } from '../../lib/assert.ts'
 import type { Evaluate } from '../../sql/expression/expression.ts'
@@ -34,21 +34,21 @@ export interface IndexShape {
 
 export interface TableShape {
   readonly table: TableDefinition
-  /** Those that are there. */
+  /** The columns that are not dropped. */
   readonly columns: readonly ColumnDefinition[]
-  /** Those that are never NULL. */
+  /** The NOT NULL columns. */
   readonly required: readonly ColumnDefinition[]
-  /** Those whose texts may not be of any length. */
+  /** The columns with a maximum text length. */
   readonly bounded: readonly ColumnDefinition[]
-  /** Length of a list that has a place for each column id. */
+  /** The length of an array that is indexed by column id. */
   readonly size: number
-  /** Else each row has a number of its own for a key. */
+  /** Whether the table has a primary key. Otherwise each row gets a hidden number as its key. */
   readonly hasKey: boolean
   readonly keyTypes: readonly SqlType[]
   /** By column id; null: NULL. */
   readonly defaults: readonly (BoundExpression | null)[]
   readonly checks: readonly CheckShape[]
-  /** Those that writes keep up. */
+  /** The indexes that writes maintain. */
   readonly indexes: readonly IndexShape[]
 }
 

@@ -1,8 +1,8 @@
 /**
- * Which rows a statement changes, fixed before its first change.
+ * Target rows: the rows that a statement changes, determined before its first change.
  *
- * Q6: rows that were searched at the origin are those found there that have not changed since, and those changed since
- * then that match now: together just what a full scan would find at this moment.
+ * Q6: if the gateway node searched for the rows, the targets are those that it found and that are unchanged since, plus
+ * those that changed since and match now. Together they are exactly what a full scan would find at apply time.
  */
 
 import type { ByteString } from '../../lib/bytes.ts'
@@ -25,23 +25,23 @@ import type { ReturnedRow } from './returned-rows.ts'
 import { TableRows } from './table-rows.ts'
 import { shapeOf } from './table-shape.ts'
 
-/** The tables that a program works on, by their ids. */
+/** The tables that a write plan uses, by id. */
 export class ProgramTables {
   readonly #context: CommandContext
   readonly #owner: string
   readonly #budget: Budget
   readonly #rows = new Map<number, TableRows>()
-  /** The counters of changes as the program found them: its own changes do not count. */
+  /** The change counters when the write plan opened each table, which exclude its own changes. */
   readonly #changes = new Map<number, number>()
 
-  /** Q12: `owner` has the rows that it reaches in tables where each has one. */
+  /** Q12: in tables with owners, the plan reaches only the rows of `owner`. */
   constructor(context: CommandContext, owner: string, budget: Budget) {
     this.#context = context
     this.#owner = owner
     this.#budget = budget
   }
 
-  /** Q5: the program must have been made for the schema that the table has now. */
+  /** Q5: the write plan must have been made for the table's current schema version. */
   open(id: number, version: number): TableRows {
     const known = this.#rows.get(id)
     if (known !== undefined) return known
@@ -61,12 +61,12 @@ export class ProgramTables {
     return rows
   }
 
-  /** Q10: what was computed from a table holds as long as nothing in it has changed. */
+  /** Q10: values that were computed from a table are valid only while nothing in it has changed. */
   checkUnchanged({ table, version }: Basis, { found }: Inputs): void {
     const { shape, places } = this.open(table, version)
     const { rows, tables } = this.#context
     if (found?.changes === tables.changesOf(table)) return
-    // Others may have changed theirs.
+    // The changes may belong to other owners.
     if (isOwned(shape.table) && found !== null) {
       const { from, to } = places.changes(found.seq)
       if (rows.range(from, to, 1, 1).length === 0 && floorOf(rows.get(places.facts)) <= found.seq) return
@@ -74,10 +74,10 @@ export class ProgramTables {
     throw new CommandAborted(SEARCH_AGAIN)
   }
 
-  /** The rows that a statement means, in the order of their keys. */
+  /** The target rows of a statement, in key order. */
   find(target: CompiledTarget, { keys, found }: Inputs, frame: Frame): readonly ReturnedRow[] {
     const rows = this.open(target.table, target.version)
-    // Many statements of a transaction may each mean many rows.
+    // Each of the many statements in a transaction may match many rows.
     this.#context.work.legacy?.rows(keys.length)
     const { meter } = rows
     meter.charge(COST.foundRow * keys.length)
@@ -101,16 +101,16 @@ export class ProgramTables {
     return [...met, ...take(rows, changed, matches)].sort((a, b) => (a.key < b.key ? -1 : 1))
   }
 
-  /** Keys of rows that were put since, this program's own included. */
+  /** The keys of the rows written since the search, including by this write plan. */
   #changedSince({ shape, places }: TableRows, { seq, changes }: Found): readonly ByteString[] {
     const { rows, tables } = this.#context
     const { id } = shape.table
-    // Each change has left one row at most.
+    // Each change has left at most one change log entry.
     const all = tables.changesOf(id) - changes
     if (all === 0) return []
     const own = tables.changesOf(id) - (this.#changes.get(id) ?? 0)
     const most = limits.sqlChangesSince + own
-    // Where rows have owners the counter is that of all: the rows of this one tell.
+    // In a table with owners the counter covers all of them, so only this owner's change log can decide.
     if (all > most && !isOwned(shape.table)) throw new CommandAborted(SEARCH_AGAIN)
     const { from, to } = places.changes(seq)
     const changed = rows.range(from, to, Math.min(all, most + 1), Number.POSITIVE_INFINITY)
@@ -122,11 +122,11 @@ export class ProgramTables {
   }
 }
 
-/** Whoever acts as another was told who that is before; nothing is written for who was dropped since. */
+/** The owner was resolved before the plan was proposed. Nothing may be written for a user who was dropped since. */
 function checkOwner({ rows }: CommandContext, owner: string): void {
   const { name, incarnation } = accountOf(owner)
   const account = rows.get(accountKey(name))
-  // Rows may wait for who is not there yet.
+  // Rows may be written for a user who does not exist yet.
   if (account === null ? incarnation === 0 : isLiving(account, incarnation)) return
   throw new SqlFailure('INVALID_USER', [name, 'was dropped'])
 }

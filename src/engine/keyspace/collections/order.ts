@@ -1,7 +1,8 @@
 /**
- * Entries in a sequence: a list, a stream by the ids of its entries, a sorted set by score and member. Its two ends lie
- * in the record, what is between them in a tree (order-tree.ts): while there is one, neither end is empty, and both
- * tell where an entry belongs. A small sorted set is one end. Ranks count from 0. flush() writes what changed.
+ * Ordered collection: a sequence of entries. It stores a list, a stream (by entry id) or a sorted set (by score and
+ * member). The two ends are in the record, and everything between them is in a counted B-tree (order-tree.ts). While
+ * there is a tree, neither end is empty, so the ends determine where an entry belongs. A small sorted set uses only one
+ * end. Ranks start at 0. flush() writes the changes.
  */
 import { assert } from '../../../lib/assert.ts'
 import { LEGACY_LIMITS } from '../../state/legacy-limits.ts'
@@ -34,7 +35,7 @@ import { RowKind } from './row-keys.ts'
 
 type End = { -readonly [Part in keyof Run]: Run[Part] }
 
-/** Entries whose leaves a walk reads together at first; each time four times as many, for it may end early. */
+/** The size of an iteration's first batch of entries. It may stop early, so batches start small and grow fourfold. */
 const READ_TOGETHER = 256
 const NOTHING = Buffer.alloc(0)
 
@@ -67,7 +68,7 @@ export class Order {
     return this.#front.count + this.#tree.length + this.#back.count
   }
 
-  /** All entries of a small one. */
+  /** All entries of a small sorted set. */
   get small(): Buffer {
     return this.#front.bytes
   }
@@ -82,7 +83,7 @@ export class Order {
     return found
   }
 
-  /** `count` entries at most, forwards from `rank`. Nothing may change meanwhile. */
+  /** Visits at most `count` entries forwards from `rank`. Nothing may change meanwhile. */
   each(rank: number, count: number, visit: VisitOrdered): void {
     const to = Math.min(rank + count, this.length)
     if (to <= rank) return
@@ -132,7 +133,7 @@ export class Order {
     if (from < treeAt) visitEntriesBack(form, this.#front.bytes, 0, from, to, visit)
   }
 
-  /** Puts whole entries in front of what has that rank, or at the end. */
+  /** Inserts encoded entries before the one with that rank, or at the end. */
   insert(rank: number, entries: readonly Buffer[]): void {
     const run = {
       bytes: entries.length === 1 ? (entries[0] as Buffer) : Buffer.concat(entries),
@@ -163,7 +164,7 @@ export class Order {
     this.#insertInto(end, at, { bytes: entry, count: 1 })
   }
 
-  /** Rows of long texts go with their entries. */
+  /** Deletes entries, along with the rows of their long texts. */
   delete(rank: number, count: number): void {
     const to = Math.min(rank + count, this.length)
     if (to <= rank || this.#keepAnew([0, rank], [to, this.length])) return
@@ -183,14 +184,14 @@ export class Order {
     this.#refill()
   }
 
-  /** The same of all but `count` entries from `rank` on. */
+  /** Deletes everything except `count` entries from `rank` on. */
   keep(rank: number, count: number): void {
     if (this.#keepAnew([rank, rank + count])) return
     this.delete(rank + count, this.length)
     this.delete(0, rank)
   }
 
-  /** The same of single ones, whose ranks ascend. */
+  /** Deletes single entries by ascending `ranks`. */
   deleteEach(ranks: readonly number[]): void {
     const treeAt = this.#front.count
     const treeEnd = treeAt + this.#tree.length
@@ -208,7 +209,7 @@ export class Order {
     this.#refill()
   }
 
-  /** Entries whose key is below `key`, which may be the beginning of one. */
+  /** The number of entries whose key is below `key`, which may be a key prefix. */
   countBelow(key: Buffer): number {
     this.#chargeEnds()
     const { count } = entriesBelow(this.#form, this.#front.bytes, 0, key)
@@ -218,7 +219,7 @@ export class Order {
     return count + this.#tree.countBelow(key)
   }
 
-  /** Puts a whole entry where its key belongs. */
+  /** Inserts an encoded entry by its key. */
   add(entry: Buffer): void {
     const run = { bytes: entry, count: 1 }
     const key = keyOfEntry(this.#form, entry, 0)
@@ -244,7 +245,7 @@ export class Order {
     return true
   }
 
-  /** Gives an empty one all of its entries, in their order, in one step. */
+  /** Fills an empty collection with all of its entries at once. They must be in order. */
   fill(entries: Buffer, count: number): void {
     this.#come({ bytes: entries, count })
     if (this.#head.entries === null) {
@@ -259,7 +260,7 @@ export class Order {
     this.#head.members = this.length
   }
 
-  /** Takes everything away at once; rows that there were are left under the old id. */
+  /** Removes all entries at once. Existing rows are left under the old id. */
   clear(): void {
     this.#rows.renew()
     this.#head.root = 0
@@ -281,7 +282,7 @@ export class Order {
     return new OrderTree(this.#head, this.#rows, this.#form, this.#ids.shape, length)
   }
 
-  /** A search by key goes through both ends. */
+  /** A search by key scans both ends. */
   #chargeEnds(): void {
     const entries = this.#front.count + this.#back.count
     const bytes = this.#front.bytes.length + this.#back.bytes.length
@@ -292,7 +293,7 @@ export class Order {
     return this.#back.count === 0 || (this.#front.count > 0 && rank <= this.#front.count)
   }
 
-  /** What passes the size of an end gives away all but its outermost entry, or its inner half. */
+  /** An end that overflows sheds all but its outermost entry after an outer insert, and otherwise its inner half. */
   #insertInto(end: End, at: number, { bytes, count }: Run): void {
     const isOuter = at === (end === this.#front ? 0 : end.bytes.length)
     end.bytes = spliced(end.bytes, at, at, bytes)
@@ -339,7 +340,7 @@ export class Order {
     Object.assign(end, { bytes: left, count: end.count - gone.count })
   }
 
-  /** An end that is empty takes the nearest leaf. */
+  /** Refills an empty end from the nearest leaf. */
   #refill(): void {
     if (this.#front.count === 0 && this.#tree.length > 0) Object.assign(this.#front, this.#tree.take(true))
     if (this.#back.count === 0 && this.#tree.length > 0) Object.assign(this.#back, this.#tree.take(false))
@@ -362,7 +363,9 @@ export class Order {
     }
   }
 
-  /** C13: of ranks [from, to). Those in the tree count when their leaves are read, for a walk may end early. */
+  /**
+   * C13: charges for ranks [from, to) in the ends. The tree is charged as it is read, since a visitor may stop early.
+   */
   #lookAtEnds(from: number, to: number): void {
     this.#work.charge(Math.min(from, this.#front.count) * PRICE.skippedEntry)
     const treeAt = this.#front.count
@@ -370,7 +373,7 @@ export class Order {
     this.#work.look(to - from - Math.max(0, inTree))
   }
 
-  /** Deletes all but these parts by building them under another id, where that is less work; false: it is not. */
+  /** Deletes all but these parts by rebuilding them under a new id. Returns false if that would not be less work. */
   #keepAnew(...parts: (readonly [from: number, to: number])[]): boolean {
     const { anewFrom, anewBytes } = this.#ids.shape
     const { prefix, isByText } = this.#form
@@ -381,7 +384,7 @@ export class Order {
     const keep = (entries: Buffer, at: number, end: number) => stays.push(entries.subarray(at, end))
     for (const [from, to] of parts) this.each(from, to - from, keep)
     const long = stays.filter((entry) => rowOfText(entry, prefix) !== 0)
-    // More than one command may delete can only go so.
+    // Rebuilding is the only way to delete more entries than one command may change.
     const bytesMax = gone > LEGACY_LIMITS.changedEntries ? 64 * anewBytes : anewBytes
     if (long.reduce((sum, entry) => sum + bytesOfEntry(this.#form, entry, 0), 0) > bytesMax) return false
     const values = textsOf(this.#rows, long, prefix)

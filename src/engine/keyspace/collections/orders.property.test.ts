@@ -1,6 +1,6 @@
 /**
- * C8, C19: lists, streams and sorted sets beside plain arrays, with nodes so small that a hundred entries split and
- * join them all the time. Some reads miss; after each command all rows are judged.
+ * Property test of lists, streams and sorted sets against plain arrays (C8, C19). Nodes are so small that a hundred
+ * entries split and merge them constantly. Some reads miss, and all rows are validated after each command.
  */
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'

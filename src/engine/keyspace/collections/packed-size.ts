@@ -1,11 +1,11 @@
 /**
- * What an element of a list takes in one of Redis' listpacks. A list counts its bytes so, because the encoding that it
- * tells follows from their sum (C5). A listpack has PACKED_FRAME_SIZE bytes more.
+ * Listpack sizes: how much space a list element takes in a Redis listpack. A list counts its bytes this way, because
+ * the encoding that it reports depends on their sum (C5). A listpack adds PACKED_FRAME_SIZE bytes.
  */
 import { readVarint, varintSize } from '../../../lib/varint.ts'
 import { type Integer, parseInteger } from '../../../protocol/integers.ts'
 
-/** In front of all elements and behind them. */
+/** The header and terminator of a listpack. */
 export const PACKED_FRAME_SIZE = 7
 
 const INTEGER_BYTES_MAX = 20
@@ -13,16 +13,16 @@ const MINUS = 0x2d
 const ZERO = 0x30
 const NINE = 0x39
 
-/** Of the text at `at` (entries.ts). */
+/** The listpack size of the text at `at` (entries.ts). */
 export function packedSize(entries: Buffer, at: number): number {
   const tag = readVarint(entries, at)
   const length = Math.floor(tag / 2)
   const start = at + varintSize(tag)
-  // What is a row of its own is longer than any integer.
+  // A text that has its own row is longer than any integer.
   return tag % 2 === 1 ? framed(stringSize(length)) : packedSizeOf(entries, start, start + length)
 }
 
-/** Of bytes [start, end) of `text`. */
+/** The listpack size of bytes [start, end) of `text`. */
 export function packedSizeOf(text: Buffer, start: number, end: number): number {
   const length = end - start
   const isShort = length > 0 && length <= INTEGER_BYTES_MAX
@@ -51,7 +51,7 @@ function integerSize(value: Integer): number {
   return 9
 }
 
-/** Behind an element stands how long it is, 7 bits a byte. */
+/** Each element is followed by its length, in 7 bits per byte. */
 export function sizeOfLength(length: number): number {
   if (length <= 127) return 1
   if (length < 16_383) return 2

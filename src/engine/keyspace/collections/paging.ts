@@ -1,6 +1,6 @@
 /**
- * The words of SCAN, HSCAN, SSCAN and their like. A cursor of a collection is the place in the order of hashes from
- * which to go on (dictionary.ts), a plain number that every node takes.
+ * Argument parser for SCAN, HSCAN, SSCAN and the like. A collection's cursor is the position in hash order at which to
+ * continue (dictionary.ts). It is a plain number that every node accepts.
  */
 import { toByteString } from '../../../lib/bytes.ts'
 import { NOT_AN_INTEGER, optionWord, SYNTAX_ERROR } from '../../../protocol/arguments.ts'
@@ -8,7 +8,7 @@ import { parseInteger } from '../../../protocol/integers.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { arrayReply, EMPTY_ARRAY_REPLY, errorReply, textReply } from '../../../protocol/reply.ts'
 
-/** Of a collection that is not there. */
+/** The reply for a collection that does not exist. */
 export const NO_PAGE = arrayReply([textReply('0'), EMPTY_ARRAY_REPLY])
 export const INVALID_CURSOR = errorReply('ERR invalid cursor')
 const ONLY_HSCAN = errorReply('ERR NOVALUES option can only be used in HSCAN')
@@ -19,16 +19,16 @@ const COUNT_DEFAULT = 10
 const MATCH_ALL = '*'
 
 export interface Paging {
-  /** Names that a page shall have, about. */
+  /** The approximate number of names per page. */
   count: number
   /** Null = every name. */
   pattern: Buffer | null
-  /** Of SCAN: the name of a type in small letters, null = every type. */
+  /** SCAN only: a type name in lower case; null = every type. */
   type: string | null
   withValues: boolean
 }
 
-/** Null when it is none. Of those that were never given, the lower half is a place as well. */
+/** Null if the word is not a number. Any 64-bit number is accepted, and its lower 32 bits are the cursor. */
 export function parseCursor(word: Buffer): number | null {
   const digits = CURSOR.exec(toByteString(word))?.[1]
   if (digits === undefined) return null
@@ -36,7 +36,7 @@ export function parseCursor(word: Buffer): number | null {
   return cursor > CURSOR_MAX ? null : Number(BigInt.asUintN(32, cursor))
 }
 
-/** [MATCH pattern] [COUNT count], of keys [TYPE type], of hashes [NOVALUES]; or the error reply. */
+/** Parses [MATCH pattern] [COUNT count], plus [TYPE type] for keys or [NOVALUES] for hashes; else an error reply. */
 export function parsePaging(words: readonly Buffer[], of: 'keys' | 'hash' | 'set'): Paging | Buffer {
   const paging: Paging = { count: COUNT_DEFAULT, pattern: null, type: null, withValues: of === 'hash' }
   for (let i = 0; i < words.length; i++) {

@@ -1,4 +1,4 @@
-/** C1, C3, C10, C11: whatever becomes of a key, nothing of its collection stays, and nobody meets old rows. */
+/** Tests of collection GC (C1, C3, C10, C11): however a key ends, no rows remain and old rows are never visible. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { SeededRandom } from '../../../lib/random.ts'
@@ -13,7 +13,7 @@ function fields(count: number, value: string): string[] {
   return Array.from({ length: count }, (_, i) => [`field ${i}`, value]).flat()
 }
 
-/** Ways in which the hash `k` goes; each leaves the given number of rows in the store. */
+/** Ways to get rid of the hash `k`. Each leaves the given number of rows in the store. */
 const ENDS: Readonly<Record<string, readonly [rows: number, ...commands: (readonly string[])[]]>> = {
   DEL: [0, ['DEL', 'k']],
   UNLINK: [0, ['UNLINK', 'k']],

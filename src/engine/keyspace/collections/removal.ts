@@ -1,7 +1,7 @@
 /**
- * C10: what becomes of a collection's rows when its record goes or is replaced: few go at once; of many a row says that
- * they are to be removed, and the leader proposes them in slices. An id that has rows is named by exactly one record or
- * one such row.
+ * Collection GC (C10): removes a collection's rows when its record is deleted or replaced. A few rows are deleted
+ * immediately. For more, a marker row schedules the removal, which the leader proposes in batches. Every id that has
+ * rows is referenced by exactly one record or one marker.
  */
 import { type ByteString, fromByteString, toByteString } from '../../../lib/bytes.ts'
 import type { Rows } from '../../state/rows.ts'
@@ -15,13 +15,13 @@ import { entryEnd, LIST_ORDER, STREAM_ORDER } from './order-form.ts'
 import { decodeMark, encodeMark, leaveAll, type Mark } from './removal-mark.ts'
 import { collectionPrefix, fieldExpiryKey, placeOfRow, RowKind, removalOf, rowKey } from './row-keys.ts'
 
-/** So many rows that a record names go with it. */
+/** Up to this many rows that a record references directly are deleted with it. */
 const AT_ONCE = 8
-/** Of the keys that one command removes, about. */
+/** The approximate total size of the keys that one command removes. */
 const COMMAND_BYTES = 256 * 1024
 const NOTHING = Buffer.alloc(0)
 
-/** Leaves nothing behind of the collection that `record` holds. */
+/** Deletes the rows of the collection in `record`, or schedules their removal. */
 export function leaveRows(rows: Rows, physicalDatabase: number, record: KeyRecord): void {
   if (record.type === RecordType.string) return
   const head = decodeHead(record.type, record.value)
@@ -45,7 +45,7 @@ export function leaveRows(rows: Rows, physicalDatabase: number, record: KeyRecor
   }
 }
 
-/** Rows of long elements or entries, where nothing else is left of a list or stream. */
+/** The value rows of a list or stream that consists of only its ends. */
 function valuesAtEnds(type: RecordType, { front, back }: Head): number[] {
   const form = type === RecordType.list ? LIST_ORDER : STREAM_ORDER
   const found: number[] = []
@@ -58,7 +58,7 @@ function valuesAtEnds(type: RecordType, { front, back }: Head): number[] {
   return found
 }
 
-/** What the fields of a hash lead to beside its buckets: long values by number, rows of the expiry index by key. */
+/** The rows that these hash fields reference: long values by number, and expiry index rows by key. */
 function fieldsIn(
   entries: Buffer,
   physicalDatabase: number,
@@ -76,14 +76,14 @@ function fieldsIn(
   return { values, expiries }
 }
 
-/** What to look at next, and where to go on behind it; null = the collection is gone then. */
+/** The range to scan next. `resumeAt` is where to continue after it, or null if the collection is then gone. */
 export interface RemovalStep extends KeyRange {
-  /** Of buckets whose fields expire all is wanted, else only which rows there are. */
+  /** Buckets with expiring fields are read in full. For other rows only the keys are needed. */
   readonly valueBytes: number
   readonly behind: Pick<Mark, 'kind' | 'number'> | null
 }
 
-/** The next step for the collection that a row of REMOVALS names. */
+/** The next step for the collection that a marker in REMOVALS names. */
 export function removalStep({ key, value }: Row): RemovalStep {
   const { physicalDatabase, id } = removalOf(key)
   const { kind, number, isExpiring } = decodeMark(value)
@@ -95,9 +95,9 @@ export function removalStep({ key, value }: Row): RemovalStep {
 }
 
 /**
- * The arguments of the command that removes `found`, the first rows of the step or, with `isAll`, all of them: the key
- * of the row that asked for it, that row as it is and as it will be (empty = gone), and what is to go. Names of fields
- * may be long: rows beyond COMMAND_BYTES are left to the next command.
+ * Builds the arguments of the command that removes `found`, which are the first rows of the step or, with `isAll`, all
+ * of them. The arguments are the marker's key, its current value, its next value (empty = delete it), and the keys to
+ * remove. Field names may be long, so rows beyond COMMAND_BYTES are left to the next command.
  */
 export function encodeRemoval(
   { key, value }: Row,
@@ -125,7 +125,7 @@ function placeBehind(key: ByteString): Pick<Mark, 'kind' | 'number'> {
   return { kind, number: number + 1 }
 }
 
-/** C11: removes rows unread; does nothing when another command has, or when the database they lay in is gone. */
+/** C11: removes rows without reading them. Skips them if another command did so first, or their database is gone. */
 export function removeLeftRows({ rows, databases }: RemovalHost, args: readonly Buffer[]): void {
   const [name, before, next, ...keys] = args as [Buffer, Buffer, Buffer, ...Buffer[]]
   const mark = toByteString(name)
@@ -140,7 +140,7 @@ interface RemovalHost {
   readonly databases: Databases
 }
 
-/** Rows of the expiry index for the fields in a bucket of the collection that `removal` names. */
+/** The expiry index rows of the fields in a bucket of the collection that the marker `removal` names. */
 function expiriesOf(removal: ByteString, { key, value }: Row): ByteString[] {
   if (placeOfRow(key).kind !== RowKind.bucket) return []
   const { physicalDatabase, id } = removalOf(removal)

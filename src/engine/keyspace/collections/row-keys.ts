@@ -1,16 +1,16 @@
 /**
- * Where the rows of collections lie (keys.ts has those of records). The layout is final.
+ * Storage keys of collection rows (keys.ts has those of records). The layout is final.
  *
  *   rows of a collection   database u32 BE | 0x02 | id u56 BE | kind u8 | number u48 BE
- *   to be removed          0 u32 | 0x40 | id u56 BE | database u32 BE                             removal.ts
- *   fields that expire     0 u32 | 0x41 | time u64 BE | database u32 BE | id u56 BE | field       no value
+ *   removal markers        0 u32 | 0x40 | id u56 BE | database u32 BE                             removal.ts
+ *   field expiry index     0 u32 | 0x41 | time u64 BE | database u32 BE | id u56 BE | field       no value
  */
 
 import { bigEndian32, bigEndian64, readBigEndian32 } from '../../../lib/big-endian.ts'
 import type { ByteString } from '../../../lib/bytes.ts'
 import type { KeyRange } from '../keys.ts'
 
-/** The numbers are part of the format, and the order in which rows are removed. */
+/** The numbers are part of the format. They also define the order in which rows are removed. */
 export const RowKind = { bucket: 1, node: 2, value: 3, userKey: 4 } as const
 export type RowKind = (typeof RowKind)[keyof typeof RowKind]
 
@@ -21,7 +21,7 @@ const COLLECTION = '\x02'
 /** Database, kind and id. */
 const COLLECTION_SIZE = 12
 
-/** What the keys of a collection's rows begin with. */
+/** The key prefix of a collection's rows. */
 export function collectionPrefix(physicalDatabase: number, id: number): ByteString {
   return bigEndian32(physicalDatabase) + COLLECTION + bigEndian64(id).slice(1)
 }
@@ -31,7 +31,7 @@ export function rowKey(prefix: ByteString, kind: number, number: number): ByteSt
   return prefix + String.fromCharCode(kind) + bigEndian64(number).slice(2)
 }
 
-/** What rowKey() was given. */
+/** The inverse of rowKey(). */
 export function placeOfRow(key: ByteString): { kind: number; number: number } {
   const at = COLLECTION_SIZE
   const high = key.charCodeAt(at + 1) * 2 ** 8 + key.charCodeAt(at + 2)
@@ -42,10 +42,10 @@ export function removalKey(physicalDatabase: number, id: number): ByteString {
   return REMOVAL + bigEndian64(id).slice(1) + bigEndian32(physicalDatabase)
 }
 
-/** Every row of removalKey(). */
+/** The key range of all removal markers. */
 export const REMOVALS: KeyRange = { from: REMOVAL, to: FIELD_EXPIRY }
 
-/** The collection that a row of removalKey() names. */
+/** The inverse of removalKey(). */
 export function removalOf(key: ByteString): { physicalDatabase: number; id: number } {
   const at = REMOVAL.length
   return { id: readId(key, at), physicalDatabase: readBigEndian32(key, at + 7) }
@@ -67,7 +67,7 @@ export function fieldExpiryUntil(nowMs: number): KeyRange {
   return { from: FIELD_EXPIRY, to: FIELD_EXPIRY + bigEndian64(Math.floor(nowMs) + 1) }
 }
 
-/** What fieldExpiryKey() was given. */
+/** The inverse of fieldExpiryKey(). */
 export function fieldOfExpiry(key: ByteString): {
   expiresAt: number
   physicalDatabase: number

@@ -1,4 +1,4 @@
-/** C7: members by chance, of small and large collections; what is not there is never told. */
+/** Tests of random sampling from small and large collections (C7). Absent members are never returned. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { SeededRandom } from '../../../lib/random.ts'
@@ -18,7 +18,7 @@ import { drawAny, drawDifferent } from './sampling.ts'
 
 const SHAPE = { smallBytes: 60, splitBytes: 48, joinBytes: 16, entryBytes: 32, turnRows: 8 }
 
-/** A set of the numbers below `count`, and what draws need of a context. */
+/** A set of the numbers below `count`, and a minimal context for sampling. */
 function setOf(count: number): { context: CommandContext; set: Collection } {
   const random = new SeededRandom(count)
   const work = new Work(new CostMeter())

@@ -1,6 +1,6 @@
 /**
- * Members by chance, as SRANDMEMBER, SPOP and HRANDFIELD give them. What is drawn follows from context.draw(), so it is
- * the same on every node and when the command runs again; buckets that are not in memory are one miss for many members.
+ * Random sampling of members, for SRANDMEMBER, SPOP and HRANDFIELD. The sample depends only on context.draw(), so it is
+ * the same on every node and when the command runs again. Buckets that are not in memory are fetched in batches.
  */
 import { limits } from '../../../protocol/limits.ts'
 import { errorCodeReply, errorReply } from '../../../protocol/reply.ts'
@@ -10,26 +10,26 @@ import { PRICE } from '../../state/work.ts'
 import type { Collection } from './collection.ts'
 import type { EntryPlace } from './entries.ts'
 
-/** From so many members for each that is wanted on, these are drawn one by one; below it all are gone through. */
+/** With more members than this per requested one, they are drawn singly. Otherwise all members are scanned. */
 const MEMBERS_PER_DRAWN = 32
-/** Draws in vain, one behind the other, after which all are gone through: most of them are not there. */
+/** After this many consecutive rounds without a hit, most members must be hidden, so all are scanned instead. */
 const VAIN_ROUNDS = 16
-/** The heap that an EntryPlace takes. */
+/** The heap that an EntrySpan takes. */
 const PLACE_BYTES = 64
 
-/** The lowest count that there is, below 0. */
+/** The lowest valid count. */
 export const COUNT_MIN = 1n - 2n ** 63n
 export const COUNT_OUT_OF_RANGE = errorReply(
   `ERR value is out of range, value must between ${COUNT_MIN} and ${-COUNT_MIN}`,
 )
 
-/** The same few may come again and again: this bounds plain reads, too. */
+/** A negative count can repeat a few members endlessly, so this limit applies to plain reads too. */
 const TOO_MANY = errorCodeReply(
   'TOO_LARGE',
   `a negative count may select at most ${limits.commandEntries} elements; repeat the command with a smaller count`,
 )
 
-/** C13: for so many draws, the same few again and again. */
+/** C13: checks the limit and charges for `count` draws with replacement. */
 export function countDraws({ work }: CommandContext, count: number): void {
   if (count > limits.commandEntries) throw new CommandAborted(TOO_MANY)
   work.entries(count)
@@ -38,8 +38,8 @@ export function countDraws({ work }: CommandContext, count: number): void {
 type IsThere = (one: EntryPlace) => boolean
 
 /**
- * `count` members, perhaps the same again, in random order. Those for which `isThere` says no are passed over; without
- * others there is no answer: [].
+ * Draws `count` members with replacement, in random order. Members that `isThere` rejects are skipped, and the result
+ * is empty if it rejects all.
  */
 export function drawAny(
   context: CommandContext,
@@ -57,7 +57,7 @@ export function drawAny(
   return found
 }
 
-/** `count` different members; when there are not more, all of them in their own order. */
+/** Draws `count` distinct members. If there are no more than that, returns all of them in their stored order. */
 export function drawDifferent(
   context: CommandContext,
   collection: Collection,
@@ -81,7 +81,7 @@ export function drawDifferent(
   })
 }
 
-/** Draws until `count` were taken, or hardly any is. */
+/** Draws until `count` members were accepted, or until hardly any are. */
 function drawWhile(
   context: CommandContext,
   { names }: Collection,

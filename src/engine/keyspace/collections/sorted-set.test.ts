@@ -1,4 +1,4 @@
-/** C8: members with their scores beside a plain map, while the set grows out of its record and empties again. */
+/** Tests of SortedSet against a plain map (C8), while the set outgrows its record and empties again. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { SeededRandom } from '../../../lib/random.ts'

@@ -1,6 +1,6 @@
 /**
- * Members of a sorted set with their scores: a short one in its record, by score and member; a longer one in an order
- * and, to find the score of a member, in buckets. C8: both hold the same, always.
+ * Sorted set storage. A small set is kept in its record, sorted by score and member. A large one uses an ordered
+ * collection, and a dictionary that maps members to scores. C8: both always hold the same members.
  */
 import { type ByteString, toByteString } from '../../../lib/bytes.ts'
 import type { CommandContext } from '../../context.ts'
@@ -12,13 +12,13 @@ import { encodeEntry, findScored, nameIn, scoreBytes, scoreOf, textSize, writeTe
 import type { Head } from './head.ts'
 import type { Order } from './order.ts'
 
-/** False = enough. */
+/** Returning false stops the iteration. */
 export type VisitMember = (member: Buffer, score: number) => unknown
 
 const SCORE_SIZE = 8
-/** So many members to look for are worth an index of a small one, which is gone through for each otherwise. */
+/** From this many lookups on, a small set is indexed instead of searched linearly. */
 const INDEXED_FROM = 32
-/** Fewer members may miss one by one: that costs less than a second walk for each of them. */
+/** Fewer members may miss one by one, which costs less than a second tree descent for each. */
 const LEAVES_FROM = 8
 const BEHIND = Buffer.from([0])
 
@@ -28,7 +28,7 @@ export function openSortedSet(context: CommandContext, key: Buffer): SortedSet |
   return found === null || Buffer.isBuffer(found) ? found : new SortedSet(context, found)
 }
 
-/** One that is not saved yet, whatever is at `key`. */
+/** A new, unsaved sorted set. Any existing value at `key` is ignored. */
 export function newSortedSet(context: CommandContext, key: Buffer): SortedSet {
   return new SortedSet(context, new Collection(context, key, RecordType.sortedSet, null))
 }
@@ -38,7 +38,7 @@ export class SortedSet {
   readonly #context: CommandContext
   readonly #head: Head
   readonly #order: Order
-  /** Scores of a small one, once many are looked for. */
+  /** The scores of a small set, indexed once there are many lookups. */
   #known: Map<ByteString, number> | null = null
 
   constructor(context: CommandContext, collection: Collection) {
@@ -52,7 +52,7 @@ export class SortedSet {
     return this.#order.length
   }
 
-  /** C2: makes sure of what the members lead to, before any is looked at. */
+  /** C2: loads the buckets of all members before any is looked up. */
   need(members: readonly Buffer[]): void {
     if (this.#head.entries === null) return this.collection.names.need(members)
     this.#context.work.look(members.length)
@@ -64,8 +64,8 @@ export class SortedSet {
   }
 
   /**
-   * C2: the same of the leaves that many members leave and come to: each level of the tree is one miss, where each leaf
-   * would be one. `scoreAfter` of the member at `place`: null = it goes, or does not come.
+   * C2: loads the leaves that many members move from and to, with one miss per tree level instead of one per leaf.
+   * `scoreAfter` returns the new score of the member at `index`, or null if it is removed or not added.
    */
   needLeaves(
     members: readonly Buffer[],
@@ -83,7 +83,7 @@ export class SortedSet {
     this.#context.rows.needEach(keys, (key) => this.#order.countBelow(key))
   }
 
-  /** Null when it is not there. */
+  /** Null if the member is absent. */
   scoreOf(member: Buffer): number | null {
     if (this.#head.entries === null) {
       const rest = this.collection.names.get(member)
@@ -96,7 +96,7 @@ export class SortedSet {
     return at < 0 ? null : scoreOf(this.#order.small, at)
   }
 
-  /** Adds the member or moves it; its score before, null = it is new. The score is a number, not NaN. */
+  /** Adds or moves the member. Returns its previous score, or null if it is new. `score` must not be NaN. */
   set(member: Buffer, score: number): number | null {
     const before = this.scoreOf(member)
     if (before === score) return before
@@ -110,7 +110,7 @@ export class SortedSet {
     return before
   }
 
-  /** Gives a new one all of its members, which differ and are in order, in one step. */
+  /** Fills a new set with all of its members at once. They must be distinct and in order. */
   fill(members: readonly { readonly member: Buffer; readonly score: number }[]): void {
     this.#context.work.objects(2 * members.length)
     this.#context.work.allocate(2 * members.reduce((sum, { member }) => sum + member.length, 0))
@@ -119,7 +119,7 @@ export class SortedSet {
     this.#growOut()
   }
 
-  /** Its score; null when it was not there. */
+  /** Returns the member's score, or null if it was absent. */
   delete(member: Buffer): number | null {
     const score = this.scoreOf(member)
     if (score === null) return null
@@ -130,33 +130,33 @@ export class SortedSet {
     return score
   }
 
-  /** -1 when it is not there. */
+  /** -1 if the member is absent. */
   rankOf(member: Buffer): number {
     const score = this.scoreOf(member)
     return score === null ? -1 : this.#order.countBelow(keyOf(member, score))
   }
 
-  /** Members with a lower score, or with just this one, too. */
+  /** The number of members with a lower score or, with `isInclusive`, an equal one. */
   countBelow(score: number, isInclusive: boolean): number {
     const key = scoreBytes(score)
-    // The bytes that follow are above every member of this score.
+    // The successor of the score's bytes sorts after every member with this score.
     return this.#order.countBelow(isInclusive ? nextBytes(key) : key)
   }
 
-  /** Whether BYLEX ranges must be found by visiting members: the order is theirs only while all have one score. */
+  /** Whether BYLEX ranges need a scan. Members are in lexical order only while all have the same score. */
   get isMixedForLex(): boolean {
     if (this.length === 0 || this.#context.engineLevel < MIXED_LEX_LEVEL) return false
     return scoreOf(this.#order.entryAt(0), 0) !== scoreOf(this.#order.entryAt(this.length - 1), 0)
   }
 
-  /** The same as countBelow() by the bytes of members, while all have one score. */
+  /** Like countBelow(), but by the member's bytes. All members must have the same score. */
   countBelowMember(member: Buffer, isInclusive: boolean): number {
     if (this.length === 0) return 0
     const score = this.#order.entryAt(0).subarray(0, SCORE_SIZE)
     return this.#order.countBelow(Buffer.concat([score, member, ...(isInclusive ? [BEHIND] : [])]))
   }
 
-  /** `count` members at most, forwards from `rank`; nothing may change meanwhile. */
+  /** Visits at most `count` members forwards from `rank`. Nothing may change meanwhile. */
   each(rank: number, count: number, visit: VisitMember): void {
     this.#order.each(rank, count, (entries, at) => visitMember(entries, at, visit))
   }
@@ -191,7 +191,7 @@ export class SortedSet {
     this.collection.saveFewer(event)
   }
 
-  /** Deletes [from, to) by building what stays under another id. */
+  /** Deletes ranks [from, to) by rebuilding the rest under a new id. */
   #keepAnew(from: number, to: number): void {
     this.#context.work.objects(this.length - (to - from))
     const stays: Buffer[] = []
@@ -203,7 +203,7 @@ export class SortedSet {
     this.#growOut()
   }
 
-  /** What is too large for the record goes into rows. */
+  /** Moves a set that has outgrown its record into rows. */
   #growOut(): void {
     const { small } = this.#order
     if (this.#head.entries === null || small.length <= this.#context.collections.shape.smallBytes) return
@@ -229,7 +229,7 @@ function keyOf(member: Buffer, score: number): Buffer {
   return Buffer.concat([scoreBytes(score), member])
 }
 
-/** What follows `bytes`, which are not all 255. */
+/** Increments `bytes` in place. They must not all be 255. */
 function nextBytes(bytes: Buffer): Buffer {
   for (let i = bytes.length - 1; i >= 0; i--) {
     bytes[i] = ((bytes[i] as number) + 1) & 0xff

@@ -1,4 +1,4 @@
-/** Carries out a step of a job on the replicated state (Q17): files count from here on, and are removed after it. */
+/** Applies a job step to the replicated state (Q17). A file is committed by its step, and deleted only afterwards. */
 import { TablePlaces } from '../../../sql/rows/places.ts'
 import type { CommandContext } from '../../context.ts'
 import { endSchemaJob } from '../change-schema.ts'
@@ -11,7 +11,7 @@ import { encodeFile, type JobStep } from './job-steps.ts'
 
 type StepOf<K extends JobStep['kind']> = Extract<JobStep, { readonly kind: K }>
 
-/** False when the job is not what the step was made from: then nothing has changed. */
+/** Returns false and changes nothing if the job has changed since the step was proposed. */
 export function applyStep(context: CommandContext, step: JobStep): boolean {
   const job = context.tables.cold.job(step.job)
   if (job === null || !isUnfinished(job)) return false
@@ -33,7 +33,7 @@ export function applyStep(context: CommandContext, step: JobStep): boolean {
   }
 }
 
-/** Whoever had the job before writes a file that is never entered: it gets another number. */
+/** Takes a new file number, so that a file that the previous worker is still writing is never committed. */
 function take({ tables, stampMs }: CommandContext, job: Job, { node, folder }: StepOf<'take'>): boolean {
   const { cold, catalogue } = tables
   const table = catalogue.tableById(job.tableId)
@@ -41,7 +41,7 @@ function take({ tables, stampMs }: CommandContext, job: Job, { node, folder }: S
   const archive =
     cold.archiveOf(job.tableId) ?? newArchive(cold, job.tableId, table.options.storage, folder, stampMs)
   const isOnlyDue = job.changes === ONLY_DUE
-  // Policies count from when all owners had their turn.
+  // Flush policies measure time from the last flush that covered all owners.
   const updatedMs = isOnlyDue ? archive.updatedMs : stampMs
   cold.putArchive({ ...archive, next: archive.next + 1, updatedMs })
   const changes = isOnlyDue ? ONLY_DUE : tables.changesOf(job.tableId)
@@ -50,7 +50,7 @@ function take({ tables, stampMs }: CommandContext, job: Job, { node, folder }: S
   return true
 }
 
-/** Where files of another table were, numbers go on. */
+/** In a directory that held another table's files, the numbering continues. */
 function newArchive(
   cold: ColdFiles,
   tableId: number,
@@ -99,7 +99,7 @@ function none(context: CommandContext, job: Job, step: StepOf<'none'>): boolean 
   return true
 }
 
-/** The folder without the files that the step leaves behind. */
+/** Returns the export directory without the files that the step makes obsolete. */
 function removeFiles(
   { rows }: CommandContext,
   archive: Archive,
@@ -111,12 +111,12 @@ function removeFiles(
   return { ...archive, ...left }
 }
 
-/** What it was writing belongs to nobody now. */
+/** Ends the job. Any file that it was writing is orphaned. */
 function end({ tables, stampMs }: CommandContext, job: Job, step: StepOf<'end'>): boolean {
   const { cold } = tables
   const { state, message, file } = step
   if (file >= 0 && file !== job.file) return false
-  // Its table got other columns, and it begins again.
+  // The table's columns changed, so the job starts over.
   if (state === 'completed' && job.state === 'queued') return false
   const archive = cold.archiveOf(job.tableId)
   if (job.file >= 0 && archive !== null) cold.putArchive({ ...archive, version: archive.version + 1 })

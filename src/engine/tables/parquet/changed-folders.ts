@@ -1,9 +1,9 @@
 /**
- * Owners whose folders are to look different now, for the node that applied it: no part of the replicated state. A name
- * may stand here in vain.
+ * Dirty set of the owners whose export directories need updating on this node. It is not replicated state, and it may
+ * contain owners that need no work.
  */
 
-/** Beyond it, who looks after folders has to go through all. */
+/** Beyond this many owners, the set is dropped and all directories must be checked. */
 const OWNERS_MAX = 20_000
 
 export class ChangedFolders {
@@ -11,12 +11,12 @@ export class ChangedFolders {
   #size = 0
   #losses = 0
 
-  /** Grows when changes came that nobody was told of here: with a saved state, or too many of them. */
+  /** Increases whenever changes were not tracked: after loading a saved state, or when there were too many. */
   get losses(): number {
     return this.#losses
   }
 
-  /** `folder`: of all owners in the table. */
+  /** `folder` is the directory template shared by all owners of the table. */
   add(folder: string, owner: string): void {
     const owners = this.#owners.get(folder) ?? new Set()
     this.#owners.set(folder, owners)
@@ -29,7 +29,7 @@ export class ChangedFolders {
     return this.#owners.has(folder)
   }
 
-  /** By their folders. */
+  /** Returns the owners by directory, and empties the set. */
   take(): ReadonlyMap<string, ReadonlySet<string>> {
     const owners = this.#owners
     this.#owners = new Map()

@@ -1,9 +1,9 @@
-/** The bytes of storages, jobs and folders in the saved state: fields in the order of their interfaces. */
+/** Codec for the storages, jobs and export directories in the saved state. Fields follow their interfaces' order. */
 import type { ByteReader } from '../../../lib/byte-reader.ts'
 import type { ByteWriter } from '../../../lib/byte-writer.ts'
 import { type Archive, isUnfinished, type Job, type JobState, type StorageDefinition } from './definitions.ts'
 
-/** Their places are part of the format. */
+/** The positions in these lists are part of the format. */
 const STATES: readonly JobState[] = ['queued', 'running', 'completed', 'failed', 'cancelled', 'skipped']
 const KINDS = ['flush', 'cleanup', 'schema'] as const
 
@@ -38,7 +38,7 @@ export function writeJob(writer: ByteWriter, job: Job): void {
   writer.text(job.node)
   writer.list(job.holders, (holder) => writer.text(holder))
   for (const ms of [job.createdMs, job.startedMs, job.updatedMs]) writer.u64(ms)
-  // One place for both: a job that has no end yet has changes to reach.
+  // The two share one field, because only an unfinished job has a target count of changes.
   writer.u64(isUnfinished(job) ? job.changes : job.finishedMs)
 }
 

@@ -1,4 +1,4 @@
-/** Storages, jobs and folders as replicated state: taken back, saved and bounded. */
+/** Tests of the replicated Parquet export state: rollback, save and load, and its limits. */
 
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
@@ -53,7 +53,7 @@ function archiveOf(tableId: number): Archive {
   return { ...numbers, folder: `app/t${tableId}`, storage: 'local', tableId }
 }
 
-/** One of the changes that commands make. */
+/** Makes one of the changes that commands can make. */
 function change(cold: ColdFiles, random: SeededRandom, nowMs: number): void {
   const tableId = 1 + random.below(8)
   const flush = cold.flushOf(tableId)

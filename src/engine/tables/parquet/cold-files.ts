@@ -1,6 +1,6 @@
 /**
- * Storages, jobs, and which folder holds what of which table. Replicated state in memory: whoever plans or shows has it
- * at once. Changes since commit() can be taken back (R2).
+ * Parquet export state: storages, jobs, and the export directory of each table. It is replicated state held in memory,
+ * so planning and listing need no I/O. Changes since commit() can be rolled back (R2).
  */
 
 import { must } from '../../../lib/assert.ts'
@@ -25,16 +25,16 @@ import { filesStillHold } from './file-schema.ts'
 import { OWNER } from './folders.ts'
 import { UndoMap } from './undo-map.ts'
 
-/** The storage that is always there. */
+/** The storage that always exists. */
 export const LOCAL_STORAGE = 'local'
 export const SHARED_TEMPLATE = '{namespace}/{tableName}'
 export const USER_TEMPLATE = `{namespace}/{tableName}/${OWNER}`
-/** Numbers of jobs tell their time: 16 a millisecond since 2024. */
+/** Job numbers are derived from the time: 16 per millisecond since 2024. */
 const JOBS_SINCE_MS = 1_704_067_200_000
 const JOBS_PER_MS = 16
 const FORGOTTEN_JOBS = 100
 
-/** What a new job has to say of itself. */
+/** The fields that the creator of a job supplies. */
 export type NewJob = Pick<Job, 'kind' | 'state' | 'tableId' | 'namespace' | 'table' | 'folder'>
 
 export class ColdFiles {
@@ -42,16 +42,16 @@ export class ColdFiles {
   readonly #storages = new UndoMap<string, StorageDefinition>()
   readonly #jobs = new UndoMap<number, Job>()
   readonly #archives = new UndoMap<string, Archive>()
-  /** Where the files of a table are. */
+  /** The export directory of each table, by table id. */
   readonly #folders = new UndoMap<number, string>()
-  /** Flushes under way, by their tables; and those that wait for them, one for each table at most. */
+  /** By table id: the current flush, and at most one more that waits for it. */
   readonly #flushes = new UndoMap<number, number>()
   readonly #waiting = new UndoMap<number, number>()
   /** The running schema job of each table that has a pending change. */
   readonly #schemaJobs = new UndoMap<number, number>()
   #lastJob = 0
   #committedLastJob = 0
-  /** Grows with every change: who looks after the files sees by it that there is something to do. */
+  /** Increases with every change, so that the export service can detect new work. */
   #epoch = 0
   #committedEpoch = 0
 
@@ -59,7 +59,7 @@ export class ColdFiles {
     return this.#epoch
   }
 
-  /** By its name in any letters; null when there is none. */
+  /** Looks a storage up by its case-insensitive name; null if there is none. */
   storage(name: string): StorageDefinition | null {
     return this.#storages.get(name.toLowerCase())
   }
@@ -88,19 +88,19 @@ export class ColdFiles {
     return [...this.#jobs.values()].sort((a, b) => a.number - b.number)
   }
 
-  /** The flush of a table that is under way. */
+  /** The current flush of a table. */
   flushOf(tableId: number): Job | null {
     const number = this.#flushes.get(tableId)
     return number === null ? null : this.#jobs.get(number)
   }
 
-  /** The newest flush of a table that is not over: it waits while there is another one. */
+  /** The newest unfinished flush of a table. It may be waiting for the current one. */
   lastFlushOf(tableId: number): Job | null {
     const number = this.#waiting.get(tableId)
     return number === null ? this.flushOf(tableId) : this.#jobs.get(number)
   }
 
-  /** The oldest flush that is not over. */
+  /** The oldest unfinished flush. */
   get nextFlush(): Job | null {
     let first = Number.POSITIVE_INFINITY
     for (const number of this.#flushes.values()) first = Math.min(first, number)
@@ -122,7 +122,7 @@ export class ColdFiles {
     return added
   }
 
-  /** Replaces a job, and notes the times that its state asks for. */
+  /** Replaces a job, and sets the timestamps that its state implies. */
   putJob(job: Job, stampMs: number): void {
     const isOver = !isUnfinished(job)
     const startedMs = job.state === 'running' && job.startedMs === 0 ? stampMs : job.startedMs
@@ -139,36 +139,36 @@ export class ColdFiles {
     return this.#archives.get(folder)
   }
 
-  /** Of a table; null before its first flush. */
+  /** The export directory of a table; null before its first flush. */
   archiveOf(tableId: number): Archive | null {
     const folder = this.#folders.get(tableId)
     return folder === null ? null : this.#archives.get(folder)
   }
 
-  /** In no order. */
+  /** In no particular order. */
   get archives(): IterableIterator<Archive> {
     return this.#archives.values()
   }
 
-  /** Up to which `_seq` changes of the table are in files; 0 = none. */
+  /** The `_seq` up to which the table's changes are exported; 0 = none. */
   archivedSeq(tableId: number): number {
     return this.archiveOf(tableId)?.seq ?? 0
   }
 
-  /** How many of a table's `changes` are in no file. */
+  /** How many of a table's `changes` are not exported yet. */
   unwritten(tableId: number, changes: number): number {
     const written = this.archiveOf(tableId)?.changes ?? 0
     return written === OUTDATED ? changes : changes - written
   }
 
-  /** The definition of a table is replaced: files that say something else than it does are to be written anew. */
+  /** Handles a new table definition. Files that no longer match it are marked to be rewritten. */
   alter(before: TableDefinition | null, after: TableDefinition | null): void {
     if (before === null || after === null || filesStillHold(before, after)) return
     const archive = this.archiveOf(before.id)
     const flush = this.flushOf(before.id)
     if (archive === null || (archive.files === 0 && flush === null)) return
     const isOfUsers = after.kind === 'user'
-    // Each owner's are written anew by themselves: these are outdated, and those to come are not.
+    // Each owner's files are rewritten separately. Existing files are outdated, and later ones are not.
     const first = isOfUsers ? archive.next : archive.first
     this.putArchive({ ...archive, changes: OUTDATED, first })
     if (flush === null) return
@@ -189,8 +189,8 @@ export class ColdFiles {
   }
 
   /**
-   * The table is gone, or has another id now: cancels its jobs, and leaves its files to be removed. A job tells of it:
-   * cleanupOf().
+   * Handles a table that was dropped or got a new id: cancels its jobs, and schedules the removal of its files. A
+   * cleanup job reports the progress (cleanupOf()).
    */
   release({ id: tableId, namespace, name }: TableDefinition, stampMs: number, level = ENGINE_LEVEL): void {
     const message = textAtLevel(level, 'the table was dropped or truncated')
@@ -214,7 +214,7 @@ export class ColdFiles {
     this.addJob({ ...job, state: 'running' }, stampMs)
   }
 
-  /** The id of the job that removes what was left of a table; '' when it is forgotten. */
+  /** The id of the cleanup job of a dropped table; '' if the job is no longer in the history. */
   cleanupOf(tableId: number): string {
     for (const job of this.#jobs.values()) {
       if (job.kind === 'cleanup' && job.tableId === tableId) return jobId(job)
@@ -222,7 +222,7 @@ export class ColdFiles {
     return ''
   }
 
-  /** The first entry that knows of SQL. */
+  /** Called when the cluster reaches the version that introduced SQL. */
   begin(stampMs: number): void {
     this.putStorage({
       name: LOCAL_STORAGE,
@@ -237,7 +237,7 @@ export class ColdFiles {
     this.commit()
   }
 
-  /** They belong to another cluster, as the jobs do: whatever is flushed is written anew. Pending changes continue. */
+  /** After a restore, files and jobs belong to the old cluster, so all is exported again. Schema jobs continue. */
   forgetFiles(): void {
     const running = this.jobs.filter((job) => job.kind === 'schema' && isUnfinished(job))
     for (const map of [this.#jobs, this.#archives, this.#folders, this.#flushes, this.#waiting]) map.clear()
@@ -268,7 +268,7 @@ export class ColdFiles {
     writer.list(archives, (one) => writeArchive(writer, one))
   }
 
-  /** Null: the state is of a version that had none. */
+  /** `reader` is null if the saved state predates Parquet export. */
   load(reader: ByteReader | null): void {
     for (const map of this.#maps) map.clear()
     this.changedFolders.lose()
@@ -306,7 +306,7 @@ export class ColdFiles {
     ]
   }
 
-  /** Puts a flush into the line of its table, or takes it out. */
+  /** Adds a flush to the queue of its table, or removes it. */
   #line({ tableId, number }: Job, isOver: boolean): void {
     const first = this.#flushes.get(tableId)
     const second = this.#waiting.get(tableId)
@@ -324,7 +324,7 @@ export class ColdFiles {
     return this.#lastJob
   }
 
-  /** Many at a time. Unfinished flushes and schema jobs stay: each table has three at most. */
+  /** Evicts old jobs in batches. Unfinished flushes and schema jobs stay; each table has at most three. */
   #forgetOldJobs(): void {
     const others = this.#jobs.size - this.#flushes.size - this.#waiting.size - this.#schemaJobs.size
     if (others <= limits.sqlJobs) return
@@ -332,7 +332,7 @@ export class ColdFiles {
     for (const { number } of old.slice(0, others - limits.sqlJobs + FORGOTTEN_JOBS)) this.#jobs.delete(number)
   }
 
-  /** Folders without a table are remembered for the numbers of their files. */
+  /** Directories without a table are remembered so that their file numbers are not reused. */
   #forgetOldArchives(): void {
     if (this.#archives.size - this.#folders.size <= limits.formerFolders) return
     const former = [...this.#archives.values()].filter(({ tableId }) => tableId === 0)

@@ -1,4 +1,4 @@
-/** Flushes as the log tells of them: who writes what, and what counts. */
+/** Tests of flush jobs at apply time: which node writes which file, and which files are committed. */
 
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
@@ -63,7 +63,7 @@ class Flushes {
     return this.write('stepJob', encodeStep(step))
   }
 
-  /** The number of the job. */
+  /** Starts a flush and returns the job's number. */
   begin(): number {
     const ids = Buffer.alloc(4)
     ids.writeUInt32LE(this.id)
@@ -71,7 +71,7 @@ class Flushes {
     return readU64(reply, reply.indexOf('\n') + 1)
   }
 
-  /** The last one, once all is written. */
+  /** The last step, once everything is written. */
   end(): number {
     return this.step({ kind: 'end', job: this.job.number, file: -1, state: 'completed', message: '' })
   }

@@ -1,4 +1,4 @@
-/** The commands that change storages and jobs. */
+/** Internal commands of Parquet export, which change storages and jobs. */
 import { must } from '../../../lib/assert.ts'
 import { ByteReader } from '../../../lib/byte-reader.ts'
 import { ByteWriter } from '../../../lib/byte-writer.ts'
@@ -14,11 +14,11 @@ import { ONLY_DUE, OUTDATED, type StorageDefinition } from './definitions.ts'
 import { decodeStep } from './job-steps.ts'
 import { OwnerRecords } from './owner-records.ts'
 
-/** Replaces the storage of its name, or removes it. */
+/** Replaces or removes the storage of that name. */
 export interface StorageChange {
   readonly storage: StorageDefinition
   readonly isRemoved: boolean
-  /** `updatedMs` of the definition that this one was made from; 0 = there was none. */
+  /** `updatedMs` of the definition that this one is based on; 0 = there was none. */
   readonly replacedMs: number
 }
 
@@ -30,7 +30,7 @@ export function encodeStorageChange({ storage, isRemoved, replacedMs }: StorageC
   return writer.finish()
 }
 
-/** 1, or 0 when the storage is not what the change was made from, or is in use: then nothing has changed (Q5). */
+/** Replies 1, or 0 without any change if the storage has changed meanwhile or is removed while in use (Q5). */
 const changeStorage = internalCommand(36, 'internal|storage', {
   syntax: 'change:string',
   does: 'write',
@@ -45,7 +45,7 @@ const changeStorage = internalCommand(36, 'internal|storage', {
     const before = cold.storage(storage.name)
     if ((before?.updatedMs ?? 0) !== replacedMs) return integerReply(0)
     if (isRemoved && tablesIn(catalogue, storage.name) > 0) return integerReply(0)
-    // Two changes in one millisecond are told apart by their times.
+    // The time serves as a version, so it must increase even within one millisecond.
     const updatedMs = Math.max(context.stampMs, replacedMs + 1)
     if (isRemoved) cold.removeStorage(storage.name)
     else cold.putStorage({ ...storage, createdMs: before?.createdMs ?? updatedMs, updatedMs })
@@ -53,7 +53,7 @@ const changeStorage = internalCommand(36, 'internal|storage', {
   },
 })
 
-/** Tables that name the storage. */
+/** The number of tables that use the storage. */
 export function tablesIn(catalogue: Catalogue, storage: string): number {
   let count = 0
   for (const { name } of catalogue.namespaces) {
@@ -63,9 +63,9 @@ export function tablesIn(catalogue: Catalogue, storage: string): number {
 }
 
 /**
- * Begins flushes of the tables whose ids are packed into the argument. For each, in their order: the number of the job
- * that writes all there is now, which may have been begun before; 0 = everything is in files, or the table is gone.
- * DUE, for USER tables: only of owners who have as much as the table's policy says.
+ * Starts flushes of the tables whose ids are packed into the argument. For each table, replies with the number of the
+ * job that will export all current rows, which may be an existing job; 0 means that everything is exported or the table
+ * is gone. With DUE, a USER table is flushed only for owners who have reached its policy's threshold.
  */
 const beginFlushes = internalCommand(37, 'internal|flush', {
   syntax: 'tables:string [DUE]',
@@ -88,7 +88,7 @@ function beginFlush(context: CommandContext, tableId: number, isOnlyDue: boolean
   if (table === null) return 0
   const changes = tables.changesOf(tableId)
   const last = cold.lastFlushOf(tableId)
-  // One that nobody has taken yet writes what it finds then.
+  // A queued flush will export whatever exists when it starts.
   if (last !== null && (isOnlyDue || last.changes === changes)) return last.number
   if (last?.state === 'queued') {
     if (last.changes === ONLY_DUE) cold.putJob({ ...last, changes: 0 }, stampMs)
@@ -111,14 +111,14 @@ function isWritten(
   if (cold.unwritten(id, changes) === 0) return true
   const archive = cold.archiveOf(id)
   if (table.kind !== 'user' || archive === null || archive.changes === OUTDATED) return false
-  // Policies write owner by owner, and count none of it for the table.
+  // Flushes by policy go owner by owner and do not update the table's count.
   const { from, to } = new OwnerRecords(id).range('unwritten')
   if (rows.range(from, to, 1, 0).length > 0) return false
   cold.putArchive({ ...archive, changes })
   return true
 }
 
-/** 1, or 0 when the job is not what the step was made from. */
+/** Replies 1, or 0 if the job has changed since the step was proposed. */
 const stepJob = internalCommand(38, 'internal|job', {
   syntax: 'step:string',
   does: 'write',

@@ -1,16 +1,16 @@
 /**
- * What is written of tables outside of the store: storages, the folders in them, and the jobs that fill these.
- * Replicated state, never changed, only replaced.
+ * Types of Parquet export: storages, the directories in them, and the jobs that fill those. They are replicated state
+ * and immutable: a change replaces the object.
  */
 
 export interface StorageDefinition {
-  /** In small letters. */
+  /** In lower case. */
   readonly name: string
   readonly title: string
   readonly description: string
-  /** Below the storage root of each node; '' = the root itself. */
+  /** Relative to the storage root of each node; '' = the root itself. */
   readonly folder: string
-  /** Folders of tables, with {namespace} and {tableName}; that of users' tables with {userId}, too. */
+  /** Directory templates with {namespace} and {tableName}. The one for USER tables also has {userId}. */
   readonly sharedTemplate: string
   readonly userTemplate: string
   readonly createdMs: number
@@ -20,30 +20,30 @@ export interface StorageDefinition {
 export type JobState = 'queued' | 'running' | 'completed' | 'failed' | 'cancelled' | 'skipped'
 
 export interface Job {
-  /** Grows from job to job; jobId() makes the name of it. */
+  /** Increases from job to job. jobId() derives the job's name from it. */
   readonly number: number
   /** schema: validates existing rows for the pending change of a table (Q18). */
   readonly kind: 'flush' | 'cleanup' | 'schema'
   readonly state: JobState
   readonly tableId: number
-  /** As they were when it began. */
+  /** The names when the job began. */
   readonly namespace: string
   readonly table: string
-  /** Where it writes or removes, below the storage root; '' until it knows. */
+  /** The directory that it writes or cleans, relative to the storage root; '' until that is known. */
   readonly folder: string
-  /** The number of the file that it writes now; -1 = none. */
+  /** The number of the file that it is writing; -1 = none. */
   readonly file: number
-  /** What it wrote so far. */
+  /** What it has written so far. */
   readonly files: number
   readonly rows: number
   /**
-   * While a flush runs, the count of changes of its table up to which it certainly writes; 0 = it does not bring the
-   * files up to date, however many it writes. Or ONLY_DUE.
+   * For a running flush: the table's change count up to which it certainly exports. 0 means that it will not bring the
+   * files up to date, however many it writes. It may also be ONLY_DUE.
    */
   readonly changes: number
-  /** What became of it, in words. */
+  /** A description of the outcome. */
   readonly message: string
-  /** Who does it, and who had all of it when it ended: names of nodes. */
+  /** The name of the node that runs the job, and of the nodes that had all its files when it ended. */
   readonly node: string
   readonly holders: readonly string[]
   readonly createdMs: number
@@ -52,36 +52,36 @@ export interface Job {
   readonly finishedMs: number
 }
 
-/** A folder of files, and what they hold. It stays when its table goes: numbers of files are never used again. */
+/** The export directory of a table, and what its files hold. It outlives the table, so file numbers are not reused. */
 export interface Archive {
-  /** Below the storage root; of a USER table with {userId} in the place of each owner (folders.ts). */
+  /** Relative to the storage root. For a USER table it contains {userId}, which stands for each owner (folders.ts). */
   readonly folder: string
   readonly storage: string
-  /** 0 = nobody's any more. */
+  /** 0 = the table is gone. */
   readonly tableId: number
-  /** Grows with every change of what belongs into the folder. */
+  /** Increases with every change of the directory's contents. */
   readonly version: number
   /**
-   * The table's files have numbers from `first` on; the next one gets `next`. Of a USER table older ones count, too,
-   * until they are written anew: they tell of other columns.
+   * The table's files are numbered from `first` on, and the next one gets `next`. In a USER table, older files also
+   * count until they are rewritten, although they have outdated columns.
    */
   readonly first: number
   readonly next: number
-  /** What these files are and hold, versions that later ones replace included. */
+  /** The number of these files and of their rows, including superseded versions. */
   readonly files: number
   readonly rows: number
   /** Everything up to this `_seq` is in the files. */
   readonly seq: number
-  /** The table's count of changes when that was complete, or OUTDATED. */
+  /** The table's change count when the export was last complete, or OUTDATED. */
   readonly changes: number
   readonly createdMs: number
-  /** Of a USER table: when a flush began that was for all owners. */
+  /** For a USER table: the time of the last flush that covered all owners. */
   readonly updatedMs: number
 }
 
-/** In place of a count: the table has other columns than its files tell of, so all of them must be written anew. */
+/** A sentinel count: the table's columns differ from those of its files, so all files must be rewritten. */
 export const OUTDATED = Number.MAX_SAFE_INTEGER
-/** In place of a count: the flush writes only what owners have who have as much as the table's policy says. */
+/** A sentinel count: the flush covers only the owners who have reached the threshold of the table's policy. */
 export const ONLY_DUE = Number.MAX_SAFE_INTEGER - 1
 
 const PREFIXES = { flush: 'FL', cleanup: 'CL', schema: 'SC' } as const
@@ -91,7 +91,7 @@ export function jobId({ kind, number }: Pick<Job, 'kind' | 'number'>): string {
   return `${PREFIXES[kind]}-${number.toString(16).padStart(12, '0')}`
 }
 
-/** -1 when it is none. */
+/** -1 if `id` is not a job id. */
 export function jobNumber(id: string): number {
   const match = ID.exec(id)
   return match === null ? -1 : Number.parseInt(match[2] ?? '', 16)

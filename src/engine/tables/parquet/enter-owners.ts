@@ -1,6 +1,6 @@
 /**
- * Files of owners in a USER table begin to count (Q17), many owners with one command: each by itself, if nothing but
- * writes came over him since his file was made.
+ * Commit of the per-owner files of a USER table (Q17), many owners per command. Each owner's file is committed
+ * independently, provided that nothing but ordinary writes has happened to the owner since the file was written.
  */
 
 import type { CommandContext } from '../../context.ts'
@@ -35,7 +35,7 @@ export function enterOwners(context: CommandContext, job: Job, step: Step): bool
   const written = { ...job, holders }
   for (const owner of owners) {
     const change = enterOwner(context, job.tableId, owner, version)
-    // Also when it does not count: then nodes have a file too many.
+    // Even if the file is not committed, because nodes then have a surplus file to delete.
     cold.changedFolders.add(archive.folder, owner.owner)
     if (change === null) continue
     files += change.files
@@ -54,13 +54,13 @@ export function enterOwners(context: CommandContext, job: Job, step: Step): bool
   return true
 }
 
-/** Owners who wait for more rows keep the table from being up to date. */
+/** Owners who are below the policy's threshold keep the table from being up to date. */
 function reachedBy(job: Job, archive: Archive, changes: number): number {
   if (job.changes !== ONLY_DUE) return reached(job, archive, changes)
   return archive.changes === OUTDATED ? 0 : archive.changes
 }
 
-/** What is not in memory is one miss. */
+/** All rows that are not in memory cause a single miss. */
 function needOwners({ rows }: CommandContext, tableId: number, owners: readonly OwnerStep[]): void {
   const records = new OwnerRecords(tableId)
   const parts = owners.map(({ owner }) => ownerPart(owner))
@@ -72,7 +72,7 @@ function needOwners({ rows }: CommandContext, tableId: number, owners: readonly 
   })
 }
 
-/** How many files and rows in files more there are; null: it is not what the step was made from. */
+/** Returns the change in files and exported rows, or null if the owner's state no longer matches the step. */
 function enterOwner(
   context: CommandContext,
   tableId: number,
@@ -85,7 +85,7 @@ function enterOwner(
   const part = ownerPart(owner)
   const folder = readFolder(rows.get(records.folder(part)))
   const counts = readCounts(rows.get(records.counts(part)))
-  // His rows are gone for good, or he came anew since.
+  // The owner's rows were purged, or the owner has been recreated since.
   if (table === null || (folder?.seq ?? 0) !== before || counts.unwritten < unwritten) return null
   if (file !== null) rows.put(records.file(part, file.number), encodeFile(file))
   const grown = {

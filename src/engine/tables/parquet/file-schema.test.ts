@@ -1,4 +1,4 @@
-/** Which changes of a table its files survive. */
+/** Tests of which schema changes leave exported files valid. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { ColumnDefinition } from '../../../sql/schema/definition.ts'

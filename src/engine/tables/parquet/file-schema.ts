@@ -1,10 +1,10 @@
-/** Whether files that were written before an ALTER TABLE still say what the table does, for programs that read them. */
+/** Schema compatibility of Parquet files: whether those written before an ALTER TABLE are still right for readers. */
 import { isSameType } from '../../../sql/expression/coerce.ts'
 import { livingColumns, type TableDefinition } from '../../../sql/schema/definition.ts'
 
 /**
- * Who reads files of both definitions goes by the names of columns, and takes NULL for one that a file lacks. So a
- * column may come whose older rows have NULL; one that went, or has another name or type, would be told wrong.
+ * A reader of old and new files matches columns by name, and reads NULL for a column that a file lacks. So a column may
+ * be added if older rows have NULL in it. A dropped, renamed or retyped column would be read wrongly.
  */
 export function filesStillHold(before: TableDefinition, after: TableDefinition): boolean {
   const known = new Map(livingColumns(before).map((column) => [column.id, column]))

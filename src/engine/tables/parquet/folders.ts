@@ -1,18 +1,18 @@
 /**
- * Which folder a table gets for its files. One of a USER table stands for many, one for each owner: no two tables may
- * meet in one of them, whatever templates their storages have and whoever the owners are.
+ * Choice of a table's export directory. That of a USER table is a template for many, one per owner. No two tables may
+ * ever share a directory, whatever the templates of their storages and whoever the owners are.
  */
 
 import type { Archive } from './definitions.ts'
 
-/** Stands in a folder for its owner's part. */
+/** The placeholder for the owner in a directory template. */
 export const OWNER = '{userId}'
 
 export function isOfOwners(folder: string): boolean {
   return folder.includes(OWNER)
 }
 
-/** True unless no owners make one folder of both. */
+/** True if some owners could make both templates name the same directory. */
 export function mayMeet(one: string, other: string): boolean {
   if (one === other) return true
   if (!isOfOwners(one) && !isOfOwners(other)) return false
@@ -25,8 +25,8 @@ export function mayMeet(one: string, other: string): boolean {
 }
 
 /**
- * The folder `wanted`, or one like it that no table has; `next` is above the numbers of all files that were ever there,
- * and `version` above what manifest.json may say.
+ * Returns `preferred`, or a similar directory that no table uses. `next` exceeds the numbers of all files that were
+ * ever there, and `version` is at least any version in its manifest.json.
  */
 export function freeFolder(
   archives: Iterable<Archive>,
@@ -38,7 +38,7 @@ export function freeFolder(
   for (let i = 2; ; i++) {
     const other = taken.find((archive) => mayMeet(archive.folder, folder))
     if (other === undefined) break
-    // A deeper one ends it in any case: a name beside the others may be an owner's.
+    // Going deeper always resolves the collision, whereas a sibling name could be an owner's.
     folder = isOfOwners(other.folder + folder) ? `${folder}/${i}` : `${wanted}-${i}`
   }
   const former = all.filter((archive) => mayMeet(archive.folder, folder))

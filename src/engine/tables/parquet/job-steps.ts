@@ -1,12 +1,12 @@
 /**
- * What happens to a job, as its command says it: made by the leader, which does the work, and by KILL JOB. A step
- * counts if the job still is what it was made from; a leader that was replaced changes nothing any more (Q17).
+ * Job steps: the state transitions of a job, and their encoding in the log. The leader, which does the work, and KILL
+ * JOB propose them. A step applies only if the job is unchanged, so a deposed leader changes nothing (Q17).
  */
 import { ByteReader } from '../../../lib/byte-reader.ts'
 import { ByteWriter } from '../../../lib/byte-writer.ts'
 import type { JobState } from './definitions.ts'
 
-/** A file as it is entered; its row in the store holds the same bytes. */
+/** The metadata of a committed file. Its row in the store has the same encoding. */
 export interface FileFacts {
   readonly number: number
   readonly bytes: number
@@ -17,52 +17,52 @@ export interface FileFacts {
   readonly highestSeq: number
   readonly schemaVersion: number
   readonly createdMs: number
-  /** JSON, for manifest.json: what the columns hold, by their ids. */
+  /** Column statistics by column id, as JSON for manifest.json. */
   readonly stats: string
 }
 
-/** What a step leaves of the files that were entered before. */
+/** Which of the previously committed files remain after a step. */
 export interface FilesLeft {
-  /** Those below this number go, since newer ones hold all that is alive; 0 = none do. */
+  /** Files below this number are removed, since newer ones hold all live rows; 0 = none are removed. */
   readonly first: number
-  /** How many are left of them then, and their rows. */
+  /** The number of remaining files, and of their rows. */
   readonly files: number
   readonly rows: number
 }
 
 export const ALL_LEFT: FilesLeft = { first: 0, files: 0, rows: 0 }
 
-/** What becomes of the files of one owner in a USER table. */
+/** The change to the files of one owner in a USER table. */
 export interface OwnerStep {
   readonly owner: string
-  /** What he had when this was made: his folder's `_seq` (0: no files) and his changes in no file. */
+  /** The owner's state when the step was made: the exported `_seq` (0: no files), and the unexported changes. */
   readonly before: number
   readonly unwritten: number
   /** Null: there was nothing to write. */
   readonly file: FileFacts | null
-  /** Up to which `_seq` his changes are in files now. */
+  /** The `_seq` up to which the owner's changes are now exported. */
   readonly seq: number
-  /** All that he had is written. */
+  /** All of those unexported changes were written. */
   readonly isAll: boolean
   readonly left: FilesLeft
 }
 
 export type JobStep =
-  /** `node` does it from here on, and gets the number of the first file; `folder`: where, if the table has none yet. */
+  /** `node` takes over the job and gets the number of the first file. `folder` applies if the table has none yet. */
   | { readonly kind: 'take'; readonly job: number; readonly node: string; readonly folder: string }
-  /** The file is on a majority of the nodes, on `holders`. */
+  /** Commits a file that is on a majority of the nodes, namely `holders`. */
   | {
       readonly kind: 'enter'
       readonly job: number
       readonly file: FileFacts
-      /** Up to which `_seq` all changes are in files now. */
+      /** The `_seq` up to which all changes are now exported. */
       readonly seq: number
-      /** The table's count of changes, when all is written with this file; else -1. */
+      /** The table's change count if this file completes the flush; otherwise -1. */
       readonly changes: number
       readonly holders: readonly string[]
       readonly left: FilesLeft
     }
-  /** All is written without a further file. */
+  /** Completes the flush without another file. */
   | {
       readonly kind: 'none'
       readonly job: number
@@ -71,7 +71,7 @@ export type JobStep =
       readonly changes: number
       readonly left: FilesLeft
     }
-  /** `file`: the one that it was writing; -1 = whatever it was doing. `message`: '' leaves what the job says. */
+  /** `file` is the file that the job was writing, or -1 for any. An empty `message` keeps the job's message. */
   | {
       readonly kind: 'end'
       readonly job: number
@@ -79,12 +79,12 @@ export type JobStep =
       readonly state: EndState
       readonly message: string
     }
-  /** Files of some owners, all with one number, are where those of `enter` are. */
+  /** Commits the files of several owners, which share one number. They are on `holders`, as in `enter`. */
   | {
       readonly kind: 'owners'
       readonly job: number
       readonly file: number
-      /** As in `enter`: when this is the last of these steps, else -1. */
+      /** As in `enter`: the change count if this is the last such step; otherwise -1. */
       readonly changes: number
       readonly holders: readonly string[]
       readonly owners: readonly OwnerStep[]
@@ -92,7 +92,7 @@ export type JobStep =
 
 export type EndState = Extract<JobState, 'completed' | 'failed' | 'cancelled' | 'skipped'>
 
-/** Their places are part of the log's format. */
+/** The positions in these lists are part of the log format. */
 const KINDS = ['take', 'enter', 'none', 'end', 'owners'] as const
 const END_STATES: readonly EndState[] = ['completed', 'failed', 'cancelled', 'skipped']
 

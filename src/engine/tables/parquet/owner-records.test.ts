@@ -1,4 +1,4 @@
-/** What is remembered of owners in a USER table for their files: always what their rows say. */
+/** Tests that the per-owner export metadata of a USER table always agrees with the owners' rows. */
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -37,7 +37,7 @@ class Owners extends SqlEngine {
       : null
   }
 
-  /** Whom a list names. */
+  /** The owners in one of the lists. */
   list(kind: 'unwritten' | 'due' | 'folder'): string[] {
     const { from, to } = this.records.range(kind)
     const keys = this.dump().map(([key]) => key)
@@ -59,7 +59,7 @@ class Owners extends SqlEngine {
     return this.write(internalCommands.stepJob.code, [encodeStep(step)])
   }
 
-  /** A file with all that the owner has now. */
+  /** A step with a file of all the owner's current rows. */
   stepOf(owner: string, number: number): OwnerStep {
     const { rows, unwritten } = this.countsOf(owner)
     const seq = this.engine.tables.lastSeq
@@ -108,7 +108,7 @@ test('a file counts only for who still has what it was made of', () => {
   assert.equal(enter(0, [first], -1), ':1\r\n')
   assert.deepEqual(owners.countsOf('ann'), { rows: 3, unwritten: 1 })
   assert.deepEqual(owners.list('unwritten'), [...USERS].sort())
-  // His folder knows more than the step, and nodes are to remove the file.
+  // The owner's directory is ahead of the step, so nodes must delete the file.
   const { changedFolders } = owners.engine.tables.cold
   changedFolders.take()
   assert.equal(enter(1, [{ ...first, unwritten: 0 }], -1), ':1\r\n')

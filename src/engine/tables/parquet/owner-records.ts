@@ -1,12 +1,12 @@
 /**
- * What is remembered of the owners in a USER table for the sake of its files: rows under nobody's name, so that who
- * goes through owners meets none of their rows.
+ * Per-owner export metadata of a USER table. The rows are stored under the empty owner, so that a scan of them does not
+ * touch any user's rows.
  *
- *   file        owner, number u32 BE   ─► the file, as of a shared table (job-steps.ts)
- *   folder      owner                  ─► what his files hold together: OwnerFolder; without files there is none
- *   counts      owner                  ─► u64 rows, u64 changes that may be in no file
- *   unwritten   owner                  ─► nothing: he has such changes
- *   due         owner                  ─► nothing: he has as many as the table's policy says
+ *   file        owner, number u32 BE   ─► file metadata, as for a shared table (job-steps.ts)
+ *   folder      owner                  ─► the totals of the owner's files (OwnerDirectory); absent without files
+ *   counts      owner                  ─► u64 rows, u64 changes that may be unexported
+ *   unwritten   owner                  ─► nothing: the owner has such changes
+ *   due         owner                  ─► nothing: they have reached the threshold of the table's policy
  */
 
 import { bigEndian32 } from '../../../lib/big-endian.ts'
@@ -26,13 +26,13 @@ import type { CommandContext } from '../../context.ts'
 import type { Row } from '../../state/store.ts'
 
 export interface OwnerFolder {
-  /** His files have numbers from `first` on, with gaps: all owners in a table share their numbers. */
+  /** The owner's files are numbered from `first` on, with gaps, because all owners of a table share one counter. */
   readonly first: number
   readonly files: number
   readonly rows: number
   /** Everything up to this `_seq` is in the files. */
   readonly seq: number
-  /** Grows with every change of the folder. */
+  /** Increases with every change of the directory. */
   readonly version: number
   readonly createdMs: number
   readonly updatedMs: number
@@ -40,17 +40,17 @@ export interface OwnerFolder {
 
 export interface OwnerCounts {
   readonly rows: number
-  /** Changes that may be in no file. */
+  /** Changes that may not be exported yet. */
   readonly unwritten: number
 }
 
 const COUNTS_SIZE = 16
 const NOTHING = Buffer.alloc(0)
 const FORMAT = 1
-/** Of one owner in one table. */
+/** Per owner and table. */
 export const FILES_MAX = 1_000_000
 
-/** Of one table. An `owner` is told as keys begin with him: ownerPart(). */
+/** The metadata keys of one table. `owner` parameters are in key encoding: ownerPart(). */
 export class OwnerRecords {
   readonly #places: TablePlaces
 
@@ -83,7 +83,7 @@ export class OwnerRecords {
     return this.#places.range(kinds.file, owner + bigEndian32(number)).from
   }
 
-  /** Those with numbers below `end`; all without one. */
+  /** The files with numbers below `end`, or all files by default. */
   files(owner: ByteString, end = 2 ** 32 - 1): PlaceRange {
     return { from: this.file(owner, 0), to: this.file(owner, end) }
   }
@@ -93,12 +93,12 @@ export function ownerPart(owner: string): ByteString {
   return placeInTable(TablePlaces.ofRecord(0, owner).prefix)
 }
 
-/** Whom a record is about. */
+/** The owner that a metadata row describes. */
 export function ownerOfRecord(place: ByteString): string {
   return ownerIn(ownPart(place))
 }
 
-/** Rows of an owner were changed; `rowsChange`: how many more there are now. */
+/** Counts changes to an owner's rows. `rowsChange` is the net change in their number. */
 export function countChanges(
   { rows }: Pick<CommandContext, 'rows'>,
   { id, options: { flushRows } }: TableDefinition,
@@ -111,11 +111,11 @@ export function countChanges(
   const unwritten = before.unwritten + changes
   rows.putIndex(records.counts(owner), encodeCounts({ rows: before.rows + rowsChange, unwritten }))
   if (before.unwritten === 0) rows.putIndex(records.unwritten(owner), NOTHING)
-  // The policy may have been another one when he had fewer.
+  // Do this on every change, because the policy may have been different when the owner had fewer.
   if (flushRows > 0 && unwritten >= flushRows) rows.putIndex(records.due(owner), NOTHING)
 }
 
-/** `changes` of those that an owner had are in files now. */
+/** Records that `changes` of an owner's unexported changes are now exported. */
 export function noteWritten(
   { rows }: Pick<CommandContext, 'rows'>,
   { id, options: { flushRows } }: TableDefinition,
@@ -128,11 +128,11 @@ export function noteWritten(
   const isNothing = unwritten === 0 && before.rows === 0
   rows.putIndex(records.counts(owner), isNothing ? null : encodeCounts({ ...before, unwritten }))
   if (unwritten === 0) rows.putIndex(records.unwritten(owner), null)
-  // Also who never was in the list by what the policy is now: it would ask for a flush for ever.
+  // Also for an owner listed under an earlier policy, who would otherwise trigger flushes forever.
   if (flushRows === 0 || unwritten < flushRows) rows.putIndex(records.due(owner), null)
 }
 
-/** What is remembered of an owner when none of his rows is in a file any more; `counts` as they were. */
+/** The metadata rows of an owner none of whose rows is exported any more. `counts` is the previous counts row. */
 export function allUnwritten(
   { id, options: { flushRows } }: TableDefinition,
   owner: string,
@@ -150,7 +150,7 @@ export function allUnwritten(
   ]
 }
 
-/** Deletions behind this `_seq` are to be remembered: files have rows, or get them just now, that they are about. */
+/** Tombstones after this `_seq` must be kept, because existing files or a running flush may hold the deleted rows. */
 export function writtenSeqOf({ rows, tables }: CommandContext, tableId: number, places: TablePlaces): number {
   const folder = readFolder(rows.get(new OwnerRecords(tableId).folder(placeInTable(places.prefix))))
   if (folder !== null) return folder.seq
@@ -158,8 +158,8 @@ export function writtenSeqOf({ rows, tables }: CommandContext, tableId: number, 
 }
 
 /**
- * The rows of an owner in a table are gone for good: his files are to go, too, on every node. Belongs into the command
- * that takes the last of them, or behind it.
+ * Schedules the removal of an owner's files on every node, because the owner's rows in the table are being purged. Call
+ * it in the command that removes the last of them, or later.
  */
 export function forgetOwner({ rows, tables }: CommandContext, tableId: number, owner: string): void {
   const { cold } = tables

@@ -1,4 +1,4 @@
-/** A map whose changes since the last commit can be taken back (R2). Its order says nothing: replicas differ in it. */
+/** Map with rollback to the last commit (R2). Its iteration order differs between replicas and must not matter. */
 export class UndoMap<K, V> {
   readonly #values = new Map<K, V>()
   readonly #before = new Map<K, V | undefined>()
@@ -25,7 +25,7 @@ export class UndoMap<K, V> {
     this.#values.delete(key)
   }
 
-  /** Without a way back. */
+  /** Cannot be rolled back. */
   clear(): void {
     this.#values.clear()
     this.#before.clear()
