@@ -1,13 +1,13 @@
 /**
- * How much of a snapshot is asked for at once. A chunk fills the way between two nodes for a moment in which heartbeats
- * wait behind it, so its size follows the speed of the way: far below an election timeout, and no smaller than need be,
- * since each chunk costs a round trip.
+ * Adaptive chunk size for snapshot transfers. Heartbeats queue after a chunk on the network, so its size follows the
+ * bandwidth: a chunk must take far less than an election timeout, but should be as large as that allows, since each one
+ * costs a round trip.
  */
 import { limits } from '../protocol/limits.ts'
 
-/** A chunk that was under way for less than this, beside the round trip, is followed by a larger one. */
+/** The size grows after a chunk that took less than this, not counting the round trip. */
 const SHORT_MS = 50
-/** One that took longer, by a smaller one. */
+/** The size shrinks after a chunk that took longer than this. */
 const LONG_MS = 200
 const BYTES_MIN = 16 * 1024
 const FIRST_BYTES = 256 * 1024
@@ -15,21 +15,21 @@ const FIRST_BYTES = 256 * 1024
 export class ChunkPace {
   #bytes = FIRST_BYTES
 
-  /** What to ask for next. */
+  /** The size of the next chunk to request. */
   get bytes(): number {
     return this.#bytes
   }
 
-  /** A chunk of `bytes` came `tookMs` after it was asked for, over a way with this round trip (NaN: not known). */
+  /** Records that a chunk of `bytes` arrived `tookMs` after its request. `rttMs` is NaN if it is unknown. */
   came(bytes: number, tookMs: number, rttMs: number): void {
     const underWayMs = tookMs - (Number.isNaN(rttMs) ? 0 : rttMs)
-    // The end of a file, or a sender that knows one size only: says little of others.
+    // A short chunk (the end of a file, or a sender with a fixed size) says little about larger ones.
     if (bytes < this.#bytes && underWayMs <= LONG_MS) return
     if (underWayMs < SHORT_MS) this.#bytes = Math.min(limits.snapshotChunkBytesMax, this.#bytes * 2)
     else if (underWayMs > LONG_MS) this.#bytes = Math.max(BYTES_MIN, this.#bytes / 2)
   }
 
-  /** Nothing came for too long. */
+  /** Shrinks the size after a request timed out. */
   stalled(): void {
     this.#bytes = Math.max(BYTES_MIN, this.#bytes / 4)
   }

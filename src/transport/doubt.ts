@@ -1,7 +1,7 @@
 /**
- * Stall guard: protects a connection from stale requests after this process was paused. Data may have waited in the
- * kernel for the whole pause, while the peer closed the connection and told its clients that the outcome is unknown. So
- * frames that would still take effect are held until the peer answers a new ping, which a closed connection never does.
+ * Stale request guard: protects a connection after this process was paused. Data may have waited in the kernel for the
+ * whole pause, while the peer closed the connection and told its clients that the outcome is unknown. So frames that
+ * would still take effect are held until the peer answers a new ping, which a closed connection never does.
  */
 import { limits } from '../protocol/limits.ts'
 import { FrameType } from './types.ts'

@@ -1,5 +1,5 @@
 /**
- * Frames that say something in JSON and may carry bytes.
+ * Codec for frame payloads that consist of a JSON header and optional bytes.
  *
  *   u32 length of JSON, JSON, then bytes
  */
@@ -14,7 +14,7 @@ export function encodeJsonFrame(header: { readonly kind: string }, bytes?: Buffe
   return bytes === undefined ? [head] : [head, bytes]
 }
 
-/** Null when the payload is no such frame. */
+/** Returns null if the payload is not a valid JSON frame. */
 export function decodeJsonFrame<T extends { readonly kind: string }>(
   payload: Buffer,
 ): { header: T; bytes: Buffer } | null {

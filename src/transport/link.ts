@@ -138,7 +138,7 @@ export class Link {
     this.#connection.flush()
   }
 
-  /** Tells a trusted peer that this node's hello changed. */
+  /** Notifies an authenticated peer that this node's hello changed. */
   update(hello: Hello): void {
     if (this.#stage === 'trusted') this.#write(LinkFrame.update, encodeHello(hello))
   }
@@ -178,7 +178,7 @@ export class Link {
     this.#stageMs = nowMs
   }
 
-  /** Activates the stall guard if this connection was not serviced for a while, because the process stalled. */
+  /** Activates the stale request guard if this connection went unserviced because the process stalled. */
   #noteTime(nowMs: number): void {
     if (nowMs - this.#tickedMs <= timing.doubtAfterMs) return
     this.#tickedMs = nowMs

@@ -38,7 +38,7 @@ export interface Connection {
   resume(): void
   /** Sends what is buffered, then closes. */
   end(): void
-  /** Closes at once (RST where the transport can). */
+  /** Closes immediately, with RST where the transport supports it. */
   destroy(): void
 }
 

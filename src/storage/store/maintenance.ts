@@ -124,7 +124,7 @@ export class Maintenance {
     for (const timer of Object.values(this.#retry)) timer?.cancel()
   }
 
-  /** While paused: makes `manifest` (with this node's own file numbers) durable and opens its tables. */
+  /** While paused: makes `manifest` (with this node's own file numbers) durable and opens its SSTables. */
   install(manifest: Manifest, done: (error: Error | null, version: Version | null) => void): void {
     assert(this.#paused && !this.#busy, 'An install needs paused maintenance')
     this.#nextFile = Math.max(this.#nextFile, manifest.nextFile)
