@@ -32,10 +32,10 @@ import { Work } from './state/work.ts'
 import { Tables } from './tables/tables.ts'
 import { ReturnedRows } from './write-plans/returned-rows.ts'
 
-/** How a transaction runs one of its commands; given by the engine, which knows the command table. */
+/** Runs one command of a transaction. The engine supplies it, because it knows the command table. */
 type RunInner = (context: CommandContext, command: DecodedCommand) => Buffer
 
-/** Finds what clients may send by its name in small letters, 'container|sub' included; given by the engine as well. */
+/** Finds a client command by its lower-case name, including 'container|sub'. The engine supplies it too. */
 type FindCommand = (name: string) => CommandSpec | null
 
 /** What distinguishes one execution from another. */
@@ -46,10 +46,10 @@ export interface BeginOptions {
   stampMs: number
   revision: number
   writable: boolean
-  /** A client of this node gave it. */
+  /** The command came from a client of this node. */
   isOwn: boolean
   work: WorkKind
-  /** Of the account that asked for a read; a write's warrant says them. Null: root. */
+  /** The ACL rules for a read; null for root. A write gets them through its authorization stamp. */
   rules: AclRules | null
 }
 

@@ -17,7 +17,7 @@ export function commandKeys(spec: CommandSpec, args: readonly Buffer[]): Buffer[
   return keyCount < 0 ? placed : [...placed, ...countedKeys(args, keyCount)]
 }
 
-/** The key that an option names, of several the last one. Read as the command reads it: access rules judge by it. */
+/** The last key named by an option. This must parse as the command does, because the ACL check relies on it. */
 function optionalKeys(
   { name, arity }: CommandSpec,
   options: readonly KeyOption[],
@@ -42,13 +42,13 @@ export function argumentsAt([first, last, step]: KeyPlaces, name: string, args: 
   return found
 }
 
-/** Half of the arguments behind the word. */
+/** The first half of the arguments after the word. */
 function keysBehind(word: string, args: readonly Buffer[]): Buffer[] {
   const at = args.findIndex((arg) => optionWord(arg) === word)
   return at < 0 ? [] : args.slice(at + 1, at + 1 + Math.floor((args.length - at - 1) / 2))
 }
 
-/** As many as the argument at `place` says, behind it. */
+/** The keys that follow the key count at `index`. */
 function countedKeys(args: readonly Buffer[], place: number): Buffer[] {
   const count = parseInteger(args[place] ?? Buffer.alloc(0))
   const first = place + 1

@@ -1,4 +1,4 @@
-/** Patterns against texts; differential.process.test.ts compares many more with redis-server. */
+/** Tests of glob matching. differential.process.test.ts compares many more patterns with redis-server. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { globMatches } from './glob.ts'

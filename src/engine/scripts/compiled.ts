@@ -115,7 +115,7 @@ function compile(source: Buffer, text: string, strict: boolean): CompiledScript 
 
 const FLAGS = ['no-writes', 'allow-oom', 'allow-stale', 'no-cluster', 'allow-cross-slot-keys']
 
-/** The first line '#!lua flags=…': what it says and the text behind it, or what is wrong with it. */
+/** Parses a shebang line ('#!lua flags=…'). Returns its flags and the text after it, or an error text. */
 function parseShebang(text: string): { isReadOnly: boolean; body: string } | string {
   if (!text.startsWith('#!')) return { isReadOnly: false, body: text }
   const end = text.indexOf('\n')

@@ -271,7 +271,7 @@ interface ScriptCall {
   readonly isReadOnly: boolean
 }
 
-/** Runs a script and gives its reply; an error that the script did not catch is one, too. */
+/** Runs a script and returns its reply. An uncaught error also becomes a reply. */
 function runScript(context: CommandContext, call: ScriptCall): Buffer {
   context.meter.charge(RUN_COST)
   const run = new ScriptRun(context, call.isReadOnly)
@@ -279,7 +279,7 @@ function runScript(context: CommandContext, call: ScriptCall): Buffer {
     return replyOf(run, call)
   } catch (error) {
     if (context.rows.miss !== null) throw context.rows.miss
-    // The script may have looped on a PUBLISH that was told 0 for want of the true number.
+    // The script may have looped on a PUBLISH that returned 0 only because the true count was unknown.
     if (error instanceof LuaExhausted || error instanceof CostLimitExceeded) context.scripts.endIfWanting()
     if (!(error instanceof LuaExhausted || error instanceof ReplyTooLarge)) throw error
     throw new CommandAborted(limitReply(run, error.message, call.sha))

@@ -7,18 +7,18 @@ export interface Row {
   readonly value: Buffer
 }
 
-/** A read of a range, as a command asks for it. */
+/** A range read that a command requested. */
 export interface RowRange {
   readonly from: ByteString
   readonly to: ByteString
   readonly limit: number
-  /** Longer values may be cut to as many bytes. */
+  /** Longer values may be truncated to this many bytes. */
   readonly valueBytes: number
 }
 
-/** How much of the keys of a fetch is wanted. The first two fields are positions in the list of keys. */
+/** How much of each key a fetch needs. The first two fields are positions in the list of keys. */
 export interface FetchPlan {
-  /** The keys before this position are wanted as prefixes only. */
+  /** The keys before this position are needed only as prefixes. */
   readonly prefixes: number
   /** The keys before this position must be fetched; the others are fetched as far as memory allows. */
   readonly needed: number
@@ -28,17 +28,14 @@ export interface FetchPlan {
   readonly reader?: object
 }
 
-/**
- * The store as the engine sees it (storage/store implements it). `get` may throw the store's MISS: the engine lets it
- * pass.
- */
+/** Implemented by storage/store. `get` may throw the store's MISS, which the engine propagates. */
 export interface EngineStore {
   get(key: ByteString): Buffer | null
   /** Like get(), but may give only the prefix of the value. A store that has everything in memory needs none. */
   getPrefix?(key: ByteString): Buffer | ValuePrefix | null
-  /** Rows with from <= key < to, in order, at most `limit`; of values at least the first `valueBytes`. */
+  /** At most `limit` rows with from <= key < to, in order, each with at least `valueBytes` of its value. */
   range(from: ByteString, to: ByteString, limit: number, valueBytes: number): readonly Row[]
-  /** Copies the value; null takes the row away. */
+  /** Copies the value. Null deletes the row. */
   put(key: ByteString, value: Buffer | null): void
   dropRange(from: ByteString, to: ByteString): void
   /** A store that has everything in memory needs none. */

@@ -32,7 +32,7 @@ const KINDS = ['fill', 'check', 'drop'] as const
 /** The user and time that constraints see. */
 const HEAD = { isKept: true, rowsFor: 0, nowMs: 0, user: 'root', owner: '' }
 
-/** A batch ends early at this cost, about 50 ms, so that other commands do not wait long behind it. */
+/** A batch ends early at this cost, about 50 ms, so that it does not delay other commands for long. */
 const BATCH_COST = 50_000_000
 /** It also ends after this many owners: the rows of each may have to be fetched, which restarts the command. */
 const BATCH_OWNERS = 64

@@ -1,7 +1,7 @@
 /**
  * Collection GC (C10): removes a collection's rows when its record is deleted or replaced. A few rows are deleted
- * immediately. For more, a marker row schedules the removal, which the leader proposes in batches. Every id that has
- * rows is referenced by exactly one record or one marker.
+ * immediately. For more, a removal mark schedules the removal, which the leader proposes in batches. Every id that has
+ * rows is referenced by exactly one record or one mark.
  */
 import { type ByteString, fromByteString, toByteString } from '../../../lib/bytes.ts'
 import type { Rows } from '../../state/rows.ts'
@@ -83,7 +83,7 @@ export interface RemovalStep extends KeyRange {
   readonly behind: Pick<Mark, 'kind' | 'number'> | null
 }
 
-/** The next step for the collection that a marker in REMOVALS names. */
+/** The next step for the collection that a mark in REMOVALS names. */
 export function removalStep({ key, value }: Row): RemovalStep {
   const { physicalDatabase, id } = removalOf(key)
   const { kind, number, isExpiring } = decodeMark(value)
@@ -96,7 +96,7 @@ export function removalStep({ key, value }: Row): RemovalStep {
 
 /**
  * Builds the arguments of the command that removes `found`, which are the first rows of the step or, with `isAll`, all
- * of them. The arguments are the marker's key, its current value, its next value (empty = delete it), and the keys to
+ * of them. The arguments are the mark's key, its current value, its next value (empty = delete it), and the keys to
  * remove. Field names may be long, so rows beyond COMMAND_BYTES are left to the next command.
  */
 export function encodeRemoval(
@@ -140,7 +140,7 @@ interface RemovalHost {
   readonly databases: Databases
 }
 
-/** The expiry index rows of the fields in a bucket of the collection that the marker `removal` names. */
+/** The expiry index rows of the fields in a bucket of the collection that the mark `removal` names. */
 function expiriesOf(removal: ByteString, { key, value }: Row): ByteString[] {
   if (placeOfRow(key).kind !== RowKind.bucket) return []
   const { physicalDatabase, id } = removalOf(removal)

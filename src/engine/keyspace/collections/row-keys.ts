@@ -2,7 +2,7 @@
  * Storage keys of collection rows (keys.ts has those of records). The layout is final.
  *
  *   rows of a collection   database u32 BE | 0x02 | id u56 BE | kind u8 | number u48 BE
- *   removal markers        0 u32 | 0x40 | id u56 BE | database u32 BE                             removal.ts
+ *   removal marks          0 u32 | 0x40 | id u56 BE | database u32 BE                             removal.ts
  *   field expiry index     0 u32 | 0x41 | time u64 BE | database u32 BE | id u56 BE | field       no value
  */
 
@@ -42,7 +42,7 @@ export function removalKey(physicalDatabase: number, id: number): ByteString {
   return REMOVAL + bigEndian64(id).slice(1) + bigEndian32(physicalDatabase)
 }
 
-/** The key range of all removal markers. */
+/** The key range of all removal marks. */
 export const REMOVALS: KeyRange = { from: REMOVAL, to: FIELD_EXPIRY }
 
 /** The inverse of removalKey(). */
