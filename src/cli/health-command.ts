@@ -3,13 +3,13 @@
  * containers and services call. Finds the port as the node itself does, from KVORUM_* variables.
  */
 import { readFileSync } from 'node:fs'
-import { request as httpRequest } from 'node:http'
-import { request as httpsRequest, type RequestOptions } from 'node:https'
+import type { RequestOptions } from 'node:https'
 import { type Command, Option } from 'commander'
 import { formatHostPort, hostFromHere } from '../lib/host-port.ts'
 import { ConfigError, type NodeConfig, resolveConfig } from '../server/config.ts'
 import { type PemContent, readPem } from '../server/tls/pem-file.ts'
 import { CliError, exitCodes, printResult } from './exit.ts'
+import { HttpExchange, type TextResponse } from './http-exchange.ts'
 import { withExamples, withJson } from './verb.ts'
 
 const LIMIT_MS = 4_000
@@ -100,22 +100,9 @@ function pemIn(path: string, setting: string, wanted: PemContent = 'certificate'
   }
 }
 
-function get(url: URL, tls: RequestOptions): Promise<{ status: number; text: string }> {
-  return new Promise((resolve, reject) => {
-    const fail = (error: Error): void =>
-      reject(new CliError(exitCodes.unreachable, `Cannot ask ${url.origin}: ${error.message}`, REMEDY))
-    const request = url.protocol === 'https:' ? httpsRequest : httpRequest
-    const asked = request(url, { ...tls, timeout: LIMIT_MS }, (response) => {
-      let text = ''
-      response.setEncoding('utf8')
-      response.on('data', (chunk: string) => {
-        if (text.length < ANSWER_BYTES) text += chunk
-      })
-      response.on('end', () => resolve({ status: response.statusCode ?? 0, text }))
-      response.on('error', fail)
-    })
-    asked.on('timeout', () => asked.destroy(new Error(`no answer within ${LIMIT_MS} ms`)))
-    asked.on('error', fail)
-    asked.end()
+async function get(url: URL, tls: RequestOptions): Promise<TextResponse> {
+  const exchange = new HttpExchange(url, { ...tls, timeout: LIMIT_MS })
+  return exchange.text(ANSWER_BYTES).catch((error: Error) => {
+    throw new CliError(exitCodes.unreachable, `Cannot ask ${url.origin}: ${error.message}`, REMEDY)
   })
 }

@@ -1,9 +1,8 @@
 /** What a running node says of itself, asked through its public doors: /readyz, /health and KVORUM STATUS. */
 import { readFileSync } from 'node:fs'
-import { type ClientRequest, get, type IncomingMessage, type RequestOptions } from 'node:http'
-import { get as getSecure } from 'node:https'
 import type { Connection } from '../../client/connection.ts'
 import { replyText } from '../../client/reply.ts'
+import { HttpExchange, type TextResponse } from '../http-exchange.ts'
 import { connectTarget, type TargetOptions } from '../target.ts'
 import { HOST, type LocalNode } from './layout.ts'
 
@@ -58,30 +57,15 @@ export async function readiness(node: LocalNode): Promise<string> {
   }
 }
 
-function ask(node: LocalNode, path: string): Promise<{ readonly status: number; readonly text: string }> {
-  return new Promise((resolve, reject) => {
-    const request = httpGet(node, { path, agent: false, timeout: ASK_LIMIT_MS }, (response) => {
-      let text = ''
-      response.setEncoding('utf8')
-      response.on('data', (part) => {
-        text += part
-      })
-      response.on('end', () => resolve({ status: response.statusCode ?? 0, text }))
-      response.on('error', reject)
-    })
-    request.on('timeout', () => request.destroy(new Error('no answer')))
-    request.on('error', reject)
-  })
-}
-
-function httpGet(
-  node: LocalNode,
-  options: RequestOptions,
-  onResponse: (response: IncomingMessage) => void,
-): ClientRequest {
-  const where = { ...options, host: HOST, port: node.httpPort }
-  if (node.caFile === undefined) return get(where, onResponse)
-  return getSecure({ ...where, ca: readFileSync(node.caFile) }, onResponse)
+function ask({ httpPort, caFile }: LocalNode, path: string): Promise<TextResponse> {
+  const url = new URL(`${caFile === undefined ? 'http' : 'https'}://${HOST}:${httpPort}${path}`)
+  const tls = caFile === undefined ? {} : { ca: readFileSync(caFile) }
+  return new HttpExchange(url, {
+    ...tls,
+    agent: false,
+    timeout: ASK_LIMIT_MS,
+    timeoutMessage: 'no answer',
+  }).text()
 }
 
 /** Of a readiness report only what is missing ('[-]leader failed: no leader' is 'leader: no leader'). */

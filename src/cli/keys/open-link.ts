@@ -7,7 +7,7 @@ import { whyNot } from '../../client/socket.ts'
 import { type HostPort, isLoopbackHost, parseHostPort } from '../../lib/host-port.ts'
 import type { StatusReport } from '../cluster/probe.ts'
 import { CliError, exitCodes, usageError } from '../exit.ts'
-import { fetchOver } from '../fetch-over.ts'
+import { fetchOver } from '../http-exchange.ts'
 import { type SqlServer, sqlServers } from '../sql/servers.ts'
 import { candidates, type TargetOptions, tlsOptions } from '../target.ts'
 

@@ -6,7 +6,7 @@ import { type Connection, ConnectionError } from '../../client/connection.ts'
 import { ReplyError } from '../../client/reply.ts'
 import { formatHostPort } from '../../lib/host-port.ts'
 import { fetchStatus, type PeerReport, type StatusReport } from '../cluster/probe.ts'
-import { fetchOver } from '../fetch-over.ts'
+import { fetchOver } from '../http-exchange.ts'
 import { basicAuthorization } from '../sql/servers.ts'
 import {
   type Candidate,

@@ -1,17 +1,19 @@
-/** What only the HTTP port takes, SQL and media types: any node answers, and the next one when that does not. */
-import { Agent, type IncomingMessage, request as requestPlain } from 'node:http'
-import { request as requestSecure, Agent as SecureAgent } from 'node:https'
+/** The HTTP requests of `restore --missing`: SQL, and values with a media type, which the Redis port cannot write. */
+import type { KvorumError } from '../../client/link/error.ts'
+import { Failures } from '../../client/link/failover.ts'
 import { CliError, exitCodes } from '../exit.ts'
+import type { HttpExchange } from '../http-exchange.ts'
+import { RETRYABLE_STATUSES, retryableFailure, ServerPool } from '../server-pool.ts'
 import { statesNoEffect } from '../sql/answer.ts'
 import { type SqlServer, sqlServers } from '../sql/servers.ts'
 import type { TargetOptions } from '../target.ts'
-import { type Answered, Persistence, Unanswered } from './persistence.ts'
+import { type Answered, type BeforeRetry, Persistence } from './persistence.ts'
 
 const ANSWER_MS = 70_000
-/** Not now, as while disks are nearly full, or nobody knows whether it was done. */
-const AGAIN = new Set([408, 429, 502, 503, 504, 507])
 const REASON_LENGTH = 300
-const FORBIDDEN = new Set([401, 403])
+
+/** A write that would have an effect again if it were repeated must be sent as `once`. */
+export type Repetition = 'harmless' | 'once'
 
 export interface HttpAnswer {
   readonly status: number
@@ -22,94 +24,63 @@ export interface HttpAnswer {
 export class HttpLink {
   readonly #target: TargetOptions
   readonly #persistence: Persistence
-  readonly #plain = new Agent({ keepAlive: true })
-  readonly #secure = new SecureAgent({ keepAlive: true })
+  #pool: ServerPool | null = null
   #servers: Promise<readonly SqlServer[]> | null = null
-  #at = 0
 
   constructor(target: TargetOptions, persistence = new Persistence()) {
     this.#target = target
     this.#persistence = persistence
   }
 
-  /** With an idempotency key it takes effect once, however often it has to be sent. */
-  post(path: string, body: object, idempotencyKey = ''): Promise<Answered<HttpAnswer>> {
-    const bytes = Buffer.from(JSON.stringify(body))
-    return this.#persistence.insist(() => this.#attempt(path, bytes, idempotencyKey))
+  async post(path: string, json: object, kind: Repetition = 'harmless'): Promise<Answered<HttpAnswer>> {
+    const options = { body: Buffer.from(JSON.stringify(json)), timeout: ANSWER_MS }
+    const beforeRetry = this.#persistence.begin()
+    const pool = this.#pool ?? (await this.#discover(beforeRetry))
+    const failures = new Failures()
+    const value = await pool.failover.send<HttpAnswer>(failures, {
+      kind,
+      attempt: (server, headers) => answerOf(server, pool.start(server, path, { ...options, headers })),
+      beforeRetry,
+    })
+    this.#persistence.answered()
+    return { value, isRepeated: failures.outcome !== 'none' }
   }
 
   close(): void {
-    this.#plain.destroy()
-    this.#secure.destroy()
+    this.#pool?.close()
   }
 
-  async #attempt(path: string, body: Buffer, idempotencyKey: string): Promise<HttpAnswer> {
-    const server = await this.#server()
-    const at = this.#at
-    let answer: { readonly status: number; readonly text: string }
-    try {
-      answer = await this.#send(server, path, body, idempotencyKey)
-    } catch (error) {
-      if (this.#at === at) this.#at++
-      throw new Unanswered(`${server.url.host}: ${(error as Error).message}`, true)
+  /** The addresses are looked up on first use, because a restore of plain keys needs no HTTP port. */
+  async #discover(beforeRetry: BeforeRetry): Promise<ServerPool> {
+    for (;;) {
+      this.#servers ??= sqlServers(this.#target, {})
+      try {
+        const servers = await this.#servers
+        this.#pool ??= new ServerPool(servers)
+        return this.#pool
+      } catch (error) {
+        this.#servers = null
+        await beforeRetry(error as Error)
+      }
     }
-    const { status, text } = answer
-    if (AGAIN.has(status)) {
-      if (this.#at === at) this.#at++
-      throw new Unanswered(`${server.url.host}: ${reasonIn(text)}`, !statesNoEffect(text))
-    }
-    if (FORBIDDEN.has(status)) throw new CliError(exitCodes.forbidden, `${server.url.host} wants a password`)
-    try {
-      return { status, body: JSON.parse(text) }
-    } catch {
-      throw new CliError(exitCodes.failed, `${server.url.host} answered ${status} and no JSON`)
-    }
-  }
-
-  async #server(): Promise<SqlServer> {
-    this.#servers ??= sqlServers(this.#target, {})
-    try {
-      const servers = await this.#servers
-      return servers[this.#at % servers.length] as SqlServer
-    } catch (error) {
-      this.#servers = null
-      throw new Unanswered((error as Error).message, false)
-    }
-  }
-
-  async #send(
-    { url, tls, authorization }: SqlServer,
-    path: string,
-    body: Buffer,
-    idempotencyKey: string,
-  ): Promise<{ status: number; text: string }> {
-    const isSecure = url.protocol === 'https:'
-    const options = {
-      method: 'POST',
-      timeout: ANSWER_MS,
-      headers: {
-        'content-type': 'application/json',
-        'content-length': body.length,
-        ...(authorization === '' ? {} : { authorization }),
-        ...(idempotencyKey === '' ? {} : { 'idempotency-key': idempotencyKey }),
-      },
-    }
-    const response = await new Promise<IncomingMessage>((resolve, reject) => {
-      const place = new URL(path, url)
-      const request = isSecure
-        ? requestSecure(place, { ...options, ...tls, agent: this.#secure }, resolve)
-        : requestPlain(place, { ...options, agent: this.#plain }, resolve)
-      request.on('timeout', () => request.destroy(new Error(`no answer within ${ANSWER_MS} ms`)))
-      request.on('error', reject)
-      request.end(body)
-    })
-    const chunks: Buffer[] = []
-    for await (const chunk of response) chunks.push(chunk as Buffer)
-    return { status: response.statusCode ?? 0, text: Buffer.concat(chunks).toString() }
   }
 }
 
-/** What an answer says in words, be it of SQL, of keys, or of a proxy. */
+async function answerOf(server: SqlServer, exchange: HttpExchange): Promise<HttpAnswer | KvorumError> {
+  const response = await exchange.text().catch((error: Error) => error)
+  if (response instanceof Error) return retryableFailure(server, response.message, true)
+  const { status, text } = response
+  const { host } = server.url
+  if (RETRYABLE_STATUSES.has(status)) return retryableFailure(server, reasonIn(text), !statesNoEffect(text))
+  if (status === 401 || status === 403) throw new CliError(exitCodes.forbidden, `${host} wants a password`)
+  try {
+    return { status, body: JSON.parse(text) }
+  } catch {
+    throw new CliError(exitCodes.failed, `${host} answered ${status} and no JSON`)
+  }
+}
+
+/** The message in an error response of SQL, of the native API or of a proxy. */
 function reasonIn(text: string): string {
   try {
     const { error, detail } = JSON.parse(text) as { error?: { message?: string }; detail?: string }

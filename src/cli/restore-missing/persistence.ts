@@ -1,12 +1,12 @@
 /**
- * Asking a cluster until it answers: a leader that dies, a node that restarts, a majority that comes back cost time
- * only. Everything that is asked may be asked again, because only what is absent is written.
+ * The retry policy of `restore --missing`, on both ports: a failover, a restart or a lost quorum only costs time. Every
+ * request may be repeated, because only what is absent is written.
  */
 import { setTimeout as pause } from 'node:timers/promises'
 import { CliError, exitCodes } from '../exit.ts'
 
 const PAUSE_MS = 200
-/** Asked all that time, and nothing was taken. Who begins again goes on where this ended. */
+/** The command gives up when no request has succeeded for this long. Running it again resumes the work. */
 const GIVE_UP_MS = 120_000
 
 /** An attempt that may be repeated. `mayHaveTaken`: it may have taken effect all the same. */
@@ -26,6 +26,9 @@ export interface Answered<T> {
   readonly isRepeated: boolean
 }
 
+/** Waits until the next attempt is due, or throws to give up. */
+export type BeforeRetry = (failure: Error) => Promise<void>
+
 export class Persistence {
   readonly #nowMs: () => number
   #answeredMs = 0
@@ -34,21 +37,34 @@ export class Persistence {
     this.#nowMs = nowMs
   }
 
+  /** Starts the clock of one request. */
+  begin(): BeforeRetry {
+    const startMs = this.#nowMs()
+    return async (failure) => {
+      if (this.#nowMs() - Math.max(startMs, this.#answeredMs) > GIVE_UP_MS) throw givenUp(failure)
+      await pause(PAUSE_MS)
+    }
+  }
+
+  /** Records a success, which restarts the clocks of all requests. */
+  answered(): void {
+    this.#answeredMs = this.#nowMs()
+  }
+
   /** Calls `attempt` until it throws no Unanswered. */
   async insist<T>(attempt: () => Promise<T>): Promise<Answered<T>> {
-    const askedMs = this.#nowMs()
+    const beforeRetry = this.begin()
     let isRepeated = false
     for (;;) {
       try {
         const value = await attempt()
-        this.#answeredMs = this.#nowMs()
+        this.answered()
         return { value, isRepeated }
       } catch (error) {
         if (!(error instanceof Unanswered)) throw error
         isRepeated ||= error.mayHaveTaken
-        if (this.#nowMs() - Math.max(askedMs, this.#answeredMs) > GIVE_UP_MS) throw givenUp(error)
+        await beforeRetry(error)
       }
-      await pause(PAUSE_MS)
     }
   }
 }

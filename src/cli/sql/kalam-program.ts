@@ -6,7 +6,7 @@ import { wholeNumber, withExamples } from '../verb.ts'
 import { type KalamConfig, readKalamConfig } from './kalam-config.ts'
 import { missing } from './missing.ts'
 import { runSql } from './run-sql.ts'
-import type { Patience } from './session.ts'
+import type { SqlTimeouts } from './session.ts'
 import { type SqlOptions, withSqlOptions } from './sql-command.ts'
 
 interface KalamOptions extends SqlOptions {
@@ -133,7 +133,7 @@ async function runKalam(options: KalamOptions): Promise<void> {
     { ...format, ...tokenOf(options, config, url), ...options, ...statementOf(options) },
     url === undefined ? {} : { url: [url] },
     {
-      patience: patienceOf(options, config),
+      timeouts: timeoutsOf(options, config),
       isDetailed: true,
       tell: isVerbose ? note : () => {},
       ...(options.subscribe === undefined
@@ -182,7 +182,7 @@ function tokenOf(
   return config.token === undefined || isSaid || isForeign ? {} : { token: config.token }
 }
 
-function patienceOf(options: KalamOptions, { timeoutSeconds }: KalamConfig): Patience {
+function timeoutsOf(options: KalamOptions, { timeoutSeconds }: KalamConfig): SqlTimeouts {
   const { fastTimeouts, relaxedTimeouts, timeout, connectionTimeout, receiveTimeout = 0 } = options
   const preset = fastTimeouts === true ? FAST : relaxedTimeouts === true ? RELAXED : null
   return {

@@ -142,8 +142,8 @@ const commands: readonly MetaCommand[] = [
     names: ['config'],
     argument: '',
     help: 'how answers are shown, and how long they are waited for',
-    run: ({ session: { patience }, output: { format, isExpanded } }) => {
-      const time = patience.answerMs === 0 ? 'as long as the server allows' : `for ${patience.answerMs} ms`
+    run: ({ session: { timeouts }, output: { format, isExpanded } }) => {
+      const time = timeouts.answerMs === 0 ? 'as long as the server allows' : `for ${timeouts.answerMs} ms`
       print(`format ${format}${isExpanded ? ', rows as lists' : ''}; waits ${time}`)
       return exitCodes.ok
     },

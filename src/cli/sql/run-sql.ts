@@ -10,14 +10,14 @@ import { Output } from './output.ts'
 import { askPassword } from './password.ts'
 import { Progress } from './progress.ts'
 import { type Account, basicAuthorization, type SqlServer, sqlServers } from './servers.ts'
-import { type Patience, SqlSession } from './session.ts'
+import { SqlSession, type SqlTimeouts } from './session.ts'
 import { runSqlShell } from './shell.ts'
 import type { SqlOptions } from './sql-command.ts'
 
 const HTTP_PORT = 8080
 
 interface Manner {
-  readonly patience: Patience
+  readonly timeouts: SqlTimeouts
   /** Answers tell who asked and how long it took. */
   readonly isDetailed: boolean
   /** Told of each request to a server. */
@@ -31,7 +31,7 @@ interface Manner {
 export async function runSql(
   options: SqlOptions,
   target: TargetOptions,
-  { patience, isDetailed, tell, progressAfterMs, subscription }: Manner,
+  { timeouts, isDetailed, tell, progressAfterMs, subscription }: Manner,
 ): Promise<void> {
   if (options.command !== undefined && options.file !== undefined) {
     throw new CliError(exitCodes.usage, 'Give a statement or --file, not both')
@@ -39,7 +39,7 @@ export async function runSql(
   const isShell = options.command === undefined && options.file === undefined && process.stdin.isTTY === true
   const session = new SqlSession(
     await serversFor(placeOf(options, target), await accountOf(options)),
-    patience,
+    timeouts,
     tell,
   )
   const output = new Output(formatOf(options), isDetailed || isShell)

@@ -9,7 +9,7 @@ import type { TlsOptions } from '../../client/socket.ts'
 import { formatHostPort, type HostPort, isLoopbackHost } from '../../lib/host-port.ts'
 import { fetchStatus, type StatusReport } from '../cluster/probe.ts'
 import { CliError, exitCodes } from '../exit.ts'
-import { fetchOver } from '../fetch-over.ts'
+import { fetchOver } from '../http-exchange.ts'
 import {
   candidateOf,
   candidates,

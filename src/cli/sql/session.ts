@@ -1,133 +1,99 @@
 /**
- * Requests of the command line to /v1/api/sql, one after the other: the namespace that USE has chosen, which node is
- * asked, and how long. One that is given up ends at the server, too.
+ * A SQL session of the command line: one request at a time, its timeouts, and the namespace that USE has chosen. A
+ * statement has no idempotency key, so it fails over only if it was never sent. Cancelling also ends it on the node.
  */
-import { Agent, type ClientRequest, type IncomingMessage, request as requestPlain } from 'node:http'
-import { request as requestSecure, Agent as SecureAgent } from 'node:https'
-import { text as textOf } from 'node:stream/consumers'
+import type { KvorumError } from '../../client/link/error.ts'
+import { Failures } from '../../client/link/failover.ts'
 import { readJson } from '../../lib/exact-json.ts'
 import { CliError, exitCodes } from '../exit.ts'
+import type { HttpExchange, TextResponse } from '../http-exchange.ts'
+import { retryableFailure, ServerPool } from '../server-pool.ts'
 import { type Answer, outcomeOf } from './answer.ts'
 import type { SqlServer } from './servers.ts'
 
 const SWITCHED = /^Namespace switched to '(.+)'$/
 
-interface Received {
-  readonly status: number
-  /** As it came. */
-  readonly text: string
-}
-
-export interface Asked extends Received {
+export interface Asked extends TextResponse {
   readonly answer: Answer
 }
 
-/** How long a request may take, in ms; 0 = as the server says. */
-export interface Patience {
-  /** For the answer as a whole, the connection included. */
+/** The timeouts of a request, in ms. 0 disables one; the server's own timeout still applies. */
+export interface SqlTimeouts {
+  /** For the whole response, connecting included. */
   readonly answerMs: number
   readonly connectMs: number
-  /** Without a byte from the server. */
+  /** Between two bytes from the server. */
   readonly silenceMs: number
 }
 
 export class SqlSession {
-  readonly #servers: readonly SqlServer[]
-  readonly patience: Patience
-  readonly #tell: (text: string) => void
-  readonly #plain = new Agent({ keepAlive: true })
-  readonly #secure = new SecureAgent({ keepAlive: true })
-  #at = 0
-  #running: ClientRequest | null = null
-  /** Did the server begin to get it? */
-  #isSent = false
-  /** Why the request under way was given up. */
-  #reason: CliError | null = null
+  readonly #pool: ServerPool
+  readonly timeouts: SqlTimeouts
+  readonly #trace: (text: string) => void
+  #running: HttpExchange | null = null
   namespace = 'default'
-  /** Credentials given later; '' = those of the server. */
+  /** Credentials entered during the session. If empty, those of the server's address apply. */
   authorization = ''
 
-  /** `tell` hears which server was asked, and what came of it. */
-  constructor(servers: readonly SqlServer[], patience: Patience, tell: (text: string) => void) {
-    this.#servers = servers
-    this.patience = patience
-    this.#tell = tell
+  /** `trace` receives the server and the result of each attempt. */
+  constructor(servers: readonly SqlServer[], timeouts: SqlTimeouts, trace: (text: string) => void) {
+    this.#pool = new ServerPool(servers)
+    this.timeouts = timeouts
+    this.#trace = trace
   }
 
-  /** 'host:port' of the node that is asked. */
+  /** 'host:port' of the current node. */
   get host(): string {
-    return this.#server.url.host
-  }
-
-  get #server(): SqlServer {
-    return this.#servers[this.#at] as SqlServer
+    return this.#pool.failover.current.url.host
   }
 
   /** Throws CliError when there is no answer. */
   async ask(sql: string): Promise<Asked> {
-    const received = await this.#askAny('/v1/api/sql', JSON.stringify({ sql, namespace_id: this.namespace }))
-    const answer = this.#answerIn(received, sql)
+    const response = await this.#send('/v1/api/sql', JSON.stringify({ sql, namespace_id: this.namespace }))
+    const answer = this.#answerIn(response, sql)
     for (const { message = '' } of answer.results) {
       this.namespace = SWITCHED.exec(message)?.[1] ?? this.namespace
     }
-    return { ...received, answer }
+    return { ...response, answer }
   }
 
-  /** Gives every line of an answer without an end; resolves when it has one: the next node is the one to ask. */
-  async follow(path: string, take: (line: string) => void): Promise<void> {
+  /** Passes on each line of an endless response. If the stream ends, it resolves and the next node becomes current. */
+  async follow(path: string, onLine: (line: string) => void): Promise<void> {
+    const server = this.#pool.failover.current
+    const exchange = this.#start(server, path)
     try {
-      const response = await this.#response(path, null, true)
-      if (response.statusCode !== 200) throw await refusalOf(response)
-      let rest = ''
-      for await (const chunk of response.setEncoding('utf8')) {
-        const lines = `${rest}${chunk}`.split('\n')
-        rest = lines.pop() ?? ''
-        for (const line of lines) take(line)
-      }
+      if ((await exchange.response).statusCode !== 200) throw refusalOf(await exchange.text())
+      await exchange.lines(onLine)
     } catch (error) {
-      const reason = this.#reason
-      this.#reason = null
-      if (reason !== null) throw reason
       if (error instanceof CliError) throw error
-      this.#tell(`${this.host}: ${(error as Error).message}`)
+      this.#trace(`${this.host}: ${(error as Error).message}`)
     } finally {
-      this.#running?.destroy()
+      exchange.abort()
       this.#running = null
     }
-    this.#at = (this.#at + 1) % this.#servers.length
+    this.#pool.failover.leave(server)
   }
 
-  /** What the node that is asked says of itself. */
+  /** The readiness report of the current node. */
   async health(): Promise<{ readonly isReady: boolean; readonly text: string }> {
-    const { status, text } = await this.#askAny('/readyz?verbose', null)
+    const { status, text } = await this.#send('/readyz?verbose')
     return { isReady: status === 200, text: text.trimEnd() }
   }
 
-  /** The request under way ends. False: there is none. */
+  /** Ends the request in flight. Returns false if there is none. */
   cancel(): boolean {
     if (this.#running === null) return false
-    this.#end(new CliError(exitCodes.interrupted, 'Cancelled; a change may have taken effect before that'))
+    this.#running.abort(
+      new CliError(exitCodes.interrupted, 'Cancelled; a change may have taken effect before that'),
+    )
     return true
   }
 
   close(): void {
-    this.#plain.destroy()
-    this.#secure.destroy()
+    this.#pool.close()
   }
 
-  #lateError(ms: number): CliError {
-    const time = `within ${ms} ms`
-    return this.#isSent
-      ? new CliError(exitCodes.unknownOutcome, `No answer ${time}: it may or may not have been applied`)
-      : new CliError(exitCodes.unreachable, `Cannot connect to ${this.host} ${time}`)
-  }
-
-  #end(reason: CliError): void {
-    this.#reason = reason
-    this.#running?.destroy()
-  }
-
-  #answerIn({ text, status }: Received, sql: string): Answer {
+  #answerIn({ text, status }: TextResponse, sql: string): Answer {
     try {
       const answer = readJson(text) as unknown as Answer
       if (Array.isArray(answer.results)) return answer
@@ -140,100 +106,66 @@ export class SqlSession {
     throw new CliError(exitCodes.unknownOutcome, `${problem} The request may or may not have been applied`)
   }
 
-  /** The first node that takes the request answers; without a body it is a GET. */
-  async #askAny(path: string, body: string | null): Promise<Received> {
-    let failure: unknown = null
-    for (let tries = 0; tries < this.#servers.length; tries++) {
-      const sinceMs = performance.now()
-      const tell = (outcome: string): void =>
-        this.#tell(`${this.host}: ${outcome} after ${Math.round(performance.now() - sinceMs)} ms`)
-      try {
-        const received = await this.#send(path, body)
-        tell(`status ${received.status}`)
-        return received
-      } catch (error) {
-        const reason = this.#reason ?? error
-        tell((reason as Error).message)
-        this.#reason = null
-        if (reason instanceof CliError) throw reason
-        const { code = '', message } = error as NodeJS.ErrnoException
-        if (this.#isSent) {
-          throw new CliError(exitCodes.unknownOutcome, `${this.host} gave no answer (${message || code})`)
-        }
-        failure ??= new CliError(exitCodes.unreachable, `Cannot connect to ${this.host}: ${message || code}`)
-        this.#at = (this.#at + 1) % this.#servers.length
-      }
-    }
-    throw failure
-  }
-
-  async #send(path: string, body: string | null): Promise<Received> {
-    const chunks: Buffer[] = []
-    let status = 0
-    try {
-      const response = await this.#response(path, body)
-      status = response.statusCode ?? 0
-      for await (const chunk of response) chunks.push(chunk as Buffer)
-    } finally {
-      this.#running = null
-    }
-    return { status, text: Buffer.concat(chunks).toString() }
-  }
-
-  /** `isEndless`: only the connection has its time. */
-  #response(path: string, body: string | null, isEndless = false): Promise<IncomingMessage> {
-    const { tls, authorization, ...server } = this.#server
-    const url = new URL(path, server.url)
-    const isSecure = url.protocol === 'https:'
-    const credentials = this.authorization || authorization
-    const options = {
-      method: body === null ? 'GET' : 'POST',
-      headers: {
-        ...(body === null
-          ? {}
-          : { 'content-type': 'application/json', 'content-length': Buffer.byteLength(body) }),
-        ...(credentials === '' ? {} : { authorization: credentials }),
+  /** Tries each node once, until one accepts the connection. */
+  #send(path: string, body?: string): Promise<TextResponse> {
+    const failures = new Failures()
+    let first: KvorumError | undefined
+    return this.#pool.failover.send<TextResponse>(failures, {
+      kind: 'risky',
+      attempt: (server) => this.#attempt(server, path, body),
+      beforeRetry: (failure) => {
+        first ??= failure
+        if (failures.count < this.#pool.failover.all.length) return
+        throw new CliError(exitCodes.unreachable, `Cannot connect to ${first.message}`)
       },
-    }
-    return new Promise((resolve, reject) => {
-      const request = isSecure
-        ? requestSecure(url, { ...options, ...tls, agent: this.#secure }, resolve)
-        : requestPlain(url, { ...options, agent: this.#plain }, resolve)
-      this.#running = request
-      this.#isSent = false
-      request.once('socket', (socket) => {
-        if (request.reusedSocket) this.#isSent = true
-        else
-          socket.once(isSecure ? 'secureConnect' : 'connect', () => {
-            this.#isSent = true
-          })
-      })
-      request.on('error', reject)
-      this.#limit(request, isEndless)
-      request.end(body ?? '')
     })
   }
 
-  #limit(request: ClientRequest, isEndless: boolean): void {
-    const { answerMs, connectMs, silenceMs } = this.patience
-    const after = (ms: number, end: () => void): void => {
-      if (ms === 0) return
-      const timer = setTimeout(end, ms)
-      request.once('close', () => clearTimeout(timer))
+  async #attempt(server: SqlServer, path: string, body?: string): Promise<TextResponse | KvorumError> {
+    const { answerMs, silenceMs } = this.timeouts
+    const startMs = performance.now()
+    const exchange = this.#start(server, path, body)
+    const expire = (ms: number): void => exchange.abort(this.#timeoutError(ms, exchange.isSent))
+    if (answerMs > 0) exchange.after(answerMs, () => expire(answerMs))
+    if (silenceMs > 0) exchange.afterIdle(silenceMs, () => expire(silenceMs))
+    const result = await exchange.text().catch((error: NodeJS.ErrnoException) => error)
+    this.#running = null
+    const summary = result instanceof Error ? result.message : `status ${result.status}`
+    this.#trace(`${this.host}: ${summary} after ${Math.round(performance.now() - startMs)} ms`)
+    if (!(result instanceof Error)) return result
+    if (result instanceof CliError) throw result
+    const reason = result.message || (result.code ?? '')
+    if (exchange.isSent)
+      throw new CliError(exitCodes.unknownOutcome, `${this.host} gave no answer (${reason})`)
+    return retryableFailure(server, reason, false)
+  }
+
+  #start(server: SqlServer, path: string, body?: string): HttpExchange {
+    const authorization = this.authorization || server.authorization
+    const exchange = this.#pool.start({ ...server, authorization }, path, { body })
+    this.#running = exchange
+    const { connectMs } = this.timeouts
+    if (connectMs > 0) {
+      exchange.after(connectMs, () => {
+        // This is not a CliError, so the next node is tried.
+        if (!exchange.isSent) exchange.abort(new Error(`no connection within ${connectMs} ms`))
+      })
     }
-    // Then another server may take it.
-    after(connectMs, () => {
-      if (!this.#isSent) request.destroy(new Error(`no connection within ${connectMs} ms`))
-    })
-    if (isEndless) return
-    after(answerMs, () => this.#end(this.#lateError(answerMs)))
-    if (silenceMs > 0) request.setTimeout(silenceMs, () => this.#end(this.#lateError(silenceMs)))
+    return exchange
+  }
+
+  #timeoutError(ms: number, isSent: boolean): CliError {
+    return isSent
+      ? new CliError(
+          exitCodes.unknownOutcome,
+          `No answer within ${ms} ms: it may or may not have been applied`,
+        )
+      : new CliError(exitCodes.unreachable, `Cannot connect to ${this.host} within ${ms} ms`)
   }
 }
 
-/** Of a stream that was not begun, by the problem that the answer tells. */
-async function refusalOf(response: IncomingMessage): Promise<CliError> {
-  const { title = '', detail = title } = JSON.parse(await textOf(response)) as Record<string, string>
-  const isForbidden = response.statusCode === 401 || response.statusCode === 403
-  return new CliError(isForbidden ? exitCodes.forbidden : exitCodes.failed, detail)
+/** The error for a stream that the server refused to start. */
+function refusalOf({ status, text }: TextResponse): CliError {
+  const { title = '', detail = title } = JSON.parse(text) as Record<string, string>
+  return new CliError(status === 401 || status === 403 ? exitCodes.forbidden : exitCodes.failed, detail)
 }

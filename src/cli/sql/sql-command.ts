@@ -29,7 +29,7 @@ export function addSqlCommand(program: Command): void {
       const answerMs = command.getOptionValueSourceWithGlobals('timeout') === 'default' ? 0 : timeout
       const { runSql } = await import('./run-sql.ts')
       await runSql({ ...options, ...(statement === undefined ? {} : { command: statement }) }, target, {
-        patience: { answerMs, connectMs: 0, silenceMs: 0 },
+        timeouts: { answerMs, connectMs: 0, silenceMs: 0 },
         isDetailed: false,
         tell: () => {},
       })

@@ -1,10 +1,9 @@
 /**
- * Requests to a cluster: each is repeated, at whichever node answers, until it has an answer or its time is over. A
- * write carries one idempotency key through all its repeats, so it takes effect once (R13); what cannot have one is
- * sent again only when it surely did nothing.
+ * The client library's connection to a cluster. It sends each call through the failover loop until there is an answer
+ * or the timeout has passed, and reports a failure together with what is known of its outcome.
  */
-import { randomId } from './bytes.ts'
-import { brokenLink, closedError, KvorumError, type Outcome, refusalOf } from './error.ts'
+import { brokenLink, closedError, KvorumError, refusalOf } from './error.ts'
+import { Failures, type RequestKind } from './failover.ts'
 import { Nodes } from './nodes.ts'
 import { Scope } from './scope.ts'
 import { authorizationOf, type CallOptions, type Settings } from './settings.ts'
@@ -12,22 +11,19 @@ import { authorizationOf, type CallOptions, type Settings } from './settings.ts'
 const TIMEOUT_MS = 10_000
 /** A node that has not answered for so long is probed. */
 const GUARD_MS = 500
-/** Refusals that pass, but not within the time of a call, or not while somebody goes on asking. */
+/** Temporary errors that outlast a call, or that every retry would prolong. */
 const LASTING = ['DISK_FULL', 'TOO_MANY_ATTEMPTS']
 
-const WEIGHTS: readonly Outcome[] = ['none', 'partial', 'unknown', 'applied']
-
 export interface Request {
-  /** Unless given GET, or POST with a body. */
+  /** Defaults to GET, or to POST if there is a body. */
   readonly method?: 'DELETE' | 'POST'
   readonly path: string
   /** JSON. */
   readonly body?: string
-  /** `read` changes nothing; `once` gets an idempotency key; `harmless` may be done twice; `risky` may not. */
-  readonly kind: 'read' | 'once' | 'harmless' | 'risky'
+  readonly kind: RequestKind
   /** Only this node can answer. */
   readonly address?: string
-  /** Unless client or call say it. */
+  /** Applies if neither the client nor the call sets a timeout. */
   readonly timeoutMs?: number
 }
 
@@ -39,7 +35,7 @@ export interface Answer<T> {
 export class Link {
   readonly settings: Settings
   readonly nodes: Nodes
-  readonly #lastWishes = new Set<() => Promise<void>>()
+  readonly #closeHooks = new Set<() => Promise<void>>()
   readonly #closing = new AbortController()
   /** The client was closed. */
   readonly closed: AbortSignal = this.#closing.signal
@@ -49,19 +45,19 @@ export class Link {
     this.nodes = new Nodes(settings.addresses, (url, init) => this.fetch(url, init))
   }
 
-  /** `last` may still begin a request; the result takes it back. */
-  beforeClosing(last: () => Promise<void>): () => void {
-    this.#lastWishes.add(last)
-    return () => this.#lastWishes.delete(last)
+  /** Registers a hook that may still start a request when the client closes. The result removes it. */
+  beforeClosing(hook: () => Promise<void>): () => void {
+    this.#closeHooks.add(hook)
+    return () => this.#closeHooks.delete(hook)
   }
 
   async close(): Promise<void> {
-    const begun = [...this.#lastWishes].map((last) => last())
+    const begun = [...this.#closeHooks].map((hook) => hook())
     this.#closing.abort()
     await Promise.allSettled(begun)
   }
 
-  /** Nodes redirect nothing that is asked here, and a password goes nowhere else. */
+  /** Redirects are not followed: nodes send none on these routes, and credentials must go nowhere else. */
   fetch(url: string, init: RequestInit): Promise<Response> {
     // Called as a method of another object a browser's fetch throws.
     const send = this.settings.fetch ?? fetch
@@ -72,7 +68,7 @@ export class Link {
     try {
       this.settings.onRetry?.(error, address)
     } catch {
-      // It must not take the place of what is known of a write.
+      // An error of the callback must not hide the outcome of a write.
     }
   }
 
@@ -87,14 +83,14 @@ export class Link {
     const cancel = scope.abortAfter(timeoutMs, () => undefined)
     const failures = new Failures()
     try {
-      const answer = await this.#repeat<T>(request, scope.signal, failures)
-      if (answer !== null) return answer
+      return (await this.#send(request, scope.signal, failures)) as Answer<T>
+    } catch (error) {
+      if (!(error instanceof KvorumError)) throw error
     } finally {
       cancel()
       scope.close()
     }
-    const outcome = request.kind === 'read' ? 'none' : failures.outcome
-    const { last } = failures
+    const { last, outcome } = failures
     if (options.signal?.aborted) {
       throw new KvorumError('ABORTED', 'The call was aborted', { outcome, cause: options.signal.reason })
     }
@@ -104,26 +100,25 @@ export class Link {
     throw new KvorumError('TIMEOUT', `No answer within ${timeoutMs} ms`, { outcome, retryable })
   }
 
-  /** Null: it has failed for good, or the signal has ended it. */
-  async #repeat<T>(request: Request, signal: AbortSignal, failures: Failures): Promise<Answer<T> | null> {
-    const headers: Record<string, string> = {}
-    if (request.body !== undefined) headers['content-type'] = 'application/json'
-    if (request.kind === 'once') headers['idempotency-key'] = randomId()
-    for (let tries = 1; !signal.aborted; tries++) {
-      const address = request.address ?? this.nodes.current
-      const result = await authorizationOf(this.settings, signal).then(
-        (who) => this.#attempt(address, request, { ...headers, ...who }, signal),
-        (error: KvorumError) => error,
-      )
-      if (!(result instanceof KvorumError)) return { json: result.json as T, address }
-      failures.add(result)
-      if (!result.retryable || LASTING.includes(result.code)) break
-      this.nodes.pass(address)
-      if (request.address !== undefined || (request.kind === 'risky' && result.outcome !== 'none')) break
-      this.retries(result, address)
-      await this.nodes.pause(tries, signal)
-    }
-    return null
+  #send(request: Request, signal: AbortSignal, failures: Failures): Promise<Answer<unknown>> {
+    const contentType = request.body === undefined ? {} : { 'content-type': 'application/json' }
+    return this.nodes.failover.send<Answer<unknown>>(failures, {
+      kind: request.kind,
+      node: request.address,
+      attempt: async (address, headers) => {
+        if (signal.aborted) return new KvorumError('ABORTED', '')
+        return authorizationOf(this.settings, signal).then(
+          (credentials) =>
+            this.#attempt(address, request, { ...contentType, ...headers, ...credentials }, signal),
+          (error: KvorumError) => error,
+        )
+      },
+      shouldRetry: ({ retryable, code }) => retryable && !LASTING.includes(code),
+      beforeRetry: (failure, address) => {
+        this.retries(failure, address)
+        return this.nodes.pause(failures.count, signal)
+      },
+    })
   }
 
   async #attempt(
@@ -131,7 +126,7 @@ export class Link {
     { method, path, body }: Request,
     headers: Record<string, string>,
     signal: AbortSignal,
-  ): Promise<{ readonly json: unknown } | KvorumError> {
+  ): Promise<Answer<unknown> | KvorumError> {
     const scope = new Scope(signal)
     const letGo = this.nodes.guard(address, GUARD_MS, () => scope.abort(new Error('it is not ready')))
     try {
@@ -149,25 +144,12 @@ export class Link {
   }
 }
 
-function answerOf(address: string, text: string): { readonly json: unknown } | KvorumError {
+function answerOf(address: string, text: string): Answer<unknown> | KvorumError {
   try {
-    return { json: text === '' ? null : JSON.parse(text) }
+    return { json: text === '' ? null : JSON.parse(text), address }
   } catch {
     return new KvorumError('BAD_ANSWER', `${address} answers, but not as a node of Kvorum does`, {
       outcome: 'unknown',
     })
-  }
-}
-
-/** Of the tries of one call. */
-class Failures {
-  /** The last that a node or the network was the reason for. */
-  last: KvorumError | undefined
-  /** One try that may have been applied leaves the whole call unknown, whatever later ones were told. */
-  outcome: Outcome = 'none'
-
-  add(failure: KvorumError): void {
-    if (failure.code !== 'ABORTED') this.last = failure
-    if (WEIGHTS.indexOf(failure.outcome) > WEIGHTS.indexOf(this.outcome)) this.outcome = failure.outcome
   }
 }

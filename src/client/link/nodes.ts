@@ -1,9 +1,10 @@
 /**
- * Which node is asked. Any node takes any request, so the client stays with one until it fails. A node that is frozen
- * or cut off breaks no connection: who waits for it has it probed, and leaves when another one is ready and it is not.
- * A node that is merely busy with a long query is never left.
+ * The client library's failover policy: backoff between attempts, and readiness probes. A frozen or partitioned node
+ * breaks no connection, so a waiting request probes it, and leaves when another node is ready and this one is not. A
+ * node that is only busy with a long query is never left.
  */
 import { type Backoff, backoffMs, withJitter } from '../../lib/backoff.ts'
+import { Failover } from './failover.ts'
 import { Scope, sleep } from './scope.ts'
 import type { Settings } from './settings.ts'
 
@@ -11,48 +12,34 @@ const PROBE_MS = 500
 const BACKOFF: Backoff = { initialMs: 25, maxMs: 500 }
 
 export class Nodes {
-  readonly all: readonly string[]
-  #current: string
+  readonly failover: Failover<string>
   readonly #fetch: NonNullable<Settings['fetch']>
-  /** All who wait for a node share its probes. */
+  /** Requests that wait for the same node share its probes. */
   readonly #probes = new Map<string, { readonly atMs: number; readonly isReady: Promise<boolean> }>()
 
   constructor(addresses: readonly string[], fetcher: NonNullable<Settings['fetch']>) {
-    this.all = addresses
-    this.#current = addresses[0] as string
+    this.failover = new Failover(addresses)
     this.#fetch = fetcher
   }
 
-  get current(): string {
-    return this.#current
-  }
-
-  /** `address` has failed; many calls may say so. */
-  pass(address: string): void {
-    if (address !== this.#current) return
-    this.#current = this.all[(this.all.indexOf(address) + 1) % this.all.length] as string
-  }
-
-  /**
-   * Before the next try: none until each node had its turn, then longer and longer, and for no two clients the same.
-   */
+  /** Waits before the next attempt: not at all until every node has been tried, then with backoff and jitter. */
   async pause(failures: number, signal: AbortSignal): Promise<void> {
-    const rounds = Math.floor(failures / this.all.length)
+    const rounds = Math.floor(failures / this.failover.all.length)
     if (rounds === 0) return
     await sleep(withJitter(backoffMs(BACKOFF, rounds), Math.random()), signal)
   }
 
-  /** Looks after `address` every so often, until it calls `leave` or the result is called. */
-  guard(address: string, everyMs: number, leave: () => void): () => void {
-    if (this.all.length === 1) return () => {}
+  /** Probes `address` periodically, and calls `onSwitch` once another node is better. The result stops the probes. */
+  guard(address: string, everyMs: number, onSwitch: () => void): () => void {
+    if (this.failover.all.length === 1) return () => {}
     let isOver = false
     const look = async (): Promise<void> => {
       const better = await this.#better(address, everyMs)
       if (isOver) return
       if (better === undefined) timer = setTimeout(look, everyMs)
       else {
-        if (this.#current === address) this.#current = better
-        leave()
+        if (this.failover.current === address) this.failover.current = better
+        onSwitch()
       }
     }
     let timer = setTimeout(look, everyMs)
@@ -64,7 +51,7 @@ export class Nodes {
 
   async #better(address: string, ageMs: number): Promise<string | undefined> {
     if (await this.#isReady(address, ageMs)) return undefined
-    const others = this.all.filter((other) => other !== address)
+    const others = this.failover.all.filter((other) => other !== address)
     const ready = others.map(async (other) =>
       (await this.#isReady(other, PROBE_MS)) ? other : Promise.reject(),
     )

@@ -32,7 +32,8 @@ export class Subscriptions {
     let tooOld: KvorumError | null = null
     try {
       for (let failures = 0; !scope.signal.aborted; ) {
-        const address = nodes.all.find((one) => tooOld !== null && !asked.has(one)) ?? nodes.current
+        const address =
+          nodes.failover.all.find((one) => tooOld !== null && !asked.has(one)) ?? nodes.failover.current
         try {
           for await (const message of this.#at(address, next(), scope.signal)) {
             if (scope.signal.aborted) return
@@ -45,8 +46,8 @@ export class Subscriptions {
           if (scope.signal.aborted) return
           if (!(error instanceof KvorumError && (error.retryable || error.code === 'COMPACTED'))) throw error
           if (error.code === 'COMPACTED') tooOld = error
-          else nodes.pass(address)
-          if (tooOld !== null && asked.add(address).size === nodes.all.length) throw tooOld
+          else nodes.failover.leave(address)
+          if (tooOld !== null && asked.add(address).size === nodes.failover.all.length) throw tooOld
           this.#link.retries(error, address)
           await nodes.pause(++failures, scope.signal)
         }
