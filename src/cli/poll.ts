@@ -1,4 +1,5 @@
 /** Waiting for something outside this program to become true, by asking again and again. */
+import { setTimeout as pause } from 'node:timers/promises'
 
 /** Asks every `intervalMs` until the answer is not null; null when `timeoutMs` has passed first. */
 export async function poll<T>(
@@ -12,8 +13,4 @@ export async function poll<T>(
     if (performance.now() >= end) return null
     await pause(timing.intervalMs)
   }
-}
-
-export function pause(milliseconds: number): Promise<void> {
-  return new Promise((resolve) => setTimeout(resolve, milliseconds))
 }

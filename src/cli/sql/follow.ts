@@ -2,6 +2,7 @@
  * A live query on the command line: its rows and then every change of them, until it is stopped or Ctrl-C. When its
  * node is gone it goes on at another one, from the last change that was shown.
  */
+import { setTimeout as pause } from 'node:timers/promises'
 import { type Json, readJson } from '../../lib/exact-json.ts'
 import { CliError, exitCodes } from '../exit.ts'
 import { type AnswerColumn, exitStatusOf } from './answer.ts'
@@ -71,7 +72,7 @@ export class Follower {
       } catch (error) {
         if (!this.#isStopped) throw error
       }
-      if (!this.#isStopped) await new Promise((resolve) => setTimeout(resolve, PAUSE_MS))
+      if (!this.#isStopped) await pause(PAUSE_MS)
     }
   }
 
