@@ -247,3 +247,12 @@ function drawing(random: Random) {
     pick: <T>(...values: readonly T[]): T => values[random.below(values.length)] as T,
   }
 }
+
+/** Many transfers between accounts, so that SQL writes often conflict. */
+export const BUSY_TELLERS: Partial<NodeSimParams> = {
+  tellers: 3,
+  clients: 2,
+  olderPrograms: 0,
+  otherProgramMs: 0,
+  thinkMs: 8,
+}

@@ -10,6 +10,7 @@ import { ENGINE_LEVEL } from '../../engine/level.ts'
 import { NodeSession } from '../../engine/sessions/session.ts'
 import { Rows } from '../../engine/state/rows.ts'
 import { StoredRows } from '../../engine/state/stored-rows.ts'
+import { ProgramTables } from '../../engine/write-plans/targets.ts'
 import { crc32 } from '../../lib/crc32.ts'
 import { errors } from '../../protocol/errors.ts'
 import { NULL_REPLY } from '../../protocol/reply.ts'
@@ -19,6 +20,7 @@ import { ReplicaHost } from '../../replica/supervisor.ts'
 import { CarriedTime } from '../../replica/time/carried-time.ts'
 import { LogTime } from '../../replica/time/log-time.ts'
 import { WatchHistory } from '../../services/watches/watch-history.ts'
+import type { Found } from '../../sql/write-plan/program.ts'
 import {
   COMMIT_MARK,
   COMMIT_SIZE,
@@ -43,7 +45,24 @@ import { liveMistakes } from './planted-live.ts'
 import { peopleMistakes } from './planted-people.ts'
 import { waitingMistakes } from './planted-waiting.ts'
 
+/** Changes what a write plan believes about the time of its search for rows. */
+function patchFound(change: Partial<Found>): () => void {
+  return patch(
+    ProgramTables.prototype,
+    'find',
+    (find) =>
+      function (this: ProgramTables, target, inputs, frame) {
+        const found = inputs.found === null ? null : { ...inputs.found, ...change }
+        return find.call(this, target, { ...inputs, found }, frame)
+      },
+  )
+}
+
 const MISTAKES = {
+  /** Rows that a search found are used even if they have changed since. */
+  changedRowsTaken: () => patchFound({ seq: Number.MAX_SAFE_INTEGER - 1 }),
+  /** Changes to a table since the search are not validated. */
+  changesNotValidated: () => patchFound({ changes: Number.MAX_SAFE_INTEGER }),
   /** R7: the engine level is raised without asking what the members know. */
   levelNotAsked: () =>
     patch(
