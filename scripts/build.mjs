@@ -1,5 +1,6 @@
-/** `npm run build`: installs what is missing, then compiles src/ to dist/ unless that is done already. */
-import { ensureBuilt, ensureInstalled, say } from './prepare.mjs'
+/** `npm run build`: installs what is missing, checks the types, and brings dist/ up to date. */
+import { checkTypes, ensureBuilt, ensureInstalled, say } from './prepare.mjs'
 
 ensureInstalled()
-if (!ensureBuilt()) say('dist/ is up to date')
+checkTypes()
+if (!(await ensureBuilt())) say('dist/ is up to date')

@@ -4,17 +4,27 @@
  */
 import { spawnSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
-import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { dirname, join, relative } from 'node:path'
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { basename, dirname, join, relative } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { writeBuildDate } from './build-date.mjs'
 
 export const ROOT = dirname(dirname(fileURLToPath(import.meta.url)))
 const DIST = join(ROOT, 'dist')
-const STAMP = join(DIST, '.built')
+const STAMP = join(DIST, '.built.json')
 const COMPILER = join(ROOT, 'node_modules', 'typescript', 'bin', 'tsc')
-const BUNDLER = join('scripts', 'bundle.mjs')
-const CONSOLE_BUNDLER = join('scripts', 'bundle-console.mjs')
+const BUNDLER = 'scripts/bundle.mjs'
+/** A change to one of these rebuilds everything. */
+const BUILD_SETTINGS = [
+  'tsconfig.json',
+  'src/client/tsconfig.json',
+  'package-lock.json',
+  'scripts/prepare.mjs',
+  'scripts/bundle-console.mjs',
+  BUNDLER,
+]
+/** The client's declarations depend on these. */
+const CLIENT_LAYERS = /^src\/(client|lib|protocol)\//
 /** It runs in browsers: its types are checked apart, and it is bundled from its sources. */
 const CONSOLE = 'src/console/'
 const NODE_WANTED = [20, 19]
@@ -77,51 +87,87 @@ export function canBuild() {
   return existsSync(join(ROOT, 'src')) && existsSync(COMPILER)
 }
 
-/** Compiles src/ to dist/ when its content differs from what dist/ was made of; tells whether it did. */
-export function ensureBuilt() {
-  const pages = filesUnder(CONSOLE)
-  const sources = filesUnder('src').filter((file) => file.endsWith('.ts') && !file.startsWith(CONSOLE))
-  const wanted = hashOf([
-    'tsconfig.json',
-    'package-lock.json',
-    BUNDLER,
-    CONSOLE_BUNDLER,
-    ...sources,
-    ...pages,
-  ])
-  const bundles = pages.length === 0 ? ['main.js'] : ['main.js', 'console/index.html']
-  const isWhole =
-    sources.every(isCompiled) && bundles.every((file) => existsSync(join(DIST, 'program', file)))
-  if (existsSync(STAMP) && readFileSync(STAMP, 'utf8') === wanted && isWhole) {
-    writeBuildDate(ROOT)
-    return false
+/** Checks the types of all sources. The build does not, so that a test can start soon after an edit. */
+export function checkTypes() {
+  say('checking types...')
+  runCompiler('.', '--incremental', '--tsBuildInfoFile', join(DIST, '.types'))
+  if (existsSync(join(ROOT, CONSOLE))) runCompiler(CONSOLE)
+}
+
+function runCompiler(project, ...flags) {
+  runOrExit(process.execPath, [COMPILER, '--pretty', 'false', '--project', project, ...flags])
+}
+
+/**
+ * Brings dist/ up to date: strips the types from each changed source file, writes the client's declarations and bundles
+ * the server. dist/.built.json holds the hash of every input of the last complete build. Returns whether anything changed.
+ */
+export async function ensureBuilt() {
+  const inputs = [
+    ...BUILD_SETTINGS,
+    ...filesUnder('src').filter((file) => isModule(file) || file.startsWith(CONSOLE)),
+  ]
+  const hashes = Object.fromEntries(inputs.map((file) => [file, hashOf(file)]))
+  const built = existsSync(STAMP) ? JSON.parse(readFileSync(STAMP, 'utf8')) : {}
+  const bundles = existsSync(join(ROOT, CONSOLE)) ? ['main.js', 'console/index.html'] : ['main.js']
+  const isReusable =
+    BUILD_SETTINGS.every((file) => built[file] === hashes[file]) &&
+    bundles.every((file) => existsSync(join(DIST, 'program', file)))
+  const changed = Object.keys({ ...built, ...hashes }).filter(
+    (file) => !isReusable || built[file] !== hashes[file] || (isModule(file) && !existsSync(outputOf(file))),
+  )
+  if (changed.length > 0) {
+    say('building...')
+    const started = Date.now()
+    // A build that fails halfway must leave these files marked as changed, even if the edit is then undone.
+    mkdirSync(DIST, { recursive: true })
+    writeFileSync(
+      STAMP,
+      JSON.stringify({ ...built, ...Object.fromEntries(changed.map((file) => [file, ''])) }),
+    )
+    await transpile(changed.filter((file) => isModule(file) && file in hashes))
+    removeOrphans()
+    const shipped = changed.filter((file) => !file.endsWith('.test.ts'))
+    if (shipped.some((file) => CLIENT_LAYERS.test(file))) runCompiler('src/client')
+    if (shipped.length > 0) runOrExit(process.execPath, [BUNDLER])
+    writeFileSync(STAMP, JSON.stringify(hashes))
+    say(`built in ${seconds(started)}`)
   }
-  say('building...')
-  const started = Date.now()
-  rmSync(STAMP, { force: true })
-  runOrExit(process.execPath, [COMPILER, '--pretty', 'false'])
-  if (pages.length > 0) runOrExit(process.execPath, [COMPILER, '--pretty', 'false', '--project', CONSOLE])
-  removeOrphans()
-  runOrExit(process.execPath, [BUNDLER])
   writeBuildDate(ROOT)
-  writeFileSync(STAMP, wanted)
-  say(`built in ${seconds(started)}`)
-  return true
+  return changed.length > 0
 }
 
-function isCompiled(source) {
-  return existsSync(join(ROOT, source.replace(/^src/, 'dist').replace(/\.ts$/, '.js')))
+function isModule(file) {
+  return file.endsWith('.ts') && !file.startsWith(CONSOLE)
 }
 
-/** Of the names and the content of everything the compiler's output depends on. */
-function hashOf(inputs) {
-  const hash = createHash('sha256')
-  for (const file of inputs)
-    hash
-      .update(`${file}\0`)
-      .update(readFileSync(join(ROOT, file)))
-      .update('\0')
-  return hash.digest('hex')
+function outputOf(source) {
+  return join(ROOT, source.replace(/^src(.*)ts$/, 'dist$1js'))
+}
+
+function hashOf(file) {
+  return createHash('sha256')
+    .update(readFileSync(join(ROOT, file)))
+    .digest('base64')
+}
+
+/** One file at a time is enough, because tsconfig.json allows only syntax that can be erased. */
+async function transpile(sources) {
+  const { transformSync } = await import('rolldown/utils')
+  const typescript = { onlyRemoveTypeImports: true, rewriteImportExtensions: 'rewrite' }
+  for (const source of sources) {
+    const [path, output] = [join(ROOT, source), outputOf(source)]
+    const options = { tsconfig: false, sourcemap: true, typescript }
+    const { code, map, errors } = transformSync(source, readFileSync(path, 'utf8'), options)
+    if (errors.length > 0) {
+      say(`cannot compile ${source}:\n${errors.map(({ message }) => message).join('\n')}`)
+      process.exit(1)
+    }
+    const sourceMap = { ...map, sources: [relative(dirname(output), path)], sourcesContent: undefined }
+    mkdirSync(dirname(output), { recursive: true })
+    writeFileSync(`${output}.map`, JSON.stringify(sourceMap))
+    writeFileSync(output, `${code}//# sourceMappingURL=${basename(output)}.map\n`)
+  }
 }
 
 /** Removes what dist/ holds of sources that are gone: a test deleted from src/ must not run any more. */

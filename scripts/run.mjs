@@ -5,7 +5,7 @@ import { ensureBuilt, ensureInstalled, ROOT, run, say } from './prepare.mjs'
 
 const [module, ...args] = process.argv.slice(2)
 ensureInstalled()
-ensureBuilt()
+await ensureBuilt()
 const path = join(ROOT, 'dist', module)
 if (!existsSync(path)) {
   say(`there is no ${path}`)

@@ -1,26 +1,29 @@
 /**
- * `npm test`: lint, types and build, then the tests. Words after `--` keep only the test files whose path contains
- * one of them. In CI it also installs the Debian packages that some tests use, and there a skipped test is a failure:
- * what did not run has not passed. A file in which nothing but waits for real processes ran out is run once more, alone:
- * a machine that others use may have stood still. Whatever else fails, a wrong value above all, counts at once.
+ * The test runner: `test.mjs [--tier fast|process|docs|sim|all]... [word]...`. docs/verification.md describes the tiers.
+ * Words select the test files whose path contains one of them, in any tier unless one is given. A run of the whole fast
+ * tier, which is the default, begins with lint and the type check. In CI a skipped test is a failure.
  */
-import { mkdirSync, readFileSync, rmSync } from 'node:fs'
-import { basename, join, relative } from 'node:path'
+import { writeFileSync } from 'node:fs'
+import { join, relative } from 'node:path'
 import { parseArgs } from 'node:util'
-import { ensureBuilt, ensureInstalled, filesUnder, ROOT, run, runOrExit, say, seconds } from './prepare.mjs'
-import { inGroups } from './test-groups.mjs'
+import {
+  checkTypes,
+  ensureBuilt,
+  ensureInstalled,
+  filesUnder,
+  ROOT,
+  runOrExit,
+  say,
+  seconds,
+} from './prepare.mjs'
+import { CONCURRENCY, planJobs, runJobs, TIERS, tierOf } from './test-jobs.mjs'
 
-const TEST_TIMEOUT_MS = 600_000
-/** Test files at a time. Most wait for processes of theirs: with three, a tenth of two cores is idle. */
-const AT_ONCE = 4
-/** More files than this do not fail because a machine stood still. */
-const RUN_AGAIN = 3
-const skipList = join(ROOT, '.tmp', 'skipped-tests')
-const failureReport = join(ROOT, '.tmp', 'failed-tests')
-const durationList = join(ROOT, '.tmp', 'test-durations')
-/** So many of the files that took longest are told. */
-const LONGEST = 10
-const TIERS = ['fast', 'process', 'docs', 'sim']
+/** If more jobs than this fail, a stalled machine is not the reason. */
+const MAX_RETRIED_JOBS = 3
+/** Of a failed job's stderr, where tests of real nodes print the nodes' states and logs. */
+const SHOWN_LINES = 300
+const SHOWN_DURATIONS = 10
+const DURATIONS = join('.tmp', 'test-durations')
 
 const { values, positionals: words } = parseArgs({
   allowPositionals: true,
@@ -28,91 +31,80 @@ const { values, positionals: words } = parseArgs({
 })
 const wanted = values.tier ?? [words.length === 0 ? 'fast' : 'all']
 const tiers = wanted.includes('all') ? TIERS : wanted
+const files = filesUnder('src').filter(
+  (file) =>
+    file.endsWith('.test.ts') &&
+    tiers.includes(tierOf(file)) &&
+    (words.length === 0 || words.some((word) => file.includes(word))),
+)
+if (files.length === 0 || tiers.some((tier) => !TIERS.includes(tier))) {
+  say(`no test file matches ${process.argv.slice(2).join(' ')} (the tiers are ${TIERS.join(', ')} and all)`)
+  process.exit(2)
+}
 
 ensureInstalled()
-if (process.env.CI) runOrExit(process.execPath, [join(ROOT, 'scripts', 'install-test-packages.mjs')])
+if (process.env.CI && files.some((file) => ['process', 'docs'].includes(tierOf(file)))) {
+  runOrExit(process.execPath, [join(ROOT, 'scripts', 'install-test-packages.mjs')])
+}
 if (words.length === 0 && tiers.includes('fast')) {
   say('lint...')
   runOrExit(process.execPath, [join(ROOT, 'scripts', 'lint.mjs')])
+  checkTypes()
 }
-ensureBuilt()
-process.exit(runTests())
+await ensureBuilt()
+process.exitCode = (await runTests()) ? 0 : 1
 
-function runTests() {
-  const files = filesUnder('dist').filter(
-    (file) =>
-      file.endsWith('.test.js') &&
-      tiers.includes(/\.(process|docs|sim)\.test\.js$/.exec(file)?.[1] ?? 'fast') &&
-      (words.length === 0 || words.some((word) => file.includes(word))),
-  )
-  if (files.length === 0) {
-    say(`no test file matches ${words.join(' ')}`)
-    return 2
-  }
+async function runTests() {
   say(`running ${files.length} test files...`)
   const started = Date.now()
-  mkdirSync(join(ROOT, '.tmp'), { recursive: true })
-  const first = runFiles(inGroups(files), AT_ONCE)
-  say(
-    `longest (all in ${relative(ROOT, durationList)}):\n${linesOf(durationList).slice(0, LONGEST).join('\n')}`,
-  )
-  const passed = first.status === 0 || passAgain(first.failures)
-  say(`tests ${passed ? 'passed' : 'FAILED'} in ${seconds(started)}`)
-  return passed ? judgeSkips(first.skipped) : 1
+  const jobs = planJobs(files)
+  const outcomes = await runJobs(jobs, Math.min(CONCURRENCY, jobs.length))
+  const results = outcomes.flatMap((outcome) => outcome.results)
+  reportDurations(results)
+  const passed = reportFailures(outcomes) || (await passesOnRetry(outcomes.filter(hasFailed)))
+  const skipped = results.filter(({ skipReason }) => skipReason !== null)
+  for (const { file, name, skipReason } of skipped)
+    say(`skipped: ${relative(ROOT, file)}: ${name}: ${skipReason}`)
+  const failsForSkips = skipped.length > 0 && Boolean(process.env.CI)
+  if (failsForSkips) say('in CI a skipped test is a failure')
+  const count = results.filter(({ isTest }) => isTest).length
+  say(`${passed && !failsForSkips ? 'passed' : 'FAILED'}: ran ${count} tests in ${seconds(started)}`)
+  return passed && !failsForSkips
 }
 
-/** Runs test files, so many at a time; tells of those that failed. */
-function runFiles(files, concurrency) {
-  for (const file of [skipList, failureReport, durationList]) rmSync(file, { force: true })
-  const status = run(process.execPath, [
-    '--enable-source-maps',
-    '--test',
-    `--test-concurrency=${concurrency}`,
-    `--test-timeout=${TEST_TIMEOUT_MS}`,
-    '--test-reporter=spec',
-    '--test-reporter-destination=stdout',
-    `--test-reporter=${join(ROOT, 'scripts', 'skip-reporter.mjs')}`,
-    `--test-reporter-destination=${skipList}`,
-    `--test-reporter=${join(ROOT, 'scripts', 'failure-reporter.mjs')}`,
-    `--test-reporter-destination=${failureReport}`,
-    `--test-reporter=${join(ROOT, 'scripts', 'duration-reporter.mjs')}`,
-    `--test-reporter-destination=${durationList}`,
-    ...files,
-  ])
-  const failures = linesOf(failureReport).map((line) => JSON.parse(line))
-  for (const { file, names, said } of failures) {
-    process.stdout.write(`\n${file}\n${names.map((name) => `  ✖ ${name}\n`).join('')}${said}\n`)
+function hasFailed({ status, results }) {
+  return status !== 0 || results.some(({ failed }) => failed)
+}
+
+/** Repeats the failures at the end of the output. Returns true if there are none. */
+function reportFailures(outcomes) {
+  for (const { files, status, stdout, stderr } of outcomes.filter(hasFailed)) {
+    const others = files.length > 1 ? ` and the ${files.length - 1} files that share its process` : ''
+    const failures = /^.*✖ failing tests:[\s\S]*/m.exec(stdout)?.[0] ?? ''
+    say(`FAILED with status ${status}: ${files[0]}${others}`)
+    process.stdout.write(`${failures}${stderr.split('\n').slice(-SHOWN_LINES).join('\n')}\n`)
   }
-  return { status, failures, skipped: linesOf(skipList) }
+  return !outcomes.some(hasFailed)
 }
 
-/** The failed files once more, if it is only waits that ran out in them, and in few of them. */
-function passAgain(failures) {
-  const files = [...new Set(failures.flatMap(({ file }) => testFilesOf(file)))]
-  if (files.length === 0 || files.length > RUN_AGAIN || !failures.every(({ onlyWaits }) => onlyWaits))
-    return false
-  say(`only waits ran out: once more, alone: ${files.join(' ')}`)
-  const { status } = runFiles(files, 1)
-  if (status === 0) say(`PASSED ONLY WHEN RUN AGAIN:\n${files.join('\n')}`)
-  return status === 0
+/** A shared machine may stall, so a few jobs in which only waits timed out run once more, one at a time. */
+async function passesOnRetry(outcomes) {
+  const onlyTimedOut = ({ results }) =>
+    results.some(({ failed }) => failed) && results.every(({ failed, timedOut }) => !failed || timedOut)
+  if (outcomes.length > MAX_RETRIED_JOBS || !outcomes.every(onlyTimedOut)) return false
+  const jobs = outcomes.map((outcome) => outcome.files)
+  say(`only waits timed out; running once more, alone: ${jobs.flat().join(' ')}`)
+  const passed = reportFailures(await runJobs(jobs, 1))
+  if (passed) say(`PASSED ONLY WHEN RUN AGAIN:\n${jobs.flat().join('\n')}`)
+  return passed
 }
 
-/** What was compiled from the source in which a failed test stands: that file, or the test files that have its tests. */
-function testFilesOf(source) {
-  const file = relative(ROOT, source).replace(/^src/, 'dist').replace(/\.ts$/, '.js')
-  if (file.endsWith('.test.js')) return [file]
-  const all = filesUnder('dist').filter((path) => path.endsWith('.test.js'))
-  return all.filter((path) => readFileSync(join(ROOT, path), 'utf8').includes(`/${basename(file)}'`))
-}
-
-function linesOf(file) {
-  return readFileSync(file, 'utf8').split('\n').filter(Boolean)
-}
-
-function judgeSkips(skipped) {
-  if (skipped.length === 0) return 0
-  say(`skipped here:\n${skipped.join('\n')}`)
-  if (!process.env.CI) return 0
-  say('in CI a skipped test is a failure')
-  return 1
+function reportDurations(results) {
+  const byFile = new Map()
+  for (const { file = ROOT, topLevelMs } of results) byFile.set(file, (byFile.get(file) ?? 0) + topLevelMs)
+  const lines = [...byFile]
+    .sort((one, other) => other[1] - one[1])
+    .map(([file, ms]) => `${(ms / 1_000).toFixed(1).padStart(7)} s  ${relative(ROOT, file)}\n`)
+  writeFileSync(join(ROOT, DURATIONS), lines.join(''))
+  say(`longest files (all are in ${DURATIONS}):\n${lines.slice(0, SHOWN_DURATIONS).join('').trimEnd()}`)
 }

@@ -19,6 +19,7 @@ const { version } = manifest as { version: string }
 /** Bundled, it is what bin/kvorum.js starts, and what a program that imports the package gets. */
 const SOURCES = {
   'src/cli/main.ts': `export function runCli(words: string[]): void { console.log('runs', words.at(-1)) }\n`,
+  'src/client/tsconfig.json': readFileSync(join(root, 'src/client/tsconfig.json'), 'utf8'),
   'src/client/index.ts': `export const installed = true\n`,
   'src/server/job-catalog.ts': 'export {}\n',
   'src/server/file-job-catalog.ts': 'export {}\n',
@@ -30,9 +31,11 @@ const SOURCES = {
 /** Packages for development: compiler and bundler of this checkout, and as much of Node's types as the sources need. */
 const TOOLS = { typescript: 'tools/typescript', rolldown: 'tools/rolldown', '@types/node': 'tools/types' }
 const BUNDLER = join(root, 'node_modules/rolldown/dist/index.mjs')
+const BUNDLER_EXPORTS = { '.': './index.js', './utils': './utils.js' }
 const TOOL_FILES = {
   'tools/typescript/bin/tsc': `import ${JSON.stringify(join(root, 'node_modules/typescript/bin/tsc'))}\n`,
   'tools/rolldown/index.js': `export { build } from ${JSON.stringify(BUNDLER)}\n`,
+  'tools/rolldown/utils.js': `export { transformSync } from ${JSON.stringify(import.meta.resolve('rolldown/utils'))}\n`,
   'tools/types/index.d.ts': 'declare const console: { log(...words: unknown[]): void }\n',
 }
 
@@ -65,6 +68,7 @@ describe('npm installs the program', { skip: lacksPrograms('npm', 'git') ?? fals
         run(`node -p "import('kvorum').then(console.log), ''"`).stdout.includes('installed: true'),
         true,
       )
+      assert.ok(existsSync(join(project, 'node_modules/kvorum', manifest.types)))
       assert.ok(!existsSync(join(project, 'node_modules/kvorum/src')))
     })
   }
@@ -101,7 +105,12 @@ function makeRepository(folder: string): void {
     ...Object.fromEntries(
       tools.map(([name, place]) => [
         `${place}/package.json`,
-        JSON.stringify({ name, version, type: 'module' }),
+        JSON.stringify({
+          name,
+          version,
+          type: 'module',
+          ...(name === 'rolldown' && { exports: BUNDLER_EXPORTS }),
+        }),
       ]),
     ),
     'package.json': JSON.stringify({ ...manifest, dependencies: {}, devDependencies }),

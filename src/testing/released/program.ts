@@ -34,7 +34,7 @@ export async function releasedEntry(): Promise<string | null> {
   await run('tar', '-x', '-f', archive, '-C', making)
   await symlink(join(ROOT, 'node_modules'), join(making, 'node_modules'))
   const compiler = join(ROOT, 'node_modules', 'typescript', 'bin', 'tsc')
-  await run(process.execPath, compiler, '--pretty', 'false', '--project', making)
+  await run(process.execPath, compiler, '--pretty', 'false', '--noCheck', '--project', making)
   await run(process.execPath, join(making, 'scripts', 'bundle.mjs'))
   await rm(folder, { recursive: true, force: true })
   await rename(making, folder)

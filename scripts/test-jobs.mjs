@@ -1,0 +1,105 @@
+/** Test jobs: which test files share a process, in which order the processes start, and how one is run. */
+import { spawn } from 'node:child_process'
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { availableParallelism } from 'node:os'
+import { join } from 'node:path'
+import { pathToFileURL } from 'node:url'
+import { ROOT } from './prepare.mjs'
+
+/** Jobs at a time. It exceeds the number of cores because many tests wait for other processes. */
+export const CONCURRENCY = Math.min(2 * availableParallelism(), 8)
+const JOB_TIMEOUT_MS = 600_000
+/**
+ * Files that share a process, by tier. Loading and warming up a thousand modules takes longer than most test files do.
+ * Larger groups would leave a core idle at the end of a run.
+ */
+const GROUP_SIZE = { fast: 32, sim: 8 }
+/** A hook outside describe() would run for the tests of every file in the group. */
+const TOP_LEVEL_HOOK = /^(before|after)Each\(/m
+/** These start first, each in its own process, so that no run ends with one long file. See .tmp/test-durations. */
+const LONGEST = [
+  'src/cli/manual.docs.test.ts',
+  'src/cli/disasters.docs.test.ts',
+  'src/cli/migration.docs.test.ts',
+  'src/testing/released/folders.process.test.ts',
+  'src/testing/released/backups.process.test.ts',
+  'src/testing/scenarios/backup.process.test.ts',
+  'src/testing/scenarios/leader-loss.process.test.ts',
+  'src/testing/scenarios/disaster.process.test.ts',
+  'src/testing/node-sim/planted.sim.test.ts',
+  'src/testing/cost/command-costs.test.ts',
+]
+
+export const TIERS = ['fast', 'process', 'docs', 'sim']
+
+export function tierOf(file) {
+  return /\.(process|docs|sim)\.test\.ts$/.exec(file)?.[1] ?? 'fast'
+}
+
+/** Divides test files (paths below src/) into jobs, in the order in which they should start. A job is a list of files. */
+export function planJobs(files) {
+  const missing = LONGEST.find((file) => !existsSync(join(ROOT, file)))
+  if (missing !== undefined)
+    throw new Error(`LONGEST in scripts/test-jobs.mjs names ${missing}, which is gone`)
+  const others = files.filter((file) => !LONGEST.includes(file))
+  const alone = [...LONGEST.filter((file) => files.includes(file)), ...others.filter(needsOwnProcess)]
+  const groups = ['sim', 'fast'].flatMap((tier) => {
+    const all = others.filter((file) => tierOf(file) === tier && !alone.includes(file))
+    const size = Math.min(GROUP_SIZE[tier], Math.ceil(all.length / CONCURRENCY))
+    return all.flatMap((_, index) => (index % size === 0 ? [all.slice(index, index + size)] : []))
+  })
+  const isShort = (file) => tierOf(file) === 'fast' && !LONGEST.includes(file)
+  const jobsOf = (some) => some.map((file) => [file])
+  return [...jobsOf(alone.filter((file) => !isShort(file))), ...groups, ...jobsOf(alone.filter(isShort))]
+}
+
+function needsOwnProcess(file) {
+  if (GROUP_SIZE[tierOf(file)] === undefined || file.endsWith('.smoke.test.ts')) return true
+  return TOP_LEVEL_HOOK.test(readFileSync(join(ROOT, file), 'utf8'))
+}
+
+/** Runs jobs in their order. Output is printed as each job ends, or at once if they run one at a time. */
+export async function runJobs(jobs, concurrency) {
+  const waiting = [...jobs]
+  const outcomes = []
+  const work = async () => {
+    while (waiting.length > 0) outcomes.push(await runJob(waiting.shift(), concurrency === 1))
+  }
+  await Promise.all(Array.from({ length: concurrency }, work))
+  return outcomes
+}
+
+async function runJob(files, isLive) {
+  mkdirSync(join(ROOT, '.tmp'), { recursive: true })
+  const folder = mkdtempSync(join(ROOT, '.tmp', 'test-job-'))
+  const [entry, report] = [join(folder, 'job.mjs'), join(folder, 'report')]
+  const urlOf = (path) => pathToFileURL(join(ROOT, path)).href
+  const modules = files.map((file) => urlOf(file.replace(/^src(.*)ts$/, 'dist$1js')))
+  writeFileSync(entry, modules.map((url) => `import ${JSON.stringify(url)}\n`).join(''))
+  writeFileSync(report, '')
+  const args = [
+    '--enable-source-maps',
+    '--test-reporter=spec',
+    '--test-reporter-destination=stdout',
+    `--test-reporter=${urlOf('scripts/test-reporter.mjs')}`,
+    `--test-reporter-destination=${report}`,
+    entry,
+  ]
+  // Node.js 22 and later cache compiled code there, for the tests and for every node that they start.
+  const env = { NODE_COMPILE_CACHE: join(ROOT, '.tmp', 'compile-cache'), ...process.env }
+  const options = { cwd: ROOT, env, stdio: ['ignore', 'pipe', 'pipe'], timeout: JOB_TIMEOUT_MS }
+  const child = spawn(process.execPath, args, options)
+  const output = { stdout: '', stderr: '' }
+  for (const name of ['stdout', 'stderr']) {
+    child[name].setEncoding('utf8').on('data', (text) => {
+      output[name] += text
+      if (isLive) process.stdout.write(text)
+    })
+  }
+  const status = await new Promise((resolve) => child.on('close', (code, signal) => resolve(code ?? signal)))
+  if (!isLive) process.stdout.write(output.stdout.replace(/^ℹ \w+ [\d.]+\n/gm, '') + output.stderr)
+  // The last line is empty, or cut short if the process was killed.
+  const lines = readFileSync(report, 'utf8').split('\n').slice(0, -1)
+  rmSync(folder, { recursive: true })
+  return { files, status, ...output, results: lines.map((line) => JSON.parse(line)) }
+}

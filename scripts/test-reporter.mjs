@@ -1,0 +1,23 @@
+/** A node:test reporter that writes the result of each test and suite as one line of JSON, for test.mjs. */
+
+/** The message of `until` (src/testing/processes/wait.ts) when it times out. */
+const WAIT_TIMED_OUT = /^Waited \d+ ms for: /
+/** These fail because of another failure, which is reported too. */
+const CONSEQUENCES = ['subtestsFailed', 'cancelledByParent']
+
+export default async function* testReporter(events) {
+  for await (const { type, data } of events) {
+    if (type !== 'test:pass' && type !== 'test:fail') continue
+    const { name, file, nesting, skip, todo, details } = data
+    const failed = type === 'test:fail' && !CONSEQUENCES.includes(details.error?.failureType)
+    yield `${JSON.stringify({
+      name,
+      file,
+      isTest: details.type !== 'suite',
+      topLevelMs: nesting === 0 ? details.duration_ms : 0,
+      skipReason: (skip ?? todo) === undefined ? null : skip || todo || 'no reason given',
+      failed,
+      timedOut: failed && WAIT_TIMED_OUT.test(details.error?.cause?.message ?? ''),
+    })}\n`
+  }
+}
