@@ -1,4 +1,4 @@
-/** Accounts at every door: what they may do there, and what becomes of it when they change. */
+/** Tests of authentication and authorization on every frontend, including changes to an account that is in use. */
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
 import type { AccountDraft, EditAccount } from '../api/accounts.ts'
@@ -46,7 +46,7 @@ describe('accounts', () => {
     })
   }
 
-  /** Makes the account, or changes its rights; its password is pw. */
+  /** Creates the account or changes its privileges. The password is pw. */
   function set(name: string, acl: string, at = fixture): Promise<void> {
     return change(
       name,
@@ -124,7 +124,7 @@ describe('accounts', () => {
   test('R19: nor ask any route that is not for everybody', async () => {
     const urlOf = ({ path }: ApiRoute): string => path.replace(/\{\w+\}/g, '7')
     for (const route of routes) {
-      // Whoever asks is judged by the table that he names.
+      // This route authorizes the client against the table that it names.
       if (route.path === '/v1/live') continue
       const { method, body, bodyBytes } = route
       const example = JSON.stringify(body?.example ?? { name: 'x', peer_address: 'x:1', to: 'x' })
@@ -211,7 +211,7 @@ describe('accounts', () => {
     listener.send('SUBSCRIBE news\r\n')
     await eventually(() => executor.held === 1)
     const changed = set('sue', '', own)
-    // It is read, and written.
+    // The account change is one read and one write.
     for (let i = 0; i < 2; i++) {
       await eventually(() => executor.held === 2)
       executor.releaseLast()
@@ -420,7 +420,7 @@ describe('accounts', () => {
       await response.body?.cancel()
       return response.status
     }
-    // Programs that always send something are root, while there is nobody else to be.
+    // While no other user exists, clients that always send credentials are treated as root.
     assert.equal(await read(BASIC('bob')), 404)
     assert.equal(await read('Bearer aaaa.bbbb.cccc'), 404)
     await set('ann', '~ann:* resetchannels +@all', open)

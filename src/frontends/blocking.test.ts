@@ -1,4 +1,4 @@
-/** BLPOP and its like over connections: replies as those of Redis 7.4, who is served, who is gone. */
+/** Tests of blocking commands such as BLPOP: Redis 7.4 replies, wake-up order and disconnected clients. */
 import assert from 'node:assert/strict'
 import { after, before, beforeEach, describe, test } from 'node:test'
 import {
@@ -20,7 +20,7 @@ before(async () => {
 after(() => fixture.close())
 beforeEach(() => ask(other, 'FLUSHALL', '+OK\r\n'))
 
-/** Sends a line, and expects just this. */
+/** Sends a line and expects exactly this reply. */
 async function ask(asker: RawClient, line: string, reply: string): Promise<void> {
   asker.send(`${line}\r\n`)
   assert.equal(await asker.take(reply.length), reply, line)
@@ -106,7 +106,7 @@ test('a key of another type is an error when it is met, not while something else
   await ask(other, 'SET k x', '+OK\r\n')
   await ask(other, 'RPUSH k2 y', ':1\r\n')
   assert.equal(await client.take(wrong.length), wrong)
-  // What a client has written itself, and is not answered yet, counts.
+  // The command sees the client's own earlier writes, even unanswered ones.
   client.send('SET p x\r\nBLPOP p 0\r\n')
   assert.equal(await client.take(5 + wrong.length), `+OK\r\n${wrong}`)
 })
@@ -259,7 +259,7 @@ test('XREAD BLOCK gives what comes to a stream from then on, to everybody', asyn
   await ask(other, 'XADD s 1-2 f b', '$3\r\n1-2\r\n')
   for (const reader of [client, third])
     assert.equal(await reader.take(entry('1-2', 'b').length), entry('1-2', 'b'))
-  // An entry is new although as many are there as before.
+  // The entry is new although the length of the stream is unchanged.
   client.send('XREAD BLOCK 0 STREAMS s $\r\n')
   await untilWaiting()
   await ask(other, 'XADD s MAXLEN 2 1-3 f c', '$3\r\n1-3\r\n')

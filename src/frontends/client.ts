@@ -1,4 +1,4 @@
-/** What a local command is: one that the node answers itself, by a function that sees the client and the door. */
+/** Local commands: commands that the node answers itself, with access to the client and the frontend context. */
 import { AssertionError } from '../lib/assert.ts'
 import { shapeOf } from '../protocol/commands.ts'
 import type { LocalCommandOf, RemotePartOf } from './command-index.ts'
@@ -10,16 +10,16 @@ export type LocalCommand = LocalCommandOf<Door>
 export type RemotePart = RemotePartOf<Door>
 
 type LocalOptions = {
-  /** protocol/command-syntax.ts; left out: no arguments. */
+  /** See protocol/command-syntax.ts. The default is no arguments. */
   readonly syntax?: string
-  /** Where it does not follow from the syntax. */
+  /** Needed only if it does not follow from the syntax. */
   readonly arity?: number
   readonly group?: string
   readonly since?: string
   readonly summary: string
-  /** Where it differs from Redis so that a user could notice: a column of docs/compatibility.md. */
+  /** User-visible differences from Redis, shown in docs/compatibility.md. */
   readonly note?: string
-  /** What it does with its keys, as CommandSpec has it. */
+  /** How the command uses its keys, as in CommandSpec. */
   readonly uses?: string
   readonly flags?: readonly string[]
   readonly categories?: readonly string[]
@@ -30,16 +30,16 @@ type LocalOptions = {
   readonly isForConnections?: boolean
   readonly remote?: RemotePart
   readonly runAtRead?: LocalCommand['runAtRead']
-  /** Left out by a container without a command of its own. */
+  /** Omitted for a container that has only subcommands. */
   readonly run?: LocalCommand['run']
 }
 
-/** The arity of a container wants a subcommand, and an unknown one is refused before. */
+/** Unreachable: a container's arity requires a subcommand, and unknown ones are rejected earlier. */
 function refuseContainer(): never {
   throw new AssertionError('Cannot run a container of commands')
 }
 
-/** One row of the table of local commands. */
+/** Defines a local command. */
 export function localCommand(name: string, options: LocalOptions): LocalCommand {
   const shape = shapeOf(name, options.syntax ?? '')
   const arity = options.run === undefined && options.subcommands !== undefined ? -2 : shape.arity

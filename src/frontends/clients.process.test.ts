@@ -1,12 +1,10 @@
-/**
- * Real clients, unmodified, against the door: handshake, commands, pipelines, transactions, scans, reconnect.
- */
+/** Tests with unmodified Redis clients: handshake, commands, pipelines, transactions, scans, reconnection. */
 import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'
 import { after, before, describe, test } from 'node:test'
 import { type DoorFixture, openFixture } from '../testing/frontends/door-fixture.ts'
 
-/** Theirs are 5 and 10 s, in which a busy machine may not come to look at the socket. */
+/** The clients' default timeouts of 5 and 10 s are too short for a busy machine. */
 const connectTimeout = 120_000
 const commandOptions = { timeout: 120_000 }
 
@@ -21,7 +19,7 @@ after(async () => {
   await locked.close()
 })
 
-/** How each client introduced itself, as CLIENT LIST shows it. */
+/** Returns the CLIENT LIST line of the client with this name. */
 function clientList(list: string, name: string): string {
   return list.split('\n').find((line) => line.includes(` name=${name} `)) ?? ''
 }
@@ -150,7 +148,7 @@ for (const module of ['redis5', 'redis6'] as const) {
   })
 }
 
-/** Runs redis-cli, which must be there where CI is. */
+/** Runs redis-cli, which must be installed in CI. */
 function redisCli(args: readonly string[], input = ''): Promise<string> {
   return new Promise((resolve, reject) => {
     const child = execFile('redis-cli', args, (error, stdout) =>

@@ -1,7 +1,7 @@
 /**
- * Every command that clients may send, found by name: the executor's reads and writes and the doors' local
- * ones, with their subcommands. A local row stands before an executor's row of the same name (SCAN keeps its
- * cursors here). D is what local commands are given, the Door: it holds this index, which therefore does not know it.
+ * Command index: looks up client commands and their subcommands by name, both the executor's reads and writes and the
+ * local commands. A local command overrides an executor command of the same name (SCAN keeps its cursors here). The
+ * type parameter D is the FrontendContext, which owns this index and so cannot be imported here.
  */
 import type { CommandKind } from '../engine/accounts/acl/command-rules.ts'
 import { assert } from '../lib/assert.ts'
@@ -17,32 +17,30 @@ const NO_KEYS = [0, 0, 0] as const
 export interface LocalCommandOf<D> {
   readonly spec: CommandSpec
   /**
-   * The reply in canonical form, or null when it comes by client.execute() or client.promise(). `args` are
-   * without the name; those of a subcommand without the container's and its own name.
+   * Returns the reply in canonical form, or null if it comes through client.execute() or client.promise(). `args`
+   * excludes the names of the command and the subcommand.
    */
   readonly run: (client: Client, args: readonly Buffer[], door: D) => Buffer | null
-  /** Within MULTI: queued and run by EXEC, run at once, or refused. */
+  /** Inside MULTI, the command is queued for EXEC, runs at once, or is rejected. */
   readonly inTransaction: 'queue' | 'now' | 'refuse'
   /** May be called before the client has authenticated. */
   readonly isOpen: boolean
   readonly subcommands: readonly LocalCommandOf<D>[]
-  /** The error of a command that exists only to say why it does not, and is in no list for clients; else null. */
+  /** The error reply of an unsupported command, which is hidden from command lists; otherwise null. */
   readonly refusal: Buffer | null
-  /** Other doors than RESP connections run the executor's command of the same name, as it is. */
+  /** Applies to RESP connections only. Other frontends run the executor's command of the same name. */
   readonly isForConnections: boolean
-  /** It changes or reads the replicated state, and is part of a transaction as this command of the executor. */
+  /** The executor command that stands for this one in a transaction, if it uses the replicated state. */
   readonly remote: RemotePartOf<D> | null
-  /**
-   * Takes effect on the state that a confirmed read has reached: EXEC makes one before, and calls this and not run().
-   */
+  /** For commands that need a read barrier: EXEC performs one, then calls this instead of run(). */
   readonly runAtRead: ((client: Client, args: readonly Buffer[], door: D) => Buffer) | null
 }
 
 export interface RemotePartOf<D> {
   readonly spec: CommandSpec
-  /** The executor's arguments, made of the client's when the command is given; left out: they are the same. */
+  /** Converts the client's arguments to the executor's at submission. By default they are the same. */
   readonly prepare?: (args: readonly Buffer[], database: number, door: D) => readonly Buffer[]
-  /** The client's reply, made of the executor's; called right when that came. */
+  /** Converts the executor's reply to the client's, as soon as it arrives. */
   readonly finish: (reply: Buffer, door: D, database: number) => Buffer
 }
 
@@ -58,11 +56,11 @@ export interface CommandEntryOf<D> {
 export class CommandIndex<D> {
   /** Top-level commands by lower-case name. */
   readonly byName: ReadonlyMap<string, CommandEntryOf<D>>
-  /** The same for RESP connections, which run some of the executor's commands in their own way. */
+  /** The lookup table for RESP connections, which override some of the executor's commands. */
   readonly names: NameTable<CommandEntryOf<D>>
   readonly durations = new CommandDurations()
 
-  /** `turn` times the commands' answers. */
+  /** `turn` is the clock that times the commands. */
   constructor(
     specs: Iterable<CommandSpec>,
     local: readonly LocalCommandOf<D>[],
@@ -88,19 +86,19 @@ export class CommandIndex<D> {
     this.names = new NameTable(new Map([...byName, ...onConnections]))
   }
 
-  /** Top-level commands that clients may count on: without those that are only refused. */
+  /** The top-level commands, excluding the unsupported ones. */
   get supported(): CommandEntryOf<D>[] {
     return [...this.byName.values()].filter((entry) => (entry.local?.refusal ?? null) === null)
   }
 
-  /** The entry of 'get' or 'config|get', in any case; null when there is none. */
+  /** Looks up 'get' or 'config|get', ignoring case. Returns null for an unknown name. */
   find(name: string): CommandEntryOf<D> | null {
     const [container, sub, ...others] = name.toLowerCase().split('|') as [string, ...string[]]
     const entry = others.length === 0 ? (this.byName.get(container) ?? null) : null
     return sub === undefined ? entry : (entry?.subcommands?.get(sub) ?? null)
   }
 
-  /** What a name means to access rules. */
+  /** Classifies a command name for ACL rules. */
   readonly kindOf = (name: string): CommandKind | null => {
     const entry = this.find(name)
     if (entry === null) return null
@@ -109,7 +107,7 @@ export class CommandIndex<D> {
   }
 }
 
-/** The local row stands, with the subcommands of both. */
+/** The local command wins, with the subcommands of both. */
 function merged<D>(local: CommandEntryOf<D> | null, remote: CommandEntryOf<D>): CommandEntryOf<D> {
   if (local === null) return remote
   if (local.subcommands === null || remote.subcommands === null) return local
@@ -131,7 +129,7 @@ function localEntry<D>(command: LocalCommandOf<D>, statsOf: StatsOf): CommandEnt
   }
 }
 
-/** Rows 'container|sub' are gathered under a row of their container, which is made when there is none. */
+/** Groups 'container|sub' commands under their container, which is created if missing. */
 function remoteEntries<D>(specs: Iterable<CommandSpec>, statsOf: StatsOf): CommandEntryOf<D>[] {
   const tops = new Map<string, CommandSpec>()
   const subs = new Map<string, Map<string, CommandEntryOf<D>>>()
@@ -158,7 +156,7 @@ function containerSpec(name: string, sub: CommandSpec): CommandSpec {
   return { ...sub, ...none, name, code: 0, arity: -2, flags: [], categories: ['@slow'], summary }
 }
 
-/** The subcommands that clients may count on. */
+/** The subcommands, excluding the unsupported ones. */
 export function supportedSubcommands<D>({ subcommands }: CommandEntryOf<D>): CommandEntryOf<D>[] {
   return [...(subcommands?.values() ?? [])].filter((entry) => (entry.local?.refusal ?? null) === null)
 }

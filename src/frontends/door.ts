@@ -1,6 +1,6 @@
 /**
- * What the connections of one node share: the executor, the tables, counters, who is connected. One object
- * per openDoors(); nothing here knows sockets.
+ * FrontendContext: the state that all connections of a node share, such as the executor, the command index, statistics
+ * and the client registry. openFrontends() creates one. It does no socket I/O.
  */
 import type { Socket } from 'node:net'
 import type { Executor, Session } from '../api/execute.ts'
@@ -31,7 +31,7 @@ import { DoorStats } from './stats/stats.ts'
 import { TurnClock } from './stats/turn-clock.ts'
 
 const SAMPLE_MS = 100
-/** Samples between two looks at the open files. */
+/** The number of samples between two counts of the open files. */
 const FILES_EVERY = 50
 
 export class Door {
@@ -63,7 +63,7 @@ export class Door {
   readonly tokens: Tokens
   readonly streamChecks: StreamChecks
   readonly consoleSessions = new ConsoleSessions(this)
-  /** Names of those of this node that CONFIG SET has changed since its start. */
+  /** The node-local parameters that CONFIG SET has changed since startup. */
   readonly changedParameters = new Set<string>()
   readonly rewriteConfig: (values: ReadonlyMap<string, string | number>) => Promise<void>
   /** The Redis port speaks TLS. */
@@ -73,16 +73,16 @@ export class Door {
   #sampler: Timer | null = null
   #sampledAtMs: number
   #samples = 0
-  /** Bound ports, known once the doors listen. */
+  /** The bound ports, known once the listeners are open. */
   redisPort = 0
   httpPort = 0
   /** The open client connections of all ports. */
   sockets: ReadonlySet<unknown> = new Set()
-  /** Not ready any more, though it still serves. */
+  /** The node reports that it is not ready, but still serves. */
   isLeaving = false
-  /** Nothing new is begun (R17). */
+  /** No new work is started (R17). */
   isClosing = false
-  /** R17: called when the doors close: answers without an end come to theirs. */
+  /** R17: called when the frontends close, to end streaming responses. */
   readonly endings: (() => void)[] = []
 
   constructor(options: DoorsOptions, local: readonly LocalCommandOf<Door>[]) {
@@ -129,18 +129,18 @@ export class Door {
     this.#sample()
   }
 
-  /** Who a client is before it says so. */
+  /** The identity of a client that has not authenticated. */
   get newcomer(): Identity {
     return this.hasPassword ? AS_STRANGER : AS_ROOT
   }
 
-  /** What is asked of the cluster about people who want to come in. */
+  /** The session in which authentication reads accounts from the cluster. */
   get visitors(): Session {
     this.#visitors ??= this.executor.openSession()
     return this.#visitors
   }
 
-  /** Gate.refusalOf() for what says the same as the command `name` without arguments. */
+  /** Authorizes an operation that is equivalent to the command `name` without arguments; see Gate.authorize(). */
   refusalOf(asker: Asker, name: string): Buffer | null {
     return this.gate.refusalOf(asker, must(this.commands.find(name), name).spec, [])
   }
@@ -149,20 +149,20 @@ export class Door {
     return this.credentials.hasPassword
   }
 
-  /** A client is turned away: counted each time, logged once in a while for each host and reason. */
+  /** Records a rejected client. Each one is counted; logging is rate-limited by host and reason. */
   refused(client: string, reason: string): void {
     this.stats.connectionsRejected++
     this.#refusals.refused(client, reason)
   }
 
-  /** A RESP client is gone. */
+  /** Releases the state of a disconnected RESP client. */
   forget(client: Client): void {
     this.clients.delete(client)
     this.live.forget(client)
     this.backups.forget(client)
   }
 
-  /** This node leaves: /readyz says so. */
+  /** Makes /readyz report that this node is shutting down. */
   drain(): void {
     this.isLeaving = true
   }
@@ -183,7 +183,7 @@ export class Door {
     this.stats.sample(nowMs)
     this.slow.loopWasLate(nowMs - this.#sampledAtMs - SAMPLE_MS)
     this.#sampledAtMs = nowMs
-    // Behind the bytes that arrived: a client that spoke while this process stood still was not idle.
+    // Run after pending input is read: a client that sent something while this process stalled was not idle.
     this.clock.defer(() => this.tuning.enforce(this.clients, this.gate.replies, nowMs))
     if (++this.#samples % FILES_EVERY === 0) void this.clientLimit.look(this.sockets)
     this.#sampler = this.clock.setTimer(SAMPLE_MS, () => this.#sample())

@@ -1,4 +1,4 @@
-/** The doors as a whole: who may talk, how many, in which language, and how they close. */
+/** Tests of the frontends as a whole: access, connection limits, protocol detection and shutdown. */
 import assert from 'node:assert/strict'
 import { request } from 'node:http'
 import { networkInterfaces } from 'node:os'
@@ -229,7 +229,7 @@ describe('R18: web safety', () => {
   })
 })
 
-/** An address of this machine that other machines could call it by. */
+/** A non-loopback address of this machine. */
 function outerAddress(): string | null {
   const all = Object.values(networkInterfaces()).flatMap((addresses) => addresses ?? [])
   return all.find((address) => address.family === 'IPv4' && !address.internal)?.address ?? null
@@ -284,7 +284,7 @@ describe('R19: passwords', () => {
     assert.equal(await status('Bearer nope'), 401)
     assert.equal(await status('Bearer secret'), 404)
     assert.equal(await status(`Basic ${Buffer.from('default:secret').toString('base64')}`), 404)
-    // As SQL calls the account.
+    // SQL calls this account root.
     assert.equal(await status(`Basic ${Buffer.from('root:secret').toString('base64')}`), 404)
     assert.equal(await status(`Basic ${Buffer.from('other:secret').toString('base64')}`), 401)
     await fixture.close()

@@ -1,6 +1,6 @@
 /**
- * Opens the front doors of a node and closes them again (R17): the Redis port (RESP, inline text, HTTP for
- * health) and the HTTP port (everything).
+ * Startup and graceful shutdown (R17) of a node's listeners: the Redis port (RESP, inline text, HTTP health checks) and
+ * the HTTP port (everything).
  */
 import type { Socket } from 'node:net'
 import { setPatientTimer } from '../lib/patient-timer.ts'
@@ -12,21 +12,20 @@ import { NO_TLS } from './security/tls-port.ts'
 import type { DoorsOptions } from './settings/config.ts'
 import { findParameter } from './settings/config-parameters.ts'
 
-/** R17: what is left of the doors after this long is cut. */
+/** R17: connections still open after this long are destroyed. */
 const CLOSE_MS = 5_000
 
 export interface Doors {
   /** The ports as bound. */
   readonly redisPort: number
   readonly httpPort: number
-  /** The doors' counters and tables, for metrics. */
+  /** The shared state, for metrics. */
   readonly door: Door
-  /** Says on /readyz that this node leaves, while it still serves. */
+  /** Makes /readyz report the shutdown while the node still serves. */
   drain(): void
   /**
-   * R17: stops accepting and reading, answers everything read, half-closes, takes what clients still send
-   * without executing it, closes; cuts what is left after 5 s. `done` is called once, when no connection is
-   * left.
+   * R17: stops accepting and reading, answers everything read, half-closes, discards further input, and closes.
+   * Connections left after 5 s are destroyed. Calls `done` once, when none is left.
    */
   close(done: () => void): void
 }
@@ -77,7 +76,7 @@ function closeDoors({ door, listeners, http, sockets }: Parts, done: () => void)
   for (const listener of listeners) listener.stopAccepting()
   for (const listener of listeners) listener.finish()
   http.finish()
-  // Nothing can be said truthfully to those who wait: their connections close.
+  // No reply would be true for blocked clients, so their connections are closed.
   const { waiting } = door.executor
   if (waiting.count > 0) door.log('info', 'Clients that wait are cut off', { clients: waiting.count })
   waiting.close(() => {})
@@ -91,7 +90,7 @@ function closeDoors({ door, listeners, http, sockets }: Parts, done: () => void)
   })
 }
 
-/** The sockets' own owners take them out of the set when they close. */
+/** Each socket's owner removes it from the set when it closes. */
 function whenEmpty(sockets: ReadonlySet<Socket>, done: () => void): void {
   let left = sockets.size
   if (left === 0) done()

@@ -1,6 +1,6 @@
 /**
- * AUTH and HELLO: who the client is and which protocol it reads (R19). Passwords are compared in
- * constant time and never logged.
+ * AUTH and HELLO: authentication and protocol negotiation (R19). Passwords are compared in constant time and never
+ * logged.
  */
 
 import type { NodeStatus } from '../../api/execute.ts'
@@ -60,7 +60,7 @@ export const hello = localCommand('hello', {
   },
 })
 
-/** The reply that `then` gives when the client has become the user, or why not; null: it comes later. */
+/** Authenticates, then returns the reply of `then` or the error. Returns null if the reply comes later. */
 function login(
   client: Client,
   door: Door,

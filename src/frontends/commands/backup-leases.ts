@@ -1,6 +1,6 @@
 /**
- * The backups that clients take from this node. Each belongs to the connection that began it, and ends with it, or when
- * nothing was read for a while: what it holds on the disk must not stay for somebody who is gone.
+ * Leases on the backups that clients stream from this node. A lease ends with its connection or after an idle timeout,
+ * so that a client that has gone cannot keep files on the disk.
  */
 import type { Clock, Timer } from '../../lib/clock.ts'
 import { limits } from '../../protocol/limits.ts'
@@ -47,7 +47,7 @@ export class BackupLeases {
       this.#leases.set(id, { id, client, source, sinceMs, bytes: 0, idle: this.#idleTimer(id) })
       const { revision, keys, rows } = source.head
       log('info', 'A client takes a backup', { client: client.peer, backup: id, revision, keys, rows })
-      // The client may have gone meanwhile.
+      // The client may have disconnected meanwhile.
       if (client.session.closed) this.forget(client)
       done(null, { id, head: source.head, manifest: source.manifest })
     })
@@ -69,7 +69,7 @@ export class BackupLeases {
     })
   }
 
-  /** The error when there is none of that number on this connection. */
+  /** Returns an error if this connection has no backup with that id. */
   end(client: Client, id: number): Error | null {
     const lease = this.#of(client, id)
     if (lease === null) return missing(id)
@@ -77,7 +77,7 @@ export class BackupLeases {
     return null
   }
 
-  /** The client is gone. */
+  /** Ends the leases of a disconnected client. */
   forget(client: Client): void {
     for (const lease of [...this.#leases.values()]) {
       if (lease.client === client) this.#end(lease, 'its connection is closed')

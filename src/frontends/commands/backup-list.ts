@@ -1,17 +1,17 @@
 /**
- * What lies in the place that the operator has configured for backups; no client names one. However many ask, the place
- * is read by one listing at a time: a mount that hangs holds one thread of this process, and no more.
+ * Listing of the backup destination that the operator configured; clients cannot name another. Concurrent requests
+ * share one listing, so a hung mount blocks at most one thread of this process.
  */
 import type { BackupPlan } from '../../api/backup-plan.ts'
 import type { BackupListing, ListedBackup } from '../../console/wire.ts'
 import type { Clock } from '../../lib/clock.ts'
 import { listBackups, type StoredBackup } from '../../storage/backup/list-backups.ts'
 
-/** So long a listing is told again. */
+/** How long a listing is cached. */
 const FRESH_MS = 2_000
-/** So long a client waits for the place. */
+/** How long a client waits for the destination. */
 const WAIT_MS = 8_000
-/** The newest ones are told. */
+/** Only the newest backups are listed. */
 const LISTED_MAX = 1_000
 
 type Done = (listed: BackupListing | null | Error) => void
@@ -29,7 +29,7 @@ export class BackupList {
     this.#plan = plan
   }
 
-  /** `done` runs in a later turn; null: no place is configured. */
+  /** Calls `done` asynchronously, with null if no destination is configured. */
   read(done: Done): void {
     const plan = this.#plan()
     if (plan === null) return this.#clock.defer(() => done(null))

@@ -1,4 +1,4 @@
-/** KVORUM BACKUP: who gets what of a backup, and when it ends. */
+/** Tests of KVORUM BACKUP: who may read a backup, and when its lease ends. */
 import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'
 import { limits } from '../../protocol/limits.ts'
@@ -15,7 +15,7 @@ const HEAD_TEXT = JSON.stringify(HEAD)
 const BEGUN = `$${HEAD_TEXT.length}\r\n${HEAD_TEXT}\r\n$8\r\nmanifest\r\n`
 const TABLE = Buffer.from('0123456789')
 
-/** A node with one table 't' that counts what is held. */
+/** A node with one SSTable 't' that counts its open backups. */
 class Backups extends FakeExecutor {
   open = 0
   isDamaged = false

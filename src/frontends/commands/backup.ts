@@ -1,6 +1,6 @@
 /**
- * KVORUM BACKUP: the state of one moment, for `kvorum backup` to carry away: its manifest, then its tables piece by
- * piece, as fast as the client takes them and the node can spare.
+ * KVORUM BACKUP: streams a consistent snapshot to `kvorum backup`, first the manifest and then the SSTables in chunks,
+ * as fast as the client reads and the node can afford.
  */
 import { errorCode } from '../../lib/coded-error.ts'
 import { type ErrorCode, errors } from '../../protocol/errors.ts'
@@ -35,7 +35,7 @@ export const backup = localCommand('kvorum|backup', {
     'Reads the state of one moment as files, which is what kvorum backup does; LIST tells as JSON what lies in the place of --backup-to.',
   run: (client, [verb, ...args], door) => {
     if (verb?.toString().toUpperCase() === 'LIST' && args.length === 0) return list(client, door)
-    // Nobody could read or end it, and it would keep its tables on this node's disk for a while.
+    // Without a connection nobody could read or end the backup, and it would pin its SSTables for a while.
     if (client.speaks === 'http') return NO_CONNECTION
     switch (`${verb?.toString().toUpperCase()} ${args.length}`) {
       case 'BEGIN 0':
@@ -50,7 +50,7 @@ export const backup = localCommand('kvorum|backup', {
   },
 })
 
-/** Replies the number of the backup, its head as JSON, and the manifest that names its tables. */
+/** Replies with the backup's id, its header as JSON, and the manifest that lists its SSTables. */
 function begin(client: Client, door: Door): null {
   return later(client, (answer) =>
     door.backups.begin(client, (error, begun) => {
@@ -95,7 +95,7 @@ function natural(word: Buffer | undefined): number | undefined {
   return typeof value === 'number' && value >= 0 ? value : undefined
 }
 
-/** Commands behind this one are looked at once `work` has answered. */
+/** Blocks later commands on the connection until `work` has answered. */
 function later(client: Client, work: (answer: (reply: Buffer) => void) => void): null {
   const promised = client.promise()
   client.block()
@@ -106,7 +106,7 @@ function later(client: Client, work: (answer: (reply: Buffer) => void) => void):
   return null
 }
 
-/** With the first word that its kind has for Redis clients. */
+/** Builds an error reply with the Redis prefix of the error's code. */
 function refusal(error: Error): Buffer {
   const code = errorCode(error)
   const [prefix] = code in errors ? errors[code as ErrorCode].resp.split(' ', 1) : ['ERR']

@@ -1,7 +1,6 @@
 /**
- * BLPOP and its like: clients of RESP connections wait for what there is not yet (services/blocking/), and are gone
- * when they have ended their half (C16). Other doors, MULTI and scripts run the same commands as any other: they answer
- * at once.
+ * Blocking commands such as BLPOP on RESP connections (see services/blocking/). A client that half-closes counts as
+ * disconnected (C16). In other frontends, MULTI and scripts, the same commands answer at once.
  */
 
 import { isOpen } from '../../engine/blocking/stream-starts.ts'
@@ -24,7 +23,7 @@ function waiting(spec: CommandRow, waitsFor: WishOf): LocalCommand {
     ...localCommand(spec.name, { summary: spec.summary, isForConnections: true, remote }),
     spec,
     run: (client, given, door) => {
-      // They stay for as long as it waits: views would keep whole chunks of the stream.
+      // Copy the arguments: views would retain whole socket chunks while the client is blocked.
       const args = given.map((arg) => Buffer.from(arg))
       const command = { spec, database: client.database, args }
       const wish = checkCommand(command) ?? waitsFor(args)
@@ -49,7 +48,7 @@ function waiting(spec: CommandRow, waitsFor: WishOf): LocalCommand {
   }
 }
 
-/** XREAD from the end of a stream: where that is now. Or the error reply. */
+/** Resolves the end of each stream to a concrete id for XREAD, or yields the error reply. */
 function fixStarts(
   client: Client,
   command: Command,
@@ -68,9 +67,9 @@ function begin(client: Client, door: Door, command: Command, wish: Wish, answer:
   const { session } = client
   const { waiting: room } = door.executor
   client.unblocker = (withError) => room.unblock(session, withError)
-  // A client that died looks just like one that only has nothing more to say.
+  // A dead client cannot be told from one that has only half-closed.
   client.onHangUp = () => room.leave(session)
-  // What XREAD gives may be kept in a client's cache, whether it has waited or not.
+  // The client may cache the result of XREAD, whether it blocked or not.
   const note = door.live.tracking.noting(client, command, () => {})
   door.gate.wait(client, { command, wish }, (reply, sinceMs) => {
     client.unblocker = null
@@ -87,7 +86,7 @@ function begin(client: Client, door: Door, command: Command, wish: Wish, answer:
   if (client.hasHungUp) client.onHangUp?.()
 }
 
-/** For connections alone. */
+/** For RESP connections only. */
 export const blockingCommands: readonly LocalCommand[] = [...commandTable.values()].flatMap((row) =>
   row.waitsFor === undefined ? [] : [waiting(row, row.waitsFor)],
 )

@@ -1,4 +1,4 @@
-/** CLIENT KILL: its old form with one address, and its new form with filters that all have to hold. */
+/** CLIENT KILL: the old form with one address, and the new form with filters that must all match. */
 
 import { SYNTAX_ERROR } from '../../protocol/arguments.ts'
 import { parseInteger } from '../../protocol/integers.ts'
@@ -15,7 +15,7 @@ interface Filters {
   skipsSelf: boolean
 }
 
-/** `args` are those behind CLIENT KILL. */
+/** `args` are the arguments after CLIENT KILL. */
 export function killClients(self: Client, args: readonly Buffer[], door: Door): Buffer {
   if (args.length === 1) return killOne(self, (args[0] as Buffer).toString('latin1'), door)
   const filters = parseFilters(args, door)
@@ -34,7 +34,7 @@ function killOne(self: Client, address: string, door: Door): Buffer {
   return OK_REPLY
 }
 
-/** Who kills itself still gets the answer. */
+/** A client that kills itself still gets the reply. */
 function kill(self: Client, client: ConnectedClient): void {
   if (client.id === self.id) self.closeAfterReply()
   else client.destroy()
@@ -51,7 +51,7 @@ function parseFilters(args: readonly Buffer[], door: Door): Filters | Buffer {
   return filters
 }
 
-/** Adds one filter, or gives the error reply. */
+/** Adds one filter, or returns the error reply. */
 function addFilter(filters: Filters, name: string, value: Buffer, door: Door): Buffer | null {
   const text = value.toString('latin1')
   switch (name) {

@@ -1,4 +1,4 @@
-/** CLIENT LIST and INFO: who is connected to this node, whatever it speaks, one line each, in Redis' words. */
+/** CLIENT LIST and CLIENT INFO: one line in Redis format for each connection, whatever its protocol. */
 
 import { SYNTAX_ERROR } from '../../protocol/arguments.ts'
 import { parseInteger } from '../../protocol/integers.ts'
@@ -7,7 +7,7 @@ import type { Client, ConnectedClient } from '../connection/client.ts'
 import type { Door } from '../door.ts'
 import { multiOf } from '../resp/multi.ts'
 
-/** What CLIENT LIST TYPE and CLIENT KILL TYPE tell apart; there are no masters and replicas among clients. */
+/** The TYPE filter of CLIENT LIST and CLIENT KILL. No client is ever a master or a replica. */
 export type ClientType = 'normal' | 'pubsub' | 'master' | 'replica'
 
 const TYPES: Readonly<Record<string, ClientType>> = {
@@ -44,7 +44,7 @@ export function chooseClients(args: readonly Buffer[], door: Door): ConnectedCli
   return all.filter((client) => ids.has(client.id))
 }
 
-/** One line without its end; `query`: the words of the command that the client runs now. */
+/** Returns one line without its terminator. `query` is the command that the client is running. */
 export function describeClient(of: ConnectedClient, door: Door, query: readonly Buffer[] = []): string {
   const client = door.clients.resp.get(of.id) ?? null
   const nowMs = door.clock.monotonicMs()
@@ -73,7 +73,7 @@ export function describeClient(of: ConnectedClient, door: Door, query: readonly 
     'qbuf-free=0',
     `argv-mem=${bytesOf(query)}`,
     `multi-mem=${queuedBytes}`,
-    // There are no buffers of a fixed size: all that waits is in the list.
+    // There are no fixed-size buffers: all pending output is in the list.
     'rbs=0',
     'rbp=0',
     'obl=0',
@@ -97,8 +97,8 @@ function bytesOf(words: readonly Buffer[]): number {
 }
 
 /**
- * Redis' letters: O monitor, P subscriber, x transaction, b waits, t tracks keys (R: its redirection is gone, B: by
- * prefixes), e not evicted, T does not touch; N none of them.
+ * Redis flags: O monitor, P subscriber, x in MULTI, b blocked, t tracking (R: broken redirect, B: broadcast), e
+ * no-evict, T no-touch, N none of these.
  */
 function flagsOf(client: Client, door: Door): string {
   const tracking = door.live.tracking.of(client)

@@ -1,4 +1,4 @@
-/** What a connection's name and its library's name may be, as Redis checks it. */
+/** Validation of connection and library names, as in Redis. */
 import { errorReply } from '../../protocol/reply.ts'
 
 export const NAME_ERROR = errorReply(

@@ -1,4 +1,4 @@
-/** CLIENT TRACKING, CACHING, TRACKINGINFO and GETREDIR: the server's part of a cache in the client. */
+/** CLIENT TRACKING, CACHING, TRACKINGINFO and GETREDIR: the server side of client-side caching. */
 
 import { NOT_AN_INTEGER, SYNTAX_ERROR } from '../../protocol/arguments.ts'
 import type { CostMeter } from '../../protocol/cost-meter.ts'
@@ -110,7 +110,7 @@ const getRedir = localCommand('client|getredir', {
   run: (client, _args, door) => integerReply(door.live.tracking.of(client)?.options.redirect ?? -1),
 })
 
-/** For the container CLIENT. */
+/** Subcommands of CLIENT. */
 export const trackingCommands: readonly LocalCommand[] = [tracking, caching, trackingInfo, getRedir]
 
 function parseWords(args: readonly Buffer[], door: Door): Words | Buffer {
@@ -137,7 +137,7 @@ function parseWords(args: readonly Buffer[], door: Door): Words | Buffer {
   return words
 }
 
-/** What the words mean for a client with the options `before`, or the error reply. */
+/** Returns the new options of a client whose options were `before`, or the error reply. */
 function optionsOf(words: Words, before: TrackingOptions | undefined): TrackingOptions | Buffer {
   const { redirect, bcast, optin, optout, noLoop, prefixes } = words
   if (!bcast && prefixes.length > 0) return PREFIX_ALONE

@@ -1,4 +1,4 @@
-/** CLIENT: the connection's own name, library and modes, and who else is connected. */
+/** The CLIENT command: the connection's name, library and modes, and the list of connections. */
 import type { Consistency } from '../../api/execute.ts'
 import { NOT_AN_INTEGER, SYNTAX_ERROR } from '../../protocol/arguments.ts'
 import { parseInteger } from '../../protocol/integers.ts'
@@ -18,13 +18,13 @@ import { trackingCommands } from './client-tracking.ts'
 import { helpOf } from './help.ts'
 
 const row = { flags: ['noscript', 'loading', 'stale'], categories: ['@slow', '@connection'] }
-/** Of administrators: MONITOR does not show them. */
+/** Admin commands, which MONITOR does not show. */
 const adminRow = {
   flags: ['admin', ...row.flags],
   categories: ['@admin', '@slow', '@dangerous', '@connection'],
 }
 const CONSISTENCIES: readonly Consistency[] = ['linearizable', 'leader', 'stale']
-/** What a timer can wait, 24 days. */
+/** The longest timer delay, 24 days. */
 const PAUSE_MS_MAX = 2 ** 31 - 1
 const BAD_PAUSE_MODE = errorReply('ERR CLIENT PAUSE mode must be WRITE or ALL')
 

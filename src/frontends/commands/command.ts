@@ -1,4 +1,4 @@
-/** COMMAND: the table of commands as clients read it, made from the same rows that execute. */
+/** COMMAND: describes the commands to clients, from the same table that executes them. */
 
 import { SYNTAX_ERROR } from '../../protocol/arguments.ts'
 import { hasArity } from '../../protocol/check-command.ts'
@@ -98,7 +98,7 @@ const NO_KEYS = errorReply('ERR The command has no key arguments')
 
 type KeyUse = ReturnType<typeof keysWithFlags>[number]
 
-/** The keys of the command that `words` are, or the error reply. */
+/** Returns the keys of the command in `words`, or the error reply. */
 function keysOf(words: readonly Buffer[], door: Door): KeyUse[] | Buffer {
   const entry = find(door.commands, words[0] as Buffer)
   if (entry === null) return errorReply('ERR Invalid command specified')
@@ -138,7 +138,7 @@ function infoOf(names: readonly Buffer[], commands: Commands): Buffer {
   )
 }
 
-/** Name, arity, flags, keys, categories, tips, key specifications, subcommands: as Redis 7. */
+/** Name, arity, flags, keys, categories, tips, key specifications and subcommands, as in Redis 7. */
 function infoReply(entry: CommandEntry): Buffer {
   const { spec } = entry
   const [first, last, step] = spec.keys
@@ -153,7 +153,7 @@ function infoReply(entry: CommandEntry): Buffer {
     setReply(spec.categories.map(simpleReply)),
     setReply([]),
     setReply(keySpecs(spec).map(keySpecReply)),
-    // An empty one is a set in Redis.
+    // Redis sends an empty list as a set.
     subs.length === 0 ? setReply([]) : arrayReply(subs.map(infoReply)),
   ])
 }
@@ -222,7 +222,7 @@ function withSubcommands(entry: CommandEntry): CommandSpec[] {
   return [entry, ...supportedSubcommands(entry)].map(({ spec }) => spec)
 }
 
-/** null = the words make no sense. */
+/** Returns null on a syntax error. */
 function listFilter(words: readonly string[]): ((spec: CommandSpec, meter: CostMeter) => boolean) | null {
   if (words.length === 0) return () => true
   const [filterBy, kind, value] = words

@@ -1,4 +1,4 @@
-/** CONFIG SET of what is so already, parameters given at the start, and CONFIG REWRITE. */
+/** Tests of CONFIG SET with an unchanged value, startup parameters, and CONFIG REWRITE. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { openFixture, type RawClient } from '../../testing/frontends/door-fixture.ts'

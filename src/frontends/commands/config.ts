@@ -1,6 +1,6 @@
 /**
- * CONFIG: reads the parameters of config-parameters.ts and changes those that can change. A CONFIG SET of several is
- * done as a whole or not at all.
+ * CONFIG: reads the parameters of config-parameters.ts and changes the mutable ones. A CONFIG SET of several parameters
+ * is atomic.
  */
 import { isFirstSetting } from '../../engine/cluster/settings.ts'
 import { internalCommands } from '../../engine/commands/command-table.ts'
@@ -109,7 +109,7 @@ export const config = localCommand('config', {
   subcommands: [get, set, resetStat, rewrite, helpOf('config', '5.0.0')],
 })
 
-/** What is to be done, all of it possible; or the error reply. */
+/** Returns the validated changes, or the error reply. */
 function parseChanges(args: readonly Buffer[], door: Door): Change[] | Buffer {
   if (args.length % 2 === 1) return errorReply("ERR wrong number of arguments for 'config|set' command")
   const changes: Change[] = []
@@ -134,7 +134,7 @@ function refusal({ change }: ConfigParameter, value: string, door: Door): string
   return change.isAlready(door, value) ? null : (change.literal ?? `can't be changed: ${change.why}`)
 }
 
-/** Sets what belongs to the cluster, all in one step; null when nothing does. */
+/** Returns one command that sets all cluster-wide parameters, or null if there are none. */
 function clusterCommand({ database }: Client, changes: readonly Change[]): Command | null {
   const args = changes.flatMap(({ parameter: { change }, value }) =>
     change.kind === 'cluster'
@@ -142,7 +142,7 @@ function clusterCommand({ database }: Client, changes: readonly Change[]): Comma
       : [],
   )
   if (args.length === 0) return null
-  // Programs of earlier engine levels have only the first command.
+  // Earlier cluster versions know only the single-setting command.
   const isFirst = args.length === 2 && isFirstSetting(String(args[0]))
   return { spec: isFirst ? internalCommands.setting : internalCommands.settings, database, args }
 }
@@ -156,7 +156,7 @@ function applyHere(changes: readonly Change[], door: Door): Buffer {
   return OK_REPLY
 }
 
-/** By key of the configuration file. */
+/** The changed values, by their key in the configuration file. */
 function changedValues(door: Door): Map<string, string | number> {
   const values = new Map<string, string | number>()
   for (const name of door.changedParameters) {

@@ -1,4 +1,4 @@
-/** SELECT, QUIT, RESET: the state of the connection itself. */
+/** SELECT, QUIT and RESET: commands that change the state of the connection. */
 
 import { NOT_AN_INTEGER } from '../../protocol/arguments.ts'
 import { DATABASE_COUNT } from '../../protocol/commands.ts'
@@ -38,7 +38,7 @@ export const quit = localCommand('quit', {
   run: (client, _args, door) =>
     afterOwnMessages(client, door, () => {
       client.closeAfterReply()
-      // Its socket may stay open for a while: nothing that it asked for goes there any more.
+      // The socket may stay open for a while, but must receive no more pushes.
       door.live.forget(client)
       door.live.tracking.loseTarget(client)
       return OK_REPLY

@@ -1,6 +1,6 @@
 /**
- * READONLY and READWRITE: outside of Redis' cluster mode they choose stale reads on this node, and linearizable ones
- * again; CLIENT CONSISTENCY says the same by name.
+ * READONLY and READWRITE: switch the connection to stale local reads and back to linearizable reads. Redis uses them
+ * only in cluster mode. CLIENT CONSISTENCY does the same by name.
  */
 import { OK_REPLY } from '../../protocol/reply.ts'
 import { localCommand } from '../client.ts'

@@ -1,6 +1,4 @@
-/**
- * DEBUG: only SLEEP, and what it does is different on purpose: Redis stops its whole server, here the connection waits.
- */
+/** DEBUG: only SLEEP is supported. Redis stops the whole server; here, deliberately, only the connection waits. */
 import { errorReply, OK_REPLY } from '../../protocol/reply.ts'
 import { localCommand } from '../client.ts'
 import { helpOf } from './help.ts'
@@ -10,7 +8,7 @@ const row = {
   flags: ['admin', 'noscript', 'loading', 'stale'],
   categories: ['@admin', '@slow', '@dangerous'],
 }
-/** What a timer can wait, 24 days. */
+/** The longest timer delay, 24 days. */
 const SECONDS_MAX = (2 ** 31 - 1) / 1000
 
 const sleep = localCommand('debug|sleep', {

@@ -1,7 +1,7 @@
 /**
- * The replies of one EXEC: those of the executor, and those of local commands, which run here one after the other. They
- * run when the transaction has taken effect; but a subscription begins or ends between the messages of the commands
- * around it, while these are delivered.
+ * The reply of one EXEC: merges the executor's replies with those of local commands, which run here in order after the
+ * transaction has taken effect. The exception is a subscription change, which takes effect during delivery, between the
+ * messages of the commands around it.
  */
 import { must } from '../../lib/assert.ts'
 import type { Command } from '../../protocol/commands.ts'
@@ -22,12 +22,12 @@ export class ExecReplies {
   readonly #door: Door
   readonly #queued: readonly QueuedCommand[]
   readonly #done: (reply: Buffer) => void
-  /** By place in the queue; those of subscriptions may come before others. */
+  /** Indexed by queue position. Replies to subscription commands may be filled in early. */
   readonly #replies: (Buffer | undefined)[] = []
   #next = 0
-  /** goOn() runs, or has not begun. */
+  /** True while resume() runs, and before its first call. */
   #isRunning = true
-  /** How far subscribeBefore() has looked: commands, and those of the executor among them. */
+  /** How many commands subscribeBefore() has scanned, and how many of them were the executor's. */
   #looked = 0
   #lookedRemote = 0
 
@@ -38,7 +38,7 @@ export class ExecReplies {
     this.#done = done
   }
 
-  /** Subscriptions queued ahead of the executor's command at `place` take effect: what it tells is told next. */
+  /** Applies the subscriptions queued before the executor's command `index`, whose messages come next. */
   subscribeBefore(place: number): void {
     if (this.#client.session.closed) return
     for (; this.#looked < this.#queued.length; this.#looked++) {
@@ -52,7 +52,7 @@ export class ExecReplies {
     }
   }
 
-  /** The executor's replies to `commands`, which came right now: PUBLISH learns its receivers. */
+  /** Takes the executor's replies to `commands`. Call it at once, so that PUBLISH gets its receiver count. */
   take(remote: readonly Buffer[], commands: readonly Command[]): void {
     let place = 0
     for (const [i, { entry }] of this.#queued.entries()) {
@@ -63,9 +63,9 @@ export class ExecReplies {
     }
   }
 
-  /** Runs what is left, until one has to wait for its reply, or all are there. */
+  /** Runs the remaining commands until one has to wait for its reply. */
   goOn(): void {
-    // A client that is gone must not come to hold anything: a subscription would stay for ever.
+    // A disconnected client must not acquire anything: a subscription would leak.
     if (this.#client.session.closed) return
     this.#isRunning = true
     for (; this.#next < this.#queued.length; this.#next++) {

@@ -1,4 +1,4 @@
-/** FUNCTION: there are none, and what asks for them or does away with them is told so; the rest is refused. */
+/** FUNCTION: Kvorum has no functions. Listing and deleting act on an empty set; the rest is unsupported. */
 import {
   EMPTY_ARRAY_REPLY,
   errorReply,
@@ -29,7 +29,7 @@ const STATS = mapReply([
 ])
 
 const row = { group: 'scripting', since: '7.0.0' }
-/** What a subcommand does in Redis, where there are functions: clients route by it. */
+/** The flags that the subcommands have in Redis, because clients route by them. */
 const reads = { ...row, flags: ['noscript'], categories: ['@slow', '@scripting'] }
 const writes = { ...row, flags: ['write', 'noscript'], categories: ['@write', '@slow', '@scripting'] }
 const whileBusy = { ...row, flags: ['noscript', 'allow_busy'], categories: ['@slow', '@scripting'] }

@@ -1,10 +1,10 @@
-/** The HELP subcommand of a container, made from the rows of its siblings. */
+/** The HELP subcommand of a container, generated from its other subcommands. */
 import { shownSyntax } from '../../protocol/command-syntax.ts'
 import { arrayReply, simpleReply } from '../../protocol/reply.ts'
 import { type LocalCommand, localCommand } from '../client.ts'
 import { supportedSubcommands } from '../registry/commands.ts'
 
-/** Lists the container's subcommands as they are in the table at the time of the call; `further` are its categories. */
+/** Lists the subcommands that the container has at the time of the call. `further` adds ACL categories. */
 export function helpOf(container: string, since: string, ...further: string[]): LocalCommand {
   return localCommand(`${container}|help`, {
     group: 'server',

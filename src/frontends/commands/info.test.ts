@@ -1,4 +1,4 @@
-/** INFO memory: each part is what is counted where it is kept, and together they are what the process takes. */
+/** Tests of INFO memory: each part matches its counter, and the parts add up to the resident memory. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { openFixture, type RawClient } from '../../testing/frontends/door-fixture.ts'
@@ -38,7 +38,7 @@ test('the parts of memory are as counted, and add up to the resident memory', as
     kvorum_memory_clients: 7_000,
   })
   assert.equal(program + 72_432, fields.get('used_memory_rss'))
-  // Exporters take it for a limit of the data, and warn when it is nearly reached.
+  // Exporters read it as a limit on the data, and warn when it is nearly reached.
   assert.equal(fields.get('maxmemory'), 0)
   await fixture.close()
 })

@@ -1,6 +1,6 @@
 /**
- * INFO: the fields that clients, proxies and exporters read (each true of this node), in Redis' sections, and
- * a section of our own.
+ * INFO: the Redis sections and fields that clients, proxies and exporters read, all with true values for this node,
+ * plus a raft section.
  */
 import { createHash } from 'node:crypto'
 import { availableParallelism, freemem, platform, release, totalmem } from 'node:os'
@@ -56,7 +56,7 @@ const sections: ReadonlyMap<string, Section> = new Map<string, Section>([
 
 const TITLES: Readonly<Record<string, string>> = { cpu: 'CPU' }
 
-/** Only when asked for, or with `all`, as in Redis. */
+/** Included only on request or with `all`, as in Redis. */
 const LONG_SECTIONS = new Set(['commandstats', 'latencystats'])
 
 /** Unknown sections are left out, as in Redis. */
@@ -151,7 +151,7 @@ function persistence(door: Door, status: NodeStatus): Fields {
   return [
     ['loading', status.role === 'forming' ? 1 : 0],
     ['async_loading', 0],
-    // There is no such file, so every change is one since.
+    // There is no RDB file, so every change counts.
     ['rdb_changes_since_last_save', status.revision],
     ['rdb_bgsave_in_progress', isRunning ? 1 : 0],
     ['rdb_last_save_time', lastSaveSeconds(door)],
@@ -234,7 +234,7 @@ function followerFields(status: NodeStatus): Fields {
   ]
 }
 
-/** calls: executed; usec: from the turn that read a command to the turn that knew its reply. */
+/** `calls` counts executions. `usec` runs from the event-loop iteration that read a command to that of its reply. */
 function commandStats(door: Door): Fields {
   return usedCommands(door).map(({ spec, stats }) => {
     const micros = Math.round(stats.seconds * 1e6)
@@ -247,7 +247,7 @@ function commandStats(door: Door): Fields {
   })
 }
 
-/** Percentiles are upper bounds of powers of two. */
+/** Percentiles are rounded up to powers of two. */
 function latencyStats(door: Door): Fields {
   return usedCommands(door).flatMap(({ spec, stats }) => {
     const { micros } = stats
@@ -273,7 +273,7 @@ function errorStats(door: Door): Fields {
   )
 }
 
-/** Commands and subcommands that somebody called. */
+/** The commands and subcommands that have been called. */
 function usedCommands(door: Door): CommandEntry[] {
   return [...door.commands.byName.values()]
     .flatMap((entry) => [entry, ...(entry.subcommands?.values() ?? [])])
@@ -321,7 +321,7 @@ function raft(_door: Door, status: NodeStatus): Fields {
   ]
 }
 
-/** 40 hex digits, as tools expect, that differ when `text` does. */
+/** Derives an id of 40 hex digits, as tools expect, from `text`. */
 export function runId(text: string): string {
   return createHash('sha1').update(text).digest('hex')
 }

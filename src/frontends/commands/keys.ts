@@ -1,7 +1,7 @@
 /**
- * KEYS: all keys that match a pattern. By itself it gathers pages of SCAN, so that it may list more than one step looks
- * at: a key that is there all the time is listed exactly once, and the list as a whole is no single moment. Within a
- * transaction it is one step (engine/values/any/scan.ts).
+ * KEYS: lists the keys that match a pattern. Outside a transaction it collects SCAN pages, so it can list more keys
+ * than one step may visit. A key that exists throughout is listed exactly once, but the list is not a snapshot. Inside
+ * a transaction it is a single step (engine/values/any/scan.ts).
  */
 import { commandTable } from '../../engine/commands/command-table.ts'
 import { CURSOR_END } from '../../engine/values/any/scan.ts'
@@ -23,14 +23,14 @@ export const keys = localCommand('keys', {
   remote: { spec, finish: (reply) => reply },
   run: (client, args) => {
     const listing = new Listing(client, Buffer.from(args[0] as Buffer))
-    // What follows on the connection must not change the keys that later pages list.
+    // Later commands on the connection must not change the keys that later pages list.
     client.block()
     listing.ask(FIRST_PAGE)
     return null
   },
 })
 
-/** One KEYS under way. */
+/** One KEYS command in progress. */
 class Listing {
   readonly #client: Client
   readonly #answer: Answer
@@ -46,7 +46,7 @@ class Listing {
     this.#options = [MATCH, pattern, ...COUNT]
   }
 
-  /** Asks for the page of that cursor. */
+  /** Requests the page at `cursor`. */
   ask(cursor: Buffer): void {
     const command = { spec: scanSpec, database: this.#database, args: [cursor, ...this.#options] }
     this.#client.ask(command, (reply) => {

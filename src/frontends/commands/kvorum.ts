@@ -1,7 +1,6 @@
 /**
- * KVORUM: the state of the cluster and changes to it, over the same connection as data (`kvorum status`,
- * `kvorum node`, `kvorum leader`). Any node takes them; a change is done by the leader, and answered when it
- * is done.
+ * KVORUM: cluster status and administration over RESP (`kvorum status`, `kvorum node`, `kvorum leader`). Any node
+ * accepts these commands. The leader performs a change, and the reply is sent when it is complete.
  */
 import { type AdminRequest, isJoin, type JoinRequest, type NodeStatus } from '../../api/execute.ts'
 import { parseInteger } from '../../protocol/integers.ts'
@@ -28,7 +27,7 @@ const categories = ['@admin', '@slow', '@dangerous']
 const NODE_HELP = errorReply(
   'ERR wanted KVORUM NODE LIST | ADD name host:port [WAIT ms] | REMOVE name | REPLACE old name host:port [WAIT ms]',
 )
-/** What clients ask for again and again, to hear how far it is: the log tells it once. */
+/** Clients repeat a request to poll its progress; it is logged only once. */
 const lastAsked = new WeakMap<Client, string>()
 const TOKENS_HELP = errorReply('ERR wanted KVORUM TOKENS ROTATE')
 const LEADER_HELP = errorReply('ERR wanted KVORUM LEADER TRANSFER [name]')
@@ -96,7 +95,7 @@ export const kvorum = localCommand('kvorum', {
   subcommands: [backup, leader, node, status, tokens],
 })
 
-/** What the words ask for, or null when they ask for nothing that there is. */
+/** Parses a KVORUM NODE request. Returns null if it is invalid. */
 function nodeRequest(verb: string, words: readonly string[]): AdminRequest | null {
   const [first = '', second = '', third = ''] = words
   if (words.some((word) => word === '')) return null
@@ -110,7 +109,7 @@ function nodeRequest(verb: string, words: readonly string[]): AdminRequest | nul
     : null
 }
 
-/** Null: the words mean something else. */
+/** Parses the optional WAIT clause. Returns null if it is invalid. */
 function waitIn(words: readonly string[]): Pick<JoinRequest, 'waitMs'> | null {
   if (words.length === 0) return {}
   const [option = '', text = '', ...rest] = words
@@ -120,8 +119,8 @@ function waitIn(words: readonly string[]): Pick<JoinRequest, 'waitMs'> | null {
 }
 
 /**
- * The reply comes when the leader is done; commands behind it on this connection see the change. Who says how long it
- * waits hears then how much a node that joins has learned, and asks again.
+ * Replies when the leader is done, so later commands on this connection see the change. With WAIT, a timeout returns
+ * the catch-up progress of the joining node, and the client asks again.
  */
 function administer(client: Client, door: Door, request: AdminRequest): null {
   const answer = client.promise()
@@ -144,7 +143,7 @@ function learningReply({ done, total, unit }: Learning): Buffer {
   return arrayReply([simpleReply(unit), integerReply(done), integerReply(total)])
 }
 
-/** With addresses that the client can connect to. */
+/** The node's status, with addresses that this client can connect to. */
 function statusFor(client: Client, door: Door): NodeStatus {
   return asSeenFrom(hostOf(client.local), door.executor.status())
 }

@@ -1,4 +1,4 @@
-/** LATENCY: what the monitor of slow events and the counters of every command have seen at this node. */
+/** LATENCY: reports this node's latency monitor and per-command histograms. */
 import {
   arrayReply,
   errorReply,
@@ -99,7 +99,7 @@ export const latency = localCommand('latency', {
   subcommands: [latest, history, reset, graph, doctor, histogram, helpOf('latency', '2.8.13')],
 })
 
-/** The entries of the words, or all; a container stands for its subcommands. */
+/** Returns the named commands, or all. A container is expanded to its subcommands. */
 function chosen(args: readonly Buffer[], door: Door): CommandEntry[] {
   const { commands } = door
   const top =
@@ -109,7 +109,7 @@ function chosen(args: readonly Buffer[], door: Door): CommandEntry[] {
   return top.flatMap((entry) => (entry.subcommands === null ? [entry] : [...entry.subcommands.values()]))
 }
 
-/** As Redis 7: calls and a histogram that adds up. */
+/** The call count and a cumulative histogram, as in Redis 7. */
 function bucketsReply(micros: Float64Array | null): Buffer {
   let calls = 0
   const buckets = [...(micros ?? [])].flatMap((count, i) => {

@@ -1,4 +1,4 @@
-/** LOLWUT: a maze of slashes, another one each time, and the version. */
+/** LOLWUT: prints a random maze of slashes and the version. */
 import { randomBytes } from 'node:crypto'
 import { must } from '../../lib/assert.ts'
 import { NOT_AN_INTEGER } from '../../protocol/arguments.ts'
@@ -18,7 +18,7 @@ export const lolwut = localCommand('lolwut', {
   categories: ['@read', '@fast'],
   summary: 'Draws something, and tells the version.',
   run: (_client, args, door) => {
-    // Redis picks a drawing by it; here only its form is looked at.
+    // Redis picks a drawing by version; here the argument is only validated.
     const isVersion = args.length > 1 && args[0]?.toString('latin1').toLowerCase() === 'version'
     if (isVersion && parseInteger(must(args[1], 'a version')) === null) return NOT_AN_INTEGER
     const rows = Array.from({ length: ROWS }, () =>

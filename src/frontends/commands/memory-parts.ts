@@ -1,11 +1,11 @@
-/** What the memory of this process is used for, in parts that add up to it: for INFO and for metrics. */
+/** Breakdown of the process's resident memory by use, for INFO and metrics. */
 import type { Measurements, NodeStatus } from '../../api/execute.ts'
 import type { Door } from '../door.ts'
 
 /** docs/sizing.md explains them by these names. */
 type Part = readonly [name: string, bytes: number]
 
-/** Of `residentBytes` the program has what no other part counts. */
+/** The part 'program' is whatever the other parts leave of `residentBytes`. */
 export function memoryParts(
   door: Door,
   { counters }: NodeStatus,

@@ -1,4 +1,4 @@
-/** MEMORY: of this process; MEMORY USAGE of a key is a read of the cluster (engine/values/any/memory.ts). */
+/** MEMORY: statistics of this process. MEMORY USAGE is a cluster read (engine/values/any/memory.ts). */
 import { totalmem } from 'node:os'
 import { integerReply, mapReply, OK_REPLY, textReply, verbatimReply } from '../../protocol/reply.ts'
 import { localCommand } from '../client.ts'

@@ -1,8 +1,11 @@
-/** The cost limit for commands that a node answers itself, where their work is the product of two inputs. */
+/** Cost limit for local commands whose work is the product of two inputs. */
 import { costLimitReply } from '../../engine/state/abort.ts'
 import { CostLimitExceeded, CostMeter } from '../../protocol/cost-meter.ts'
 
-/** What `run` returns, or the error reply when it exceeds the limit. It must change nothing before its last charge. */
+/**
+ * Returns the result of `run`, or the error reply if it exceeds the limit. `run` must change nothing before its last
+ * charge.
+ */
 export function metered<T>(run: (meter: CostMeter) => T): T | Buffer {
   const meter = new CostMeter()
   meter.begin(true)

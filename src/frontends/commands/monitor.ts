@@ -1,4 +1,4 @@
-/** MONITOR: shows this connection every command that arrives at this node; RESET or closing ends it. */
+/** MONITOR: streams every command that arrives at this node, until RESET or disconnection. */
 import { OK_REPLY } from '../../protocol/reply.ts'
 import { localCommand } from '../client.ts'
 

@@ -1,4 +1,4 @@
-/** PING, ECHO, TIME: no state at all. */
+/** PING, ECHO and TIME: stateless commands. */
 
 import { wrongArity } from '../../protocol/arguments.ts'
 import { arrayReply, bulkReply, PONG_REPLY, textReply } from '../../protocol/reply.ts'
@@ -14,7 +14,7 @@ export const ping = localCommand('ping', {
     if (args.length > 1) return wrongArity({ name: 'ping' })
     const message = args[0]
     if (client.protocol === 2 && door.live.pubsub.subscriptions.of(client) !== null) {
-      // Between messages a reply must look like one.
+      // In subscriber mode, a reply must have the form of a message.
       return arrayReply([textReply('pong'), bulkReply(message ?? NO_MESSAGE)])
     }
     return message === undefined ? PONG_REPLY : bulkReply(message)

@@ -1,4 +1,4 @@
-/** PUBLISH and SPUBLISH as clients see them, and PUBSUB: who is subscribed on this node. */
+/** PUBLISH, SPUBLISH and PUBSUB. Subscriber counts are those of this node. */
 import { commandTable } from '../../engine/commands/command-table.ts'
 import { must } from '../../lib/assert.ts'
 import { toByteString } from '../../lib/bytes.ts'
@@ -28,8 +28,8 @@ const HELP = [
 const EVERYTHING = Buffer.from('*')
 
 /**
- * The executor's reply is the same on every node; the client is told how many subscribers of this node got the message.
- * The answer comes right behind the delivery (replica/applier.ts), so the number is that of this message.
+ * The executor's reply is the same on every node, so it is replaced by the number of local subscribers that got the
+ * message. The reply directly follows the delivery (replica/applier.ts), so the count belongs to this message.
  */
 const finish: RemotePart['finish'] = (reply, door) =>
   isErrorReply(reply) ? reply : integerReply(door.live.pubsub.takeReceivers())

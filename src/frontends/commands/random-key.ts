@@ -1,4 +1,4 @@
-/** RANDOMKEY: any key of the database; where to look is drawn here, and what is there is read with other commands. */
+/** RANDOMKEY: the frontend draws a random position, and the executor reads the key there like any other read. */
 import { randomInt } from 'node:crypto'
 import { commandTable } from '../../engine/commands/command-table.ts'
 import { encodePlace } from '../../engine/values/any/scan.ts'
@@ -19,7 +19,7 @@ const remote: RemotePart = {
 
 export const randomkey = localCommand('randomkey', {
   ...spec,
-  // The place is the door's.
+  // The frontend supplies the position argument.
   syntax: '',
   arity: 1,
   flags: ['readonly'],

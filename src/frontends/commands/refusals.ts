@@ -1,4 +1,4 @@
-/** Commands of Redis that are refused with what to do instead, not as unknown; the rows are in redis-commands.ts. */
+/** Unsupported Redis commands, whose error names an alternative. They are listed in redis-commands.ts. */
 import { errorReply } from '../../protocol/reply.ts'
 import { type LocalCommand, localCommand } from '../client.ts'
 import { refusalText, refusedCommands } from '../registry/redis-commands.ts'
@@ -25,10 +25,10 @@ function refusalsBy(isWanted: (name: string) => boolean): LocalCommand[] {
   )
 }
 
-/** Whole commands. */
+/** The unsupported top-level commands. */
 export const refusals: readonly LocalCommand[] = refusalsBy((name) => !name.includes('|'))
 
-/** Those subcommands of a container that are refused. */
+/** The unsupported subcommands of a container. */
 export function refusedSubcommands(container: string): LocalCommand[] {
   return refusalsBy((name) => name.startsWith(`${container}|`))
 }

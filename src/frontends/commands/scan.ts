@@ -1,4 +1,4 @@
-/** SCAN: clients get numbers for the engine's cursors, which are kept at this node (scan-cursors.ts). */
+/** SCAN: gives clients numeric cursors, which this node maps to the engine's cursors (scan-cursors.ts). */
 import { commandTable } from '../../engine/commands/command-table.ts'
 import { CURSOR_END } from '../../engine/values/any/scan.ts'
 import { must } from '../../lib/assert.ts'
@@ -8,15 +8,12 @@ import { localCommand, type RemotePart } from '../client.ts'
 
 const CURSOR_DIGITS_MAX = 20
 const spec = must(commandTable.get('scan'), 'SCAN')
-/** Refused by the engine. */
+/** A cursor that the engine rejects. */
 const NO_CURSOR = Buffer.from('?')
 
 export const scanRemote: Required<RemotePart> = {
   spec,
-  /**
-   * A cursor that this node did not give out, or not for this database, or has forgotten, is an error: no silent
-   * restart.
-   */
+  /** An unknown or evicted cursor, or one of another database, is an error. The scan never restarts silently. */
   prepare: ([text, ...options], database, { cursors }) => {
     const cursor = parseCursor(text as Buffer)
     if (cursor === 0) return [Buffer.from(CURSOR_END), ...options]
@@ -47,7 +44,7 @@ export const scan = localCommand('scan', {
   },
 })
 
-/** Null when it is no number. Those above 2^53 are rounded: no node gives them out. */
+/** Returns null if it is not a number. Values above 2^53 are rounded, but no node issues those. */
 function parseCursor(text: Buffer): number | null {
   const digits = text.toString('latin1')
   return digits.length <= CURSOR_DIGITS_MAX && /^[0-9]+$/.test(digits) ? Number(digits) : null

@@ -1,10 +1,10 @@
 /**
- * EVAL and its like on RESP connections: a script that looks at what PUBLISH gives is told how many subscribers of this
- * node get it. The numbers must be in the log with the script (protocol/receivers.ts). Where few channels have
- * subscribers, it brings them all along. Else for which channels is known when it has run: it runs once to tell, and
- * again with the numbers, and what follows waits. Scripts that do not look at it, and all of them while nobody is
- * subscribed here, are executed as they are. While somebody uses MONITOR, what follows a script waits for it, so that
- * its commands are shown in their place.
+ * EVAL and related commands on RESP connections. A script that uses the result of PUBLISH gets the number of
+ * subscribers on this node, so the counts must be in the log with the script (protocol/receivers.ts). If few channels
+ * have subscribers, the command carries all counts. Otherwise the script runs once to report its channels and again
+ * with their counts, while later commands wait. Scripts that ignore the result, and all scripts while this node has no
+ * subscribers, run unchanged. While MONITOR is in use, later commands wait for a script so that its calls are shown in
+ * order.
  */
 import { commandTable, internalCommands } from '../../engine/commands/command-table.ts'
 import { mayUseReceivers } from '../../engine/scripts/compiled.ts'
@@ -21,24 +21,24 @@ import type { Door } from '../door.ts'
 import type { CommandEntry } from '../registry/commands.ts'
 
 /**
- * A script may choose a channel by what an earlier PUBLISH gave, by chance or by the time. Beyond this it is told 0:
- * each attempt costs every node what the script costs.
+ * A script may choose a channel by an earlier PUBLISH result, at random or by the time. After this many attempts,
+ * missing counts are 0, because each attempt runs the script on every node.
  */
 const ATTEMPTS = 3
-/** A node of the cluster is older: there scripts are told 0. */
+/** The reply while an older node is in the cluster. Scripts then get a count of 0. */
 const UPGRADING = errorCodeReply('UPGRADING')
 
-/** Whether scripts among `commands` need more than to be executed. */
+/** Whether scripts among `commands` need receiver counts or ordering for MONITOR. */
 export function needsCare(door: Door, commands: readonly Command[]): boolean {
   return door.live.monitors.size > 0 || needsReceivers(door, commands)
 }
 
-/** Whether scripts among `commands` may have to know this node's subscribers. */
+/** Whether scripts among `commands` may need this node's subscriber counts. */
 function needsReceivers({ live }: Door, commands: readonly Command[]): boolean {
   return !live.pubsub.subscriptions.isEmpty && commands.some(mayUseReceivers)
 }
 
-/** Executes a transaction with scripts; `then` gets EXEC's reply. What follows must wait for it. */
+/** Executes a transaction with scripts; `then` gets EXEC's reply. Later commands must wait for it. */
 export function askTransaction(
   client: Client,
   door: Door,
@@ -50,7 +50,7 @@ export function askTransaction(
   else askTold(client, door.live.pubsub.countAll(), door, watched, commands, then)
 }
 
-/** `all`: the subscribers of every channel that has some, if these are few. Else what follows must wait. */
+/** `all` has the counts of all subscribed channels, if they are few. If it is null, later commands must wait. */
 function askTold(
   client: Client,
   all: ReadonlyMap<string, number> | null,
@@ -107,14 +107,14 @@ function running(name: string): LocalCommand {
   }
 }
 
-/** For connections alone: other doors execute scripts as they are. */
+/** For RESP connections only. Other frontends execute scripts unchanged. */
 export const scriptCommands: readonly LocalCommand[] = ['eval', 'evalsha', 'eval_ro', 'evalsha_ro'].map(
   running,
 )
 
 const scripts = new Set(scriptCommands.map(({ spec }) => spec))
 
-/** Executed as any command of the cluster, unless needsCare() says otherwise. */
+/** A script executes like any other command unless needsScriptHandling() is true. */
 export function isScript({ spec }: CommandEntry): boolean {
   return scripts.has(spec)
 }

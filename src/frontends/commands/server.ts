@@ -1,4 +1,4 @@
-/** ROLE, STATUS, SHUTDOWN, LASTSAVE and MODULE: what the node says of itself, truthfully. */
+/** ROLE, STATUS, SHUTDOWN, LASTSAVE and MODULE: commands about this node. */
 import type { NodeStatus } from '../../api/execute.ts'
 import { SYNTAX_ERROR } from '../../protocol/arguments.ts'
 import {

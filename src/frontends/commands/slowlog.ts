@@ -1,4 +1,4 @@
-/** SLOWLOG: the commands of this node whose execution took long. */
+/** SLOWLOG: the commands that were slow to execute on this node. */
 import type { Principal } from '../../api/execute.ts'
 import { nameWords } from '../../protocol/commands.ts'
 import { parseInteger } from '../../protocol/integers.ts'
@@ -56,7 +56,7 @@ export const slowlog = localCommand('slowlog', {
   subcommands: [get, len, reset, helpOf('slowlog', '6.2.0')],
 })
 
-/** An account sees what it might give itself, as with MONITOR; of SQL of others all see the outline. */
+/** As with MONITOR, a user sees only commands that they may run. Other users' SQL is shown in outline. */
 function mayBeSeen({ spec, words }: SlowEntry, principal: Principal): boolean {
   return spec === null || maySee(principal, spec, words.slice(nameWords(spec.name)))
 }

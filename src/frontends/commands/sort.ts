@@ -1,7 +1,4 @@
-/**
- * SORT: what stores nothing is a read, and goes as SORT_RO. Within a transaction it is one of the writes, as Redis has
- * it.
- */
+/** SORT: without STORE it is sent as the read SORT_RO. Inside a transaction it is a write, as in Redis. */
 import { commandTable } from '../../engine/commands/command-table.ts'
 import { must } from '../../lib/assert.ts'
 import { checkCommand } from '../../protocol/check-command.ts'

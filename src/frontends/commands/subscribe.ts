@@ -1,7 +1,7 @@
 /**
- * SUBSCRIBE, PSUBSCRIBE, SSUBSCRIBE and their ends. A subscription takes effect at an index that the leader has
- * confirmed, as a read does: nothing that was published before is delivered, and everything that is published after the
- * reply is. Without a majority it is refused, as a read is.
+ * SUBSCRIBE, PSUBSCRIBE, SSUBSCRIBE and their UNSUBSCRIBE forms. Like a read, a subscription takes effect at an index
+ * that the leader has confirmed: nothing published earlier is delivered, and everything published after the reply is.
+ * Like a read, it fails without a majority.
  */
 import { transactionCommand } from '../../engine/transactions/transaction-command.ts'
 import { must } from '../../lib/assert.ts'
@@ -16,7 +16,7 @@ const row = {
   flags: ['pubsub', 'noscript', 'loading', 'stale'],
   categories: ['@pubsub', '@slow'],
 }
-/** What is subscribed to; shard channels have a place as keys have, for clients that look for one. */
+/** The argument syntax. Shard channels have a key position, for clients that route by it. */
 const NAMES = {
   channel: 'channel:string',
   pattern: 'pattern:pattern',
@@ -27,19 +27,19 @@ const TOO_MANY = errorReply(
   `ERR too many subscriptions: a connection has at most ${limits.subscriptions}, all of a node share ${limits.subscriptionBytes} bytes`,
 )
 
-/** A read of nothing: its answer says that this node has applied all that was committed when it was asked. */
+/** Read barrier: an empty read, answered once this node has applied everything committed before it. */
 const BARRIER = transactionCommand([], [])
 
-/** What the log does for this client from then on is of the next command alone. */
+/** Waits for the client's earlier writes, so that its next applied entry is that of the next command. */
 export function afterOwnWrites(client: Client, then: (reply: Buffer) => void): void {
   const { consistency } = client
-  // A stale read would not wait for the writes ahead of it.
+  // A stale read would not wait for earlier writes.
   client.setConsistency('linearizable')
   client.ask(BARRIER, then)
   client.setConsistency(consistency)
 }
 
-/** Runs what ends subscriptions when the client has got the messages of its own commands ahead. */
+/** Defers `run`, which ends subscriptions, until the messages of the client's earlier commands are delivered. */
 export function afterOwnMessages(client: Client, { live }: Door, run: () => Buffer): Buffer | null {
   if (live.pubsub.subscriptions.of(client) === null || client.pendingCommands === 0) return run()
   client.block()
@@ -54,7 +54,7 @@ export function afterOwnMessages(client: Client, { live }: Door, run: () => Buff
 function subscribing(name: string, kind: SubscriptionKind, since: string, summary: string): LocalCommand {
   const atRead = (client: Client, names: readonly Buffer[], door: Door): Buffer => {
     const { pubsub } = door.live
-    // Rights that ended while it waited were looked at when it did not listen yet.
+    // Authorize again: a revocation during the barrier was handled before the client was a subscriber.
     const refusal = door.gate.refusalOf(client, must(door.commands.find(name), name).spec, names)
     if (refusal !== null) return refusal
     if (pubsub.subscriptions.isTooMuch(client, names)) return TOO_MANY

@@ -1,4 +1,4 @@
-/** Commands of the connection and of the node within MULTI: they run at EXEC, in their places, and take their time. */
+/** Tests of local commands inside MULTI: they run at EXEC, in order, and may be slow. */
 import assert from 'node:assert/strict'
 import { after, before, test } from 'node:test'
 import {
@@ -16,7 +16,7 @@ before(async () => {
 })
 after(() => fixture.close())
 
-/** What the commands answer, one after the other on one connection. */
+/** Sends the commands on one connection and returns their replies. */
 async function replies(client: RawClient, ...commands: string[]): Promise<string> {
   client.send([...commands, 'ECHO end-of-replies', ''].join('\r\n'))
   const all = await client.takeUntil('$14\r\nend-of-replies\r\n')

@@ -1,7 +1,7 @@
 /**
- * MULTI, EXEC, DISCARD, WATCH, UNWATCH. The cluster sees two commands: a linearizable read of the watched
- * keys' revisions, and one write that compares them and executes everything queued (R14). Local
- * commands within a transaction run when it has succeeded, in their order, and take their places among the replies.
+ * MULTI, EXEC, DISCARD, WATCH and UNWATCH. The cluster sees two commands: a linearizable read of the watched keys'
+ * revisions, and one write that compares them and executes everything queued (R14). Local commands in a transaction run
+ * in order after it has succeeded, and their replies are merged into EXEC's.
  */
 
 import { transactionCommand, watchCommand } from '../../engine/transactions/transaction-command.ts'
@@ -92,7 +92,7 @@ export const watch = localCommand('watch', {
     const refusal = checkCommand(command)
     if (refusal !== null) return refusal
     const answer = client.promise()
-    // EXEC must not be looked at before the revisions it compares are known.
+    // EXEC must not start before the revisions that it compares are known.
     client.block()
     client.ask(command, (reply) => {
       if (!isErrorReply(reply)) remember(client, database, keys, reply)
@@ -138,7 +138,7 @@ export const exec = localCommand('exec', {
   },
 })
 
-/** The client's rights may have changed since the commands were queued. */
+/** The client's privileges may have changed since the commands were queued. */
 function judgedAgain(client: Client, { gate }: Door, queued: readonly QueuedCommand[]): Buffer | null {
   for (const { entry, args } of queued) {
     const refusal = gate.refusalOf(client, entry.spec, args, 'multi')
@@ -156,7 +156,7 @@ function chooseTracking(tracking: ClientTracking, queued: readonly QueuedCommand
   }
 }
 
-/** The first look at a key counts: a second WATCH of it must not hide a change between the two. */
+/** The first WATCH of a key counts: a second one must not hide a change between the two. */
 function remember(client: Client, database: number, keys: readonly Buffer[], reply: Buffer): void {
   const revisions = must(arrayElements(reply), 'revisions of watched keys')
   assert(revisions.length === keys.length, 'WATCH gave another number of revisions than keys')
@@ -168,7 +168,7 @@ function remember(client: Client, database: number, keys: readonly Buffer[], rep
   })
 }
 
-/** The commands for the cluster, each with the database that SELECTs before it choose; or an error reply. */
+/** Returns the commands for the cluster, each with the database chosen by earlier SELECTs, or an error reply. */
 function remoteCommands(client: Client, door: Door, queued: readonly QueuedCommand[]): Command[] | Buffer {
   let database = client.database
   let bytes = 0
@@ -187,10 +187,10 @@ function remoteCommands(client: Client, door: Door, queued: readonly QueuedComma
   return bytes <= limits.requestBytes ? commands : errorCodeReply('TOO_LARGE')
 }
 
-/** Sends the commands of the cluster, and gives EXEC's reply. */
+/** Submits the cluster's commands and passes on EXEC's reply. */
 type Ask = (then: (reply: Buffer) => void) => void
 
-/** With local commands among the queued ones, what follows on the connection waits: they may change its state. */
+/** Runs a transaction with local commands. They may change the connection's state, so later commands wait. */
 function executeMixed(
   client: Client,
   door: Door,
@@ -200,7 +200,7 @@ function executeMixed(
 ): void {
   const answer = client.promise()
   const done = (reply: Buffer): void => {
-    // CLIENT CACHING among them was for this transaction, not for the next command.
+    // A queued CLIENT CACHING applied to this transaction, not to the next command.
     const tracking = door.live.tracking.of(client)
     if (tracking !== null) tracking.isCachingGiven = false
     answer.answer(reply)

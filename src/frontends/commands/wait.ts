@@ -1,6 +1,6 @@
 /**
- * WAIT and WAITAOF: how many other members hold everything this connection wrote. Every acknowledged write is on the
- * disks of a majority already, so they seldom wait; while they do, the connection's next commands wait, as in Redis.
+ * WAIT and WAITAOF: count the other members that have all of this connection's writes. An acknowledged write is already
+ * on the disks of a majority, so they seldom wait. While they do, later commands wait too, as in Redis.
  */
 
 import { NOT_AN_INTEGER } from '../../protocol/arguments.ts'
@@ -9,7 +9,7 @@ import { arrayReply, errorReply, integerReply } from '../../protocol/reply.ts'
 import { type Answer, type Client, type LocalCommand, localCommand } from '../client.ts'
 import type { Door } from '../door.ts'
 
-/** How often the count is looked at while it is too small. */
+/** How often the count is polled while it is too small. */
 const POLL_MS = 5
 
 const BAD_TIMEOUT = errorReply('ERR timeout is not an integer or out of range')
@@ -54,7 +54,7 @@ export const waitaof = localCommand('waitaof', {
 interface Wish {
   readonly replicas: number | bigint
   readonly timeoutMs: number | bigint | null
-  /** What to answer when that many others hold everything. */
+  /** Builds the reply from the number of members that have the writes. */
   readonly reply: (holding: number) => Buffer
 }
 
@@ -67,7 +67,7 @@ interface Wait {
   isEnded: boolean
 }
 
-/** How the command runs, given its arguments as a wish or the error reply. A transaction does not wait, as in Redis. */
+/** Builds the command from its argument parser. Inside a transaction it does not wait, as in Redis. */
 function waiting(parse: (args: readonly Buffer[]) => Wish | Buffer): Pick<LocalCommand, 'run' | 'runAtRead'> {
   const wishOf = (args: readonly Buffer[]): Wish | Buffer => {
     const wish = parse(args)
@@ -97,7 +97,7 @@ function begin(client: Client, door: Door, wish: Wish): null {
   return null
 }
 
-/** Writes ahead of it on the connection must be answered before their places can be counted: only it is open. */
+/** True once WAIT is the only pending command. Earlier writes must be answered before they can be counted. */
 function isSettled({ client }: Wait): boolean {
   return client.pendingCommands <= 1
 }

@@ -1,4 +1,4 @@
-/** XINFO: what the executor knows of streams (engine/values/stream/info.ts), and what is refused of consumer groups. */
+/** XINFO: adds the unsupported consumer group subcommands to the executor's (engine/values/stream/info.ts). */
 import { localCommand } from '../client.ts'
 import { refusedSubcommands } from './refusals.ts'
 

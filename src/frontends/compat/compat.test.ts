@@ -1,4 +1,4 @@
-/** The doors of two earlier HTTP systems where no cluster is needed: errors of the cluster, redirects, base64. */
+/** Tests of the kv-store and VikDB frontends that need no cluster: cluster errors, redirects, base64. */
 import assert from 'node:assert/strict'
 import { IncomingMessage, ServerResponse } from 'node:http'
 import { Socket } from 'node:net'
@@ -16,7 +16,7 @@ import { HandClock } from '../../testing/frontends/hand-clock.ts'
 import { boundOf, decodeStandard, keyOf } from './vik/base64.ts'
 import { leaderAddress } from './vik/leader.ts'
 
-/** Answers what is not stale with an error of the cluster. */
+/** Fails everything except stale reads with a cluster error. */
 class RefusingExecutor extends FakeExecutor {
   refusal: ErrorCode | null = null
 

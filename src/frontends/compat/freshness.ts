@@ -1,27 +1,27 @@
 /**
- * Reads of doors that would rather answer with what this node has than refuse: linearizable while a majority can
- * confirm them, else stale. Such a door says which it was, or its protocol has no room for it.
+ * Stale-read fallback for compatibility frontends: reads are linearizable while a majority can confirm them, and stale
+ * otherwise. The frontend reports which it was if its protocol allows.
  */
 import type { Consistency, Executor } from '../../api/execute.ts'
 import type { ErrorCode } from '../../protocol/errors.ts'
 import type { Call, Reading } from '../http/call.ts'
 
-/** Refusals of a read for which this node's own state is the next best answer. */
+/** The read errors that trigger the fallback. */
 const UNCONFIRMED: ReadonlySet<ErrorCode> = new Set(['NO_LEADER', 'NO_QUORUM'])
-/** Says how fresh an answer over HTTP is. */
+/** Reports the consistency level of an HTTP response. */
 const CONSISTENCY_HEADER = 'x-kvorum-consistency'
 
-/** What to ask for first: waiting for a majority makes sense while a leader is known, or one can be elected. */
+/** The consistency to try first: linearizable while a leader is known or can be elected. */
 export function bestConsistency(executor: Executor): Consistency {
   return executor.position().leader !== '' || !executor.status().quorumLost ? 'linearizable' : 'stale'
 }
 
-/** True when a linearizable read that ended with `error` is to be asked again as a stale one. */
+/** Whether a linearizable read that failed with `error` should be retried as a stale read. */
 export function isUnconfirmed(error: ErrorCode | null): boolean {
   return error !== null && UNCONFIRMED.has(error)
 }
 
-/** What `read` gives as fresh as it can be had. */
+/** Runs `read` at the best available consistency level. */
 export async function readFreshest<Answer extends { readonly error: ErrorCode | null }>(
   { door, reply }: Call,
   read: (reading: Reading) => Promise<Answer>,

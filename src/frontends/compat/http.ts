@@ -1,4 +1,4 @@
-/** What the doors of two earlier HTTP systems (kv-store/, vik/) share: the form of their JSON, addresses of nodes. */
+/** Helpers shared by the kv-store and VikDB frontends: JSON responses and node addresses. */
 import type { FastifyReply } from 'fastify'
 import { connectableAddress } from '../../lib/host-port.ts'
 import { hostOf, isConnectable } from '../../transport/address.ts'
@@ -6,7 +6,7 @@ import { jsonPieces } from '../http/answers/json-pieces.ts'
 import { sendPieces } from '../http/answers/send-pieces.ts'
 import type { Call } from '../http/call.ts'
 
-/** Both systems know one keyspace: that of database 0. */
+/** Both systems have a single keyspace, which maps to database 0. */
 export const DATABASE = 0
 
 /** Sends JSON text under exactly this content type. */
@@ -14,15 +14,15 @@ export function sendJson(reply: FastifyReply, status: number, json: string): voi
   reply.code(status).header('content-type', 'application/json').send(Buffer.from(json))
 }
 
-/** The same for what may be large: `json` may hold LongText and JsonList. */
+/** Streams JSON that may be large. `json` may contain LongText and JsonList. */
 export function sendJsonPieces({ door, reply }: Call, json: unknown, tail = ''): void {
   reply.code(200).header('content-type', 'application/json')
   sendPieces(door.httpReplies, reply, jsonPieces(json, tail))
 }
 
 /**
- * Where clients reach a node's HTTP port, as host:port; null when that is not known. `httpAddress` is what it said;
- * when it listens everywhere, the host of `peerAddress`, under which the nodes know it, is as good.
+ * Returns a node's HTTP address as host:port, or null if unknown. `httpAddress` is the advertised address. If that is a
+ * wildcard, the host of `peerAddress` is used instead.
  */
 export function httpAddressOf(httpAddress: string, peerAddress: string): string | null {
   const address = connectableAddress(httpAddress, hostOf(peerAddress))

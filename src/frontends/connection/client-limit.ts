@@ -1,23 +1,23 @@
 /**
- * How many clients a node takes: as many as it is told, and no more than the limit on open files leaves room for.
- * Beyond that one the system takes connections and drops them without a word, and the store cannot open its tables.
+ * Connection limit: the configured maximum, lowered to fit the limit on open files. Beyond that limit the system
+ * silently drops accepted connections, and the store cannot open its SSTables.
  */
 import { limits } from '../../protocol/limits.ts'
 import type { Log } from '../settings/config.ts'
 import { countOpenFiles, openFilesLimit } from '../stats/runtime-monitor.ts'
 
-/** Kept free for files and other nodes that come until the next look, and for telling clients that they are refused. */
+/** Descriptors reserved for files and peers that appear before the next check, and for rejecting clients. */
 const SPARE = 64
-/** Of these for other nodes that come through a client port. */
+/** The part of the reserve for peers that connect through a client port. */
 const SPARE_FOR_NODES = 32
-/** As many more files may be open before the limit is lowered again. */
+/** How many more files may be opened before the limit is lowered again. */
 const SLACK = 32
 
 export class ClientLimit {
   readonly #log: Log
   readonly #filesMax = openFilesLimit()
   #wanted: number
-  /** Descriptors beside those of clients, as the limit was set for them; nobody has looked yet. */
+  /** Descriptors not used by clients when the limit was last set; -Infinity before the first check. */
   #others = Number.NEGATIVE_INFINITY
 
   constructor(wanted: number, log: Log) {
@@ -29,7 +29,7 @@ export class ClientLimit {
     return Math.min(this.#wanted, this.#room)
   }
 
-  /** Connections beyond the limit that other nodes may have here. */
+  /** How many peer connections are accepted beyond the client limit. */
   get forNodes(): number {
     return this.#room < this.#wanted ? SPARE_FOR_NODES : limits.peerConnections
   }
@@ -39,18 +39,18 @@ export class ClientLimit {
     this.#tell()
   }
 
-  /** Looks at what is open; `clients` are those with a socket now. */
+  /** Counts the open files and adjusts the limit. `clients` holds the open client sockets. */
   async look(clients: ReadonlySet<unknown>): Promise<void> {
     const before = clients.size
     const open = await countOpenFiles()
-    // Those that came or went meanwhile are taken for clients.
+    // Sockets opened or closed during the count are attributed to clients.
     const others = (open ?? 0) - Math.max(before, clients.size)
     if (others <= this.#others + SLACK) return
     this.#others = others
     this.#tell()
   }
 
-  /** Where the system tells no limit there is none. */
+  /** Unlimited if the system reports no limit. */
   get #room(): number {
     const room = this.#filesMax - this.#others - SPARE
     return Number.isNaN(room) ? Number.POSITIVE_INFINITY : Math.max(1, room)

@@ -1,6 +1,6 @@
 /**
- * Who is connected to this node, as the others see it: any client, and one of a RESP connection, which commands change.
- * What pub/sub, tracking and MULTI know of a client they keep themselves (live/, resp/multi.ts).
+ * Client interfaces: ConnectedClient for any protocol, and RespClient, whose state commands can change. Pub/sub,
+ * tracking and MULTI keep their own per-client state (live/, resp/multi.ts).
  */
 import type { Consistency, Principal, Session } from '../../api/execute.ts'
 import type { Command } from '../../protocol/commands.ts'
@@ -12,36 +12,36 @@ export type Speech = 'resp' | 'json' | 'plain' | 'http'
 export interface ConnectedClient {
   readonly id: number
   readonly speaks: Speech
-  /** Who it is; of HTTP who sent the last request. */
+  /** The authenticated user. For HTTP, that of the last request. */
   readonly principal: Principal
   /** 'address:port' of the peer and of this end. */
   readonly peer: string
   readonly local: string
   readonly connectedAtMs: number
-  /** When it sent something last. */
+  /** When the client last sent something. */
   readonly lastActiveMs: number
   readonly lastCommand: string
-  /** Commands whose replies are not sent; NaN when that is not known here. */
+  /** The number of commands whose replies are unsent, or NaN if unknown. */
   readonly pendingCommands: number
-  /** Bytes that wait for the client. */
+  /** Unsent output, in bytes. */
   readonly replyBytes: number
-  /** Cuts the connection. */
+  /** Closes the connection at once. */
   destroy(): void
 }
 
 /** CLIENT REPLY: 'skip' drops the reply of the next command. */
 export type ReplyMode = 'on' | 'off' | 'skip'
 
-/** Gives the reply (canonical form) that a command promised; once. */
+/** A reserved reply slot. It is filled once, with a reply in canonical form. */
 export interface Answer {
   /**
-   * `protocol`: what the client has spoken since the command; left out: as when it was given. `sinceMs`: when the time
-   * began that counts for the command; left out: when it was read.
+   * `protocol` defaults to the client's RESP version when the command was read. `sinceMs`, the start of the command's
+   * measured time, defaults to when it was read.
    */
   answer(reply: Buffer, protocol?: 2 | 3, sinceMs?: number): void
-  /** Gives none. */
+  /** Releases the slot without a reply. */
   drop(sinceMs?: number): void
-  /** Messages and invalidations do not wait for it. Only for a client that is blocked until it is given. */
+  /** Lets messages and invalidations overtake this reply. Only for a client that is blocked until then. */
   letPushesPass?(): void
 }
 
@@ -55,39 +55,39 @@ export interface Client extends ConnectedClient {
   libName: string
   libVersion: string
   lastCommand: string
-  /** CLIENT CONSISTENCY: of its reads. */
+  /** The consistency level of its reads (CLIENT CONSISTENCY). */
   readonly consistency: Consistency
-  /** CLIENT NO-EVICT and NO-TOUCH; kept to be shown, since nothing is evicted and no read touches a key. */
+  /** CLIENT NO-EVICT and NO-TOUCH. They are only displayed: nothing is evicted, and no read touches a key. */
   noEvict: boolean
   noTouch: boolean
-  /** Gets bytes without asking: subscribed to something, or a MONITOR. */
+  /** The client receives pushes as a subscriber or a MONITOR. */
   readonly isListening: boolean
-  /** CLIENT UNBLOCK ends the command that waits; null when none does that can be ended. */
+  /** Ends the blocked command for CLIENT UNBLOCK. Null if no such command is blocked. */
   unblocker: ((withError: boolean) => void) | null
-  /** It will send nothing more: it has ended its half of the connection, or died. */
+  /** The client has half-closed the connection, or died. */
   readonly hasHungUp: boolean
-  /** Called when it does so; null: what it asked for is answered all the same (R15). */
+  /** Called on half-close. If null, pending commands are still answered (R15). */
   onHangUp: (() => void) | null
 
-  /** It is somebody else from now on. */
+  /** Changes the client's identity. */
   authenticate(who: Identity): void
   setReplyMode(mode: ReplyMode): void
   setConsistency(consistency: Consistency): void
-  /** To be called when what others keep of it has changed: a transaction, subscriptions, tracking, a pause. */
+  /** Call this after a change to the client's transaction, subscriptions or tracking, or to CLIENT PAUSE. */
   review(): void
-  /** Sends bytes of its own protocol that answer nothing; a client that does not take them is closed. */
+  /** Sends an out-of-band push, already encoded. A client that does not read its pushes is disconnected. */
   push(bytes: Buffer): void
-  /** Sends a read or write through the cluster; its reply takes the next place in the order. */
+  /** Submits a read or write to the cluster. Its reply takes the next reply slot. */
   execute(command: Command): void
-  /** The same, and hands the reply to `then` instead of the client. */
+  /** Like execute(), but passes the reply to `then` instead of the client. */
   ask(command: Command, then: (reply: Buffer) => void): void
-  /** Takes the next place in the order of replies for one that comes later. */
+  /** Reserves the next reply slot for a reply that comes later. */
   promise(): Answer
-  /** Calls `run`, a local command's, and hands its reply to `then` instead of the client, at once or later. */
+  /** Runs a local command and passes its reply, immediate or deferred, to `then` instead of the client. */
   capture(run: () => Buffer | null, then: (reply: Buffer) => void): void
-  /** Commands behind this one are not looked at until unblock(). */
+  /** Suspends later commands until unblock(). */
   block(): void
   unblock(): void
-  /** Closes once everything before and this command's reply is sent; commands behind it are not looked at. */
+  /** Closes after this command's reply is sent. Later commands are ignored. */
   closeAfterReply(): void
 }

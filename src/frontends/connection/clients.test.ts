@@ -1,4 +1,4 @@
-/** Every client of the node is in CLIENT LIST, INFO and CLIENT KILL, whatever it speaks. */
+/** Tests that CLIENT LIST, INFO and CLIENT KILL cover the clients of every protocol. */
 import assert from 'node:assert/strict'
 import { after, before, test } from 'node:test'
 import {
@@ -21,7 +21,7 @@ async function ask(...words: string[]): Promise<string> {
   return admin.takeUntil('\r\n')
 }
 
-/** The text of CLIENT LIST, INFO and others that answer a bulk string. */
+/** Runs a command such as CLIENT LIST or INFO and returns its bulk string. */
 async function text(...words: string[]): Promise<string> {
   admin.command(...words)
   let head = ''

@@ -1,6 +1,6 @@
 /**
- * The clients that are connected to this node, whatever they speak: what CLIENT LIST shows, CLIENT KILL cuts and INFO
- * counts. Numbers are given once per process and never again.
+ * Registry of the connected clients of all protocols, for CLIENT LIST, CLIENT KILL and INFO. Ids are never reused
+ * within a process.
  */
 import type { Client, ConnectedClient } from './client.ts'
 
@@ -9,12 +9,12 @@ export class Clients {
   readonly #resp = new Map<number, Client>()
   #lastId = 0
 
-  /** In the order in which they came, by number. */
+  /** By id, in order of connection. */
   get all(): ReadonlyMap<number, ConnectedClient> {
     return this.#all
   }
 
-  /** Those that speak RESP. */
+  /** The RESP clients. */
   get resp(): ReadonlyMap<number, Client> {
     return this.#resp
   }

@@ -1,6 +1,6 @@
 /**
- * Calls something when the running callback is done and before the next one begins, as queueMicrotask does, but without
- * the asynchronous context that Node.js makes for each of its calls and that nobody reads here.
+ * A cheaper queueMicrotask(): runs a function between the current callback and the next, without the async context that
+ * Node.js creates for each call.
  */
 const done = Promise.resolve()
 

@@ -1,12 +1,12 @@
-/** The two ends of a connection, as CLIENT LIST, logs and the slow log show them: Redis' 'address:port'. */
+/** Socket addresses in Redis' 'address:port' format, for CLIENT LIST, logs and the slow log. */
 import type { Socket } from 'node:net'
 
-/** The client's end; '?' for what a socket that is gone does not tell. */
+/** The client's address, or '?' if the socket is already closed. */
 export function peerOf(socket: Socket): string {
   return endOf(socket.remoteAddress, socket.remotePort)
 }
 
-/** This node's end. */
+/** This node's address. */
 export function localOf(socket: Socket): string {
   return endOf(socket.localAddress, socket.localPort)
 }

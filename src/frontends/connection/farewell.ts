@@ -1,11 +1,11 @@
 /**
- * The end of a connection that has answered everything: half-closes, and cuts it when the client does not close its end
- * in time.
+ * Lingering close: half-closes a connection that has sent all its replies, and destroys it if the client does not close
+ * its side in time.
  */
 import type { Socket } from 'node:net'
 import type { Clock, Timer } from '../../lib/clock.ts'
 
-/** How long a half-closed connection may go on sending before it is cut. */
+/** How long the client may keep sending after the half-close. */
 const LINGER_MS = 5_000
 
 export class Farewell {
@@ -16,14 +16,14 @@ export class Farewell {
   #isOver = false
   #linger: Timer | null = null
 
-  /** `cut` destroys the connection. */
+  /** `destroy` destroys the connection. */
   constructor(socket: Socket, clock: Clock, cut: () => void) {
     this.#socket = socket
     this.#clock = clock
     this.#cut = cut
   }
 
-  /** Everything is written; further calls do nothing. */
+  /** Call this once everything is written. Further calls do nothing. */
   begin(): void {
     if (this.#hasBegun) return
     this.#hasBegun = true
@@ -33,7 +33,7 @@ export class Farewell {
     })
   }
 
-  /** The socket is gone. */
+  /** Call this when the socket has closed. */
   over(): void {
     this.#isOver = true
     this.#linger?.cancel()

@@ -1,13 +1,13 @@
 /**
- * Connections that got replies outside of their own turn: what they have is sent once the turn's code is done, all of
- * it together.
+ * Write batching: collects the connections that got replies outside their own read callback, and flushes them together
+ * after the current callback.
  */
 
 import type { ReplyBudget } from '../gate/reply-budget.ts'
 import type { DoorStats } from '../stats/stats.ts'
 import { atEndOfTurn } from './end-of-turn.ts'
 
-/** What waits for the end of the turn: a queue of RESP replies, or a text connection. */
+/** A RESP reply queue or a text connection. */
 export interface Flushable {
   flush(): void
 }
@@ -26,7 +26,7 @@ export class FlushList {
   }
 }
 
-/** What the replies of all connections of a node share. */
+/** The node-wide state that all reply queues use. */
 export interface ReplyShare {
   readonly flushes: FlushList
   readonly stats: DoorStats

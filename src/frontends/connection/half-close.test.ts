@@ -1,4 +1,4 @@
-/** R15: a client that ends its sending side gets all its answers, whatever it speaks and however long they take. */
+/** Tests of R15: a client that half-closes gets all its replies, in every protocol and however long they take. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { openFixture } from '../../testing/frontends/door-fixture.ts'

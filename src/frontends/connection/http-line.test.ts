@@ -1,4 +1,4 @@
-/** HTTP among commands: what is taken for it, and that no door executes anything from there on. */
+/** Tests of cross-protocol detection: which lines count as HTTP, and that nothing after them is executed. */
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { encodeWords, openFixture } from '../../testing/frontends/door-fixture.ts'
@@ -53,7 +53,7 @@ describe('isHttpLine()', () => {
 
 const evil = { resp: encodeWords(['SET', 'evil', '1']).toString(), line: 'SET evil 1\r\n' }
 const REQUEST = 'POST /x HTTP/1.1\r\nHost: a\r\nContent-Type: text/plain\r\n\r\n'
-/** Ways to get a command through HTTP, by what is sent in one packet each. */
+/** Attempts to smuggle a command through HTTP, as lists of packets. */
 const ways: Record<string, (body: string) => string[]> = {
   'a request behind a line': (body) => ['GET a\r\n', REQUEST + body],
   'a request behind a command in the same packet': (body) => [`GET a\r\n${REQUEST}${body}`],

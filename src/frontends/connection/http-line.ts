@@ -1,6 +1,6 @@
 /**
- * Tells lines of HTTP from lines of commands. A browser, or a program that fetches what others name, can be talked into
- * sending a request to any port: where one of its lines stands among commands, all of them are somebody else's.
+ * Cross-protocol attack detection: recognizes HTTP lines among commands. A browser, or an application that fetches URLs
+ * for others, can be tricked into sending a request to any port, so the commands around such a line are untrusted.
  */
 const LF = 0x0a
 const SPACE = 0x20
@@ -10,25 +10,25 @@ const DOT = 0x2e
 const SLASH = 0x2f
 const UPPER_H = 0x48
 const UPPER_P = 0x50
-/** A letter with this bit is a small one. */
+/** The bit that makes a letter lower case. */
 const LOWER = 0x20
 const LOWER_H = 0x68
 const LOWER_O = 0x6f
 const LOWER_P = 0x70
 const LOWER_T = 0x74
-/** Its target may hold what no line of HTTP should: a carriage return alone, too. */
+/** The target may contain characters that HTTP forbids, including a bare carriage return. */
 const REQUEST = /^(\S+)[ \t]+(\S.*)[ \t]HTTP\/\d(?:\.\d)?$/s
-/** Their lines are requests whatever they ask for; other words only with a target that a request can have. */
+/** These methods make a request line with any target. Other words need a valid target. */
 const METHOD = /^(?:GET|HEAD|POST|PUT|PATCH|DELETE|OPTIONS|TRACE|CONNECT|PRI)$/
 const TARGET = /^(?:\/\S*|\*|[a-z][a-z0-9+.-]*:\/\/\S*)$/i
-/** First words of requests and of answers, or what a line feed cut off a request line. */
+/** The first word of a request or a response, or the rest of a request line split by a line feed. */
 const WORD = /^(?:post$|HTTP\/)/i
-/** What a client is told whose connection ends for it. */
+/** The error sent before the connection is closed. */
 export const HTTP_AMONG_COMMANDS = 'HTTP among commands: nothing from there on is executed'
 /** Longer first words are neither a method nor the name of a header. */
 const WORD_BYTES = 64
 
-/** Is the line, without its end, the first one of a request? `SET note HTTP/1.1` is none, `SET /note HTTP/1.1` is. */
+/** Whether the line, without its terminator, is a request line: `SET /note HTTP/1.1` is, `SET note HTTP/1.1` is not. */
 export function isRequestLine(line: Buffer): boolean {
   return endsWithVersion(line, line.length) && isRequest(line.toString('latin1'))
 }
@@ -38,26 +38,26 @@ function isRequest(line: string): boolean {
   return METHOD.test(method) || TARGET.test(target)
 }
 
-/** ' HTTP/1.1' or ' HTTP/2': what does not end like this is no request, and is not made a string of. */
+/** Cheap check for ' HTTP/1.1' or ' HTTP/2', which avoids making a string of other lines. */
 function endsWithVersion(bytes: Buffer, to: number): boolean {
   const slashAt = bytes[to - 2] === DOT ? to - 4 : to - 2
   return bytes[slashAt] === SLASH && bytes[slashAt - 1] === UPPER_P && bytes[slashAt - 4] === UPPER_H
 }
 
-/** What redis-server, too, takes for HTTP where a command's name is due, however the command was sent. */
+/** The command names that redis-server also treats as HTTP, whether inline or in an array. */
 export function isHttpWord(word: Buffer): boolean {
   return (word.length === 4 || word.length === 5) && /^(?:post|host:)$/i.test(word.toString('latin1'))
 }
 
 /**
- * Is the line a part of an HTTP message: a request or status line, what a line feed cut off one, or a header? Its first
- * word decides; what stands behind the name of a command is data.
+ * Whether the line is part of an HTTP message: a request or status line, a fragment of one, or a header. The first word
+ * decides, because everything after a command name is data.
  */
 export function isHttpLine(line: Buffer): boolean {
   return isHttp(line, 0, line.length)
 }
 
-/** The same for bytes [start, stop), which may be one of very many: it looks at few of them. */
+/** The same for bytes [start, stop). It reads few bytes, because there may be very many lines. */
 function isHttp(bytes: Buffer, start: number, stop: number): boolean {
   let from = start
   while (from < stop && isSpace(bytes[from] as number)) from++
@@ -73,7 +73,7 @@ function isHttp(bytes: Buffer, start: number, stop: number): boolean {
   return endsWithVersion(bytes, to) && isRequest(bytes.toString('latin1', from, to))
 }
 
-/** Spares PING, HGET and nearly every other command the making of a string. */
+/** Avoids making a string for PING, HGET and nearly every other command. */
 function mayBeWord(bytes: Buffer, from: number): boolean {
   const first = (bytes[from] as number) | LOWER
   const second = (bytes[from + 1] ?? 0) | LOWER
@@ -85,8 +85,8 @@ function isHeader(name: string, isLast: boolean, next = SPACE): boolean {
 }
 
 /**
- * Looks at the whole lines of `bytes` from `from` on; where there are arrays of RESP up to the first one, since their
- * strings are data. Gives the place behind the last line looked at, or -1 when one of them is HTTP.
+ * Scans the complete lines from `from`. With `hasArrays` it stops at the first RESP array, whose strings are data.
+ * Returns the offset after the last scanned line, or -1 if a line is HTTP.
  */
 export function passLines(bytes: Buffer, from: number, hasArrays: boolean): number {
   let at = from

@@ -1,4 +1,4 @@
-/** What a client sends while its commands wait stays with the client. */
+/** Tests of backpressure: a client is not read while its commands wait. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { limits } from '../../protocol/limits.ts'
@@ -6,7 +6,7 @@ import { encodeWords, eventually, openFixture } from '../../testing/frontends/do
 import { FakeExecutor } from '../../testing/frontends/fake-executor.ts'
 
 const MiB = 1024 * 1024
-/** So many that the first read alone has more than may be in execution. */
+/** Enough that the first socket read alone exceeds the in-flight limit. */
 const READS = 20_000
 const WRITES = 80
 

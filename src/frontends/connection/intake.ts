@@ -1,7 +1,7 @@
 /**
- * Whether a connection is read (R20): not while too many of its commands are in execution, too much waits for its
- * client, or the whole node has too much of either. What was read before is looked at when it goes on. A little is read
- * all the same, for only so is it seen that the client is gone.
+ * Backpressure (R20): stops reading a connection while it, or the whole node, has too many commands in flight or too
+ * much unsent output. Buffered input is processed on resumption. A little is still read, because that is the only way
+ * to notice a disconnect.
  */
 import type { Socket } from 'node:net'
 import { limits } from '../../protocol/limits.ts'
@@ -10,13 +10,13 @@ import type { InFlight } from '../gate/in-flight.ts'
 import type { ReplyBudget } from '../gate/reply-budget.ts'
 import type { Flushable } from './flush-list.ts'
 
-/** The replies of a connection, as far as they decide whether it is read. */
+/** The state of a connection's replies that backpressure depends on. */
 export interface Backlog {
-  /** Replies that are not sent. */
+  /** The number of unsent replies. */
   readonly length: number
-  /** Bytes that wait for the client. */
+  /** Unsent bytes. */
   readonly bytes: number
-  /** Those that count for the whole node. */
+  /** The bytes charged to the node's budget. */
   readonly held: number
 }
 
@@ -26,16 +26,16 @@ export class Intake {
   readonly #waiter: Flushable
   readonly #inFlight: InFlight
   readonly #budget: ReplyBudget
-  /** No command is begun. */
+  /** No new command is started. */
   #isPaused = false
-  /** Bytes that came since. */
+  /** Bytes received since the pause began. */
   #aheadBytes = 0
-  /** There were too many of them. */
+  /** Too many bytes arrived during the pause, so the socket is paused too. */
   #isDeaf = false
-  /** Nothing more is read: the client has ended its half, or the doors close. */
+  /** No more input is processed: the client has half-closed, or the node is shutting down. */
   hasEnded = false
 
-  /** `waiter` is flushed when there is room in execution again. */
+  /** `waiter` is flushed when the in-flight limit has room again. */
   constructor(socket: Socket, door: Door, replies: Backlog, waiter: Flushable) {
     this.#socket = socket
     this.#replies = replies
@@ -51,24 +51,24 @@ export class Intake {
     return this.#inFlight.isFull || (held > 0 && this.#budget.isTight)
   }
 
-  /** Bytes that still come are taken, for the sake of a clean end. */
+  /** Keeps draining the socket so that it can close cleanly. */
   end(): void {
     this.hasEnded = true
     this.#isDeaf = false
     this.#socket.resume()
   }
 
-  /** To be called when `bytes` have come and were looked at. */
+  /** Call this after `bytes` were received and processed. */
   came(bytes: number): void {
     if (!this.#isPaused || this.hasEnded) return
     this.#aheadBytes += bytes
     if (this.#aheadBytes < this.#socket.readableHighWaterMark) return
     this.#isDeaf = true
-    // Again with whatever still comes: who takes over a socket resumes it, maybe after its first bytes were looked at.
+    // Pause every time: the code that hands over a socket may resume it after its first bytes were processed.
     this.#socket.pause()
   }
 
-  /** Stops reading, or goes on: first with `pump`, which takes what was read before and may come to a stop again. */
+  /** Pauses or resumes reading. On resumption `pump` first processes buffered input, and may pause again. */
   regulate(mustWait: boolean, pump: () => void): void {
     if (mustWait || this.isCongested) {
       if (this.#inFlight.isFull) this.#inFlight.awaitRoom(this.#waiter)
@@ -84,7 +84,7 @@ export class Intake {
     this.#socket.resume()
   }
 
-  /** Begins nothing until regulate() goes on. */
+  /** Starts no command until regulate() resumes. */
   stop(): void {
     this.#isPaused = true
   }

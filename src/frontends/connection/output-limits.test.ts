@@ -1,4 +1,4 @@
-/** client-output-buffer-limit: what it accepts, what it shows, and that it is enforced. */
+/** Tests of client-output-buffer-limit: parsing, display and enforcement. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { Clock } from '../../lib/clock.ts'

@@ -1,18 +1,18 @@
 /**
- * How much may wait for a client that does not take it, as Redis' client-output-buffer-limit: so much at once, and a
- * part of it for so long. There is no replica among clients, and no buffer without a bound (R20): limits.ts has the
- * largest hard limit, and what holds until CONFIG SET.
+ * Output buffer limits, as Redis' client-output-buffer-limit: a hard limit, and a soft limit that may be exceeded for
+ * some time. No client is a replica, and no buffer is unbounded (R20). limits.ts has the defaults and the largest hard
+ * limit.
  */
 import type { Clock } from '../../lib/clock.ts'
 import { limits } from '../../protocol/limits.ts'
 
-/** Who gets replies alone, and who gets bytes without asking. */
+/** Normal clients get only replies; pubsub clients also get pushes. */
 export type OutputClass = 'normal' | 'pubsub'
 
 export interface OutputLimit {
-  /** Beyond it the client is closed. */
+  /** A client that exceeds it is disconnected. */
   readonly hardBytes: number
-  /** Beyond it for `softSeconds` the client is closed; 0 = there is none. */
+  /** A client that exceeds it for `softSeconds` is disconnected. 0 disables it. */
   readonly softBytes: number
   readonly softSeconds: number
 }
@@ -58,7 +58,7 @@ export class OutputLimits {
   }
 }
 
-/** The classes that `text` changes ('normal 64mb 0 0 pubsub 32mb 8mb 60'), or why it cannot, in Redis' words. */
+/** Parses 'normal 64mb 0 0 pubsub 32mb 8mb 60'. Returns the changed classes, or Redis' error text. */
 export function parseOutputLimits(text: string): Map<OutputClass, OutputLimit> | string {
   const words = text.trim().split(/\s+/)
   if (words.length % FIELDS !== 0) return 'Wrong number of arguments in buffer limit configuration.'
@@ -86,7 +86,7 @@ function refusalOf(name: OutputClass | 'replica', hardBytes: number, softBytes: 
   return `every client is bounded here: a hard limit is 1 to ${limits.replyQueueBytesMax} bytes`
 }
 
-/** A number with one of Redis' units, in bytes; null when it is none. */
+/** Parses a number with a Redis unit into bytes. Returns null if it is invalid. */
 export function parseBytes(text: string): number | null {
   const [, digits = '', unit = ''] = /^([0-9]{1,15})([a-z]{0,2})$/i.exec(text) ?? []
   const factor = UNITS[unit.toLowerCase()]
@@ -95,17 +95,17 @@ export function parseBytes(text: string): number | null {
 
 const NEVER = Number.POSITIVE_INFINITY
 
-/** Looks at what waits for one client. */
+/** Checks one client's unsent output against its limits. */
 export class OutputWatch {
   readonly #clock: Clock
-  /** When more than the soft limit began to wait. */
+  /** When the soft limit was first exceeded. */
   #slowSinceMs = NEVER
 
   constructor(clock: Clock) {
     this.#clock = clock
   }
 
-  /** False when the client, for whom `bytes` wait now, must be closed. */
+  /** Returns false if a client with `bytes` of unsent output must be disconnected. */
   allows(bytes: number, { hardBytes, softBytes, softSeconds }: OutputLimit): boolean {
     if (bytes > hardBytes) return false
     if (softBytes === 0 || bytes <= softBytes) {

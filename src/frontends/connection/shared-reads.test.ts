@@ -1,4 +1,4 @@
-/** Reads into one buffer: this Node.js has it, and what connections keep is theirs. */
+/** Tests of the shared read buffer: this Node.js supports it, and connections copy what they keep. */
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
 import { type DoorFixture, encodeWords, openFixture } from '../../testing/frontends/door-fixture.ts'
@@ -18,7 +18,7 @@ describe('connections that read into one buffer', () => {
       client.command('PING')
       await client.takeUntil('+PONG\r\n')
     }
-    // The first bytes of a connection are read before it is known what it speaks.
+    // The first bytes of a connection are read before its protocol is known.
     assert.equal(spoiledReads - before, 2)
   })
 

@@ -1,12 +1,12 @@
 /**
- * Plain TCP connections that all read into one buffer. Node.js allocates 64 KiB for each read and passes them through a
- * stream, unless a socket is made with its option `onread`. The sockets of a server are made without: they are given
- * what the option sets, and where this Node.js does not have that, they read as ever.
+ * Shared read buffer for plain TCP connections. Node.js allocates 64 KiB for each read and passes it through a stream,
+ * unless the socket was created with `onread`. Server sockets are not, so this sets the option's internal fields. If
+ * this Node.js lacks them, sockets read as usual.
  */
 import type { Socket } from 'node:net'
 import { TLSSocket } from 'node:tls'
 
-/** The first `length` bytes of `buffer` came; they are there until this returns. */
+/** Receives the first `length` bytes of `buffer`, which are valid only until it returns. */
 export type TakeBytes = (length: number, buffer: Buffer) => void
 
 interface Names {
@@ -23,8 +23,8 @@ const shared = Buffer.allocUnsafeSlow(64 * 1024)
 let names: Names | null = null
 
 /**
- * From now on `take` gets what comes, where that is possible. Listen to 'data' all the same: it has what was put back
- * with unshift(), and everything where it is not.
+ * Sends further input to `take`, if possible. Keep listening to 'data': it delivers unshift()ed bytes, and all input
+ * where the shared buffer is unavailable.
  */
 export function readShared(socket: Socket, take: TakeBytes): void {
   const { _handle: handle } = socket as unknown as { _handle: Handle | null }

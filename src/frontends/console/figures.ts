@@ -1,4 +1,4 @@
-/** What the console shows of one node: a part of what /metrics and INFO tell, small enough to be asked each second. */
+/** Node metrics for the web console: a subset of /metrics and INFO, small enough to poll every second. */
 import type { NodeStatus } from '../../api/execute.ts'
 import type { Figures, PeerFigures } from '../../console/wire.ts'
 import { Histogram } from '../../lib/histogram.ts'

@@ -1,4 +1,4 @@
-/** The built files of the console: read and compressed at the first request. A request chooses among them by name. */
+/** Static files of the web console, read and compressed on the first request and then served by name. */
 import { readdir, readFile } from 'node:fs/promises'
 import { extname, join } from 'node:path'
 import { promisify } from 'node:util'

@@ -1,4 +1,4 @@
-/** The guards of the console, without a browser: what it serves to everyone, its cookie, and its tickets. */
+/** Security tests of the web console, without a browser: its public files, its cookie and its tickets. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { gunzipSync } from 'node:zlib'
@@ -19,7 +19,7 @@ const POSTED = ['', '/login', '/session', '/logout', '/look', '/leave'].map((end
 const ALL = ['cookie', 'look', 'handover']
 const APP = 'https://app.example'
 
-// --- For everyone ---
+// --- Public files ---
 
 test('the page may run its own files only, reach members only, and is neither framed nor kept', async (t) => {
   const node = await ConsoleFixture.open(t)
@@ -453,7 +453,7 @@ test('none holds at another cluster with the same password, and no ticket from a
 test('nobody gets a ticket with which a site of his own could log its visitors in', async (t) => {
   const node = await ConsoleFixture.open(t, { allowedHosts: ['db.example'] })
   const { httpPort } = node.fixture.doors
-  // Words in headers: every request goes to the fixture.
+  // The hosts appear only in headers: every request goes to the fixture.
   const moves = async (host: string, origin = `http://${host}`): Promise<boolean> => {
     const { handoverTicket } = await node.logIn('root', PASSWORD, { host, origin })
     const page = await node.move(handoverTicket, origin)

@@ -1,6 +1,6 @@
 /**
- * Whether a page can be this node's own. A program may name any address in Host and Origin: without this an account
- * could have a ticket made out to a site of its own, and from there log that site's visitors in under its name.
+ * Origin check of the web console. A client can put any address in Host and Origin. Without this check, a user could
+ * get a ticket for their own site and use it to log that site's visitors in under the user's name (login CSRF).
  */
 import { isIP } from 'node:net'
 import { parseHostPort, plainHost } from '../../lib/host-port.ts'
@@ -9,7 +9,7 @@ import { bareHost } from '../http/safety.ts'
 
 const LOOPBACK = ['127.0.0.1', '::1']
 
-/** `origin` has the host of the request, so the entrance has judged it where it is a name. */
+/** `origin` has the request's host, so the request guard has already validated it if it is a name. */
 export function isOwnOrigin({ door, request }: Call, origin: string): boolean {
   if (!URL.canParse(origin)) return false
   const url = new URL(origin)

@@ -1,29 +1,29 @@
-/** The one page of the console, and the policy under which it runs: its own files, and no host but the members. */
+/** The web console's page and its Content Security Policy, which allows only its own files and cluster members. */
 import type { Boot, MemberPlace } from '../../console/wire.ts'
 import { isWildcardHost, parseHostPort } from '../../lib/host-port.ts'
 import type { Call } from '../http/call.ts'
 import { asSeenFrom } from '../replication.ts'
 
-/** What a policy can name: no IPv6 address, and nothing that would end a directive. */
+/** The hosts that a policy can name: no IPv6 address, and nothing that would end a directive. */
 const POLICY_HOST = /^[a-z\d-]+(\.[a-z\d-]+)*$/i
 
-/** `carried`: what the page at another member has sent along. */
+/** `carried` is the state handed over by the page at another member. */
 export function sendPage(call: Call, template: string, carried: string | null): void {
   const members = placesOf(call)
   const boot: Boot = { node: call.door.executor.position().node, members, carried }
   const page = Buffer.from(template.replace('%boot%', () => asAttribute(JSON.stringify(boot))))
-  // Escaped, it may be several times as large as the form that brought it.
+  // After escaping, it may be several times as large as the submitted form.
   if (carried !== null) call.count(page, true)
   call.reply
     .header('content-security-policy', policyOf(members.map(({ origin }) => origin)))
     .header('x-frame-options', 'DENY')
-    // With less a browser would not tell the member that it moves to where it comes from.
+    // With a stricter policy, the browser would send no origin to the member that it moves to.
     .header('referrer-policy', 'strict-origin')
     .type('text/html; charset=utf-8')
     .send(page)
 }
 
-/** As the members advertise themselves. They are taken to speak TLS where this one does. */
+/** The members' advertised origins. They are assumed to use TLS if this node does. */
 function placesOf({ door, request }: Call): MemberPlace[] {
   const { peers } = asSeenFrom(request.raw.socket.localAddress, door.executor.status())
   return peers.flatMap(({ member, httpAddress }) => {

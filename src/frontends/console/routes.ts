@@ -1,6 +1,6 @@
 /**
- * /console: its files, which are for everyone, and the ways into and out of a session. All else it asks by the public
- * routes. Every route here judges by itself who asks.
+ * Routes of the web console: its public files, login and logout. It uses the public API for everything else. Each route
+ * here authenticates the client itself.
  */
 import type { FastifyInstance } from 'fastify'
 import type { Door } from '../door.ts'
@@ -12,7 +12,7 @@ import { logIn, logOut, renew } from './session.ts'
 import { leave, look, takeOver } from './tickets.ts'
 
 const BODY_BYTES = 16 * 1024
-/** A hand-over brings unsaved edits and the charts along. */
+/** A handover carries unsaved edits and the charts. */
 const HANDOVER_BYTES = 4 * 1024 * 1024
 
 type Handle = (call: Call) => Promise<void>

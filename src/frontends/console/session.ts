@@ -1,4 +1,4 @@
-/** Logging in and out at the node that served the page, and keeping its session alive. */
+/** Console login, logout and session renewal at the node that served the page. */
 import type { Session } from '../../console/wire.ts'
 import { errors } from '../../protocol/errors.ts'
 import { peerOf } from '../connection/ends.ts'
@@ -18,7 +18,7 @@ import { isOwnOrigin } from './origin.ts'
 export async function logIn(call: Call): Promise<void> {
   requireOwnPage(call)
   const { door, request } = call
-  // Whatever name is given, its requests would be root's.
+  // Without a password, all requests run as root, whatever name is given.
   if (!door.hasPassword) return renew(call)
   const fields = new Fields('the body', jsonBody(call), ['user', 'password'])
   const user = fields.text('user') || ROOT_USER.name
@@ -30,7 +30,7 @@ export async function logIn(call: Call): Promise<void> {
   await sendSession(call, door.consoleSessions.begin(who, password))
 }
 
-/** Answers null to who is not logged in. */
+/** Answers null if the client is not logged in. */
 export async function renew(call: Call): Promise<void> {
   const visitor = await visitorOf(call)
   return visitor === null ? sendJson(call, null) : sendSession(call, visitor)
@@ -48,7 +48,7 @@ export async function logOut(call: Call): Promise<void> {
   sendEmpty(call, 204)
 }
 
-/** Sets the cookie, where there is a password that it stands for. */
+/** Sets the session cookie if a password is configured. */
 export async function setCookie(call: Call, visitor: Visitor): Promise<Signing> {
   const { door, reply } = call
   const signing = await granted<Signing>((done) => signingFor(door, visitor, done))
@@ -57,7 +57,7 @@ export async function setCookie(call: Call, visitor: Visitor): Promise<Signing> 
   return signing
 }
 
-/** What `ask` gives; a refusal is thrown. */
+/** Resolves with the result of `ask`, or rejects if it is denied. */
 export function granted<T extends object>(ask: (done: (result: T | Refusal) => void) => void): Promise<T> {
   return new Promise((resolve, reject) =>
     ask((result) =>
@@ -81,7 +81,7 @@ async function sendSession(call: Call, visitor: Visitor): Promise<void> {
   sendJson(call, session)
 }
 
-/** Null: the cookie is missing, or does not hold any more. */
+/** Returns null if the cookie is missing or no longer valid. */
 async function visitorOf(call: Call): Promise<Visitor | null> {
   requireOwnPage(call)
   try {
@@ -92,12 +92,12 @@ async function visitorOf(call: Call): Promise<Visitor | null> {
   }
 }
 
-/** Not even pages of --cors-origins. */
+/** Rejects other origins, even those in --cors-origins. */
 function requireOwnPage({ request }: Call): void {
   if (!isFromConsole(request.headers)) throw new ProblemError('CROSS_SITE', 'only the console asks this')
 }
 
-/** Also where a proxy in front of the node has ended TLS. */
+/** Also true if a proxy in front of the node terminates TLS. */
 function isSecure(call: Call): boolean {
   return call.request.protocol === 'https' || call.header('origin')?.startsWith('https:') === true
 }

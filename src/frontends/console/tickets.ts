@@ -1,4 +1,4 @@
-/** What the page of one member may ask of the others, which its cookie does not reach: by a ticket in the body. */
+/** Console requests to other members. The cookie does not reach them, so a ticket in the body authenticates. */
 import type { Look } from '../../console/wire.ts'
 import { peerOf } from '../connection/ends.ts'
 import { denialOf } from '../gate/judge.ts'
@@ -11,16 +11,16 @@ import type { Visitor } from '../security/console-session.ts'
 import { figuresOf } from './figures.ts'
 import { granted, setCookie } from './session.ts'
 
-/** The ticket of a move stands within so much of its form: of a stranger's no more is looked at. */
+/** The handover ticket must be within this prefix of the form. No more is parsed before authentication. */
 const TICKET_BYTES = 4 * 1024
 
-/** Whether this node serves; and its figures, for who may give INFO. */
+/** Reports whether this node is ready, and its metrics if the user may run INFO. */
 export async function look(call: Call): Promise<void> {
   const { door } = call
   const { socket } = call.request.raw
   const { principal } = await looker(call)
   const status = asSeenFrom(socket.localAddress, door.executor.status())
-  // Not asked of the gate, which would note a denial each second.
+  // Bypass the gate, which would log a denial every second.
   const info = door.commands.find('info')?.spec
   const mayKnow = info !== undefined && denialOf(principal, info, []) === null
   const answer: Look = {
@@ -32,15 +32,15 @@ export async function look(call: Call): Promise<void> {
   sendJson(call, answer)
 }
 
-/** Its session was logged out at another member. */
+/** Ends a session that was logged out at another member. */
 export async function leave(call: Call): Promise<void> {
   call.door.consoleSessions.end((await looker(call)).session.sid)
   sendEmpty(call, 204)
 }
 
 /**
- * A page moves here, by a form. Resolves with what it carries, once the session has its cookie at this host; with null
- * when the ticket does not hold, and the page that is sent asks for the password.
+ * Handles the form with which a page moves to this node. Sets the session cookie and resolves with the carried state.
+ * Resolves with null if the ticket is invalid; the page then asks for the password.
  */
 export async function takeOver(call: Call): Promise<string | null> {
   const ticket = new URLSearchParams(call.body.toString('utf8', 0, TICKET_BYTES)).get('ticket') ?? ''
@@ -56,13 +56,13 @@ export async function takeOver(call: Call): Promise<string | null> {
   }
 }
 
-/** The answer may be read by every page: without a ticket it is a refusal. */
+/** Any origin may read the response, since without a ticket it is only an error. */
 function looker(call: Call): Promise<Visitor> {
   call.reply.header('access-control-allow-origin', '*')
   return holder(call, call.body.toString(), 'look')
 }
 
-/** A ticket counts only from the origin that it was given to. */
+/** A ticket is valid only from the origin that it was issued to. */
 async function holder(call: Call, ticket: string, kind: 'look' | 'handover'): Promise<Visitor> {
   const { door, request } = call
   const visitor = await granted<Visitor>((done) =>

@@ -1,4 +1,4 @@
-/** The account of what clients make a node hold: who holds how much, and that no kind starves another. */
+/** Tests of the client memory budget: accounting by holder, and that no share starves another. */
 import assert from 'node:assert/strict'
 import { beforeEach, test } from 'node:test'
 import { ByteBudget, type Holder, type Share } from './byte-budget.ts'

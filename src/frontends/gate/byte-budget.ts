@@ -1,17 +1,17 @@
 /**
- * The memory that clients make a node hold, in one account (R20): commands in execution, what is still arriving, and
- * what was made for clients and is not taken. Each kind is a share that knows who holds how much of it, and has a
- * limit. A part of this is always its own, so that no kind starves another; the rest is taken from what all have.
+ * Client memory budget (R20): accounts for commands in flight, input still arriving, and unsent output. Each kind has a
+ * share with a limit, which tracks its holders. Part of each share is reserved, so that no kind starves another; the
+ * rest comes from a common pool.
  */
 import { limits } from '../../protocol/limits.ts'
 
-/** One client's replies, one body, one answer: whatever is given back as a whole. */
+/** Something that holds memory and releases it as a whole: a client's replies, a body or a response. */
 export interface Holder {
-  /** Bytes in its share, which alone writes this. */
+  /** The bytes that it holds. Only its share writes this. */
   held: number
 }
 
-/** So much of its limit is a share's own, where all have limits.clientBytes together. */
+/** The fraction of a share's limit that is reserved for it, when the total is limits.clientBytes. */
 const OWN_PART = 1 / 4
 
 export type ShareName = 'commands' | 'lines' | 'bodies' | 'replies' | 'answers' | 'small_answers'
@@ -20,16 +20,16 @@ export type ShareName = 'commands' | 'lines' | 'bodies' | 'replies' | 'answers' 
 export interface Part {
   readonly bytes: number
   readonly bytesMax: number
-  /** Of these nobody else has any. */
+  /** The bytes that no other share may use. */
   readonly ownBytes: number
-  /** Called when there may be room again, for those who wait for some. */
+  /** Called when there may be room again. */
   readonly onRoom?: () => void
 }
 
 export class ByteBudget {
   readonly #bytesMax: number
   readonly #shares = new Map<ShareName, Part>()
-  /** What shares have for themselves here, of what they have as a rule. */
+  /** The factor by which the default reservations are scaled. */
   readonly scale: number
 
   constructor(bytesMax: number = limits.clientBytes, scale = 1) {
@@ -42,8 +42,8 @@ export class ByteBudget {
   }
 
   /**
-   * What is nobody's; negative when more is held than may be. What a share holds beyond its limit, for a moment, is not
-   * held against the others.
+   * The free bytes of the common pool, negative if overcommitted. A share's temporary excess over its own limit does
+   * not count against the others.
    */
   get spare(): number {
     let spare = this.#bytesMax
@@ -63,7 +63,7 @@ export class ByteBudget {
     return share
   }
 
-  /** For shares alone: somebody gave something back. */
+  /** Called by a share when memory was released. */
   freed(): void {
     for (const share of this.#shares.values()) share.onRoom?.()
   }
@@ -87,19 +87,19 @@ export class Share<H extends Holder> implements Part {
     return this.#bytes
   }
 
-  /** Who holds something, in the order in which they began, or were renewed. */
+  /** The holders, in order of first use or last renewal. */
   get holders(): ReadonlySet<H> {
     return this.#holders
   }
 
-  /** So much more may be held; negative when it is too much already. */
+  /** How many more bytes may be held; negative if overcommitted. */
   get room(): number {
     const own = this.ownBytes - this.#bytes
     const { spare } = this.#budget
     return Math.min(this.bytesMax - this.#bytes, own > 0 ? own + Math.max(spare, 0) : spare)
   }
 
-  /** `holder` has `bytes` from now on, whether there is room or not. */
+  /** Sets the bytes of `holder`, whether there is room or not. */
   hold(holder: H, bytes: number): void {
     const added = bytes - holder.held
     if (added === 0) return
@@ -110,7 +110,7 @@ export class Share<H extends Holder> implements Part {
     if (added < 0) this.#budget.freed()
   }
 
-  /** It becomes the last of the holders. */
+  /** Moves `holder` to the end of the order. */
   renew(holder: H): void {
     if (this.#holders.delete(holder)) this.#holders.add(holder)
   }

@@ -1,4 +1,4 @@
-/** C13: a DEL of very many keys is sent in batches, and its answer is true for all of them. */
+/** Tests of C13: a DEL of very many keys is sent in batches, and its reply covers all of them. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { must } from '../../lib/assert.ts'

@@ -1,6 +1,6 @@
 /**
- * C13: DEL is never refused, and one command cannot delete a million keys within the cost limit. A DEL of more keys
- * than `limits.atomicDeleteKeys` is therefore sent as several commands, which keep their place in the session's order.
+ * Batched DEL (C13). DEL is never rejected, but one command cannot delete a million keys within the cost limit. A DEL
+ * of more than `limits.atomicDeleteKeys` keys is therefore sent as several commands, in session order.
  */
 import type { ExecuteDone, Result } from '../../api/execute.ts'
 import { delCommands } from '../../engine/values/any/keys.ts'

@@ -1,8 +1,7 @@
 /**
- * The one way in: every command, snapshot and watch that clients ask of the cluster passes here, whatever door they
- * came by, with who asks (the principal of its options) and for what (its specification). Here it is judged whether
- * they may, it waits while CLIENT PAUSE says so, and is counted, so that clients are paused before the cluster has to
- * refuse them (R20).
+ * The gate: authorization and admission control for every command, snapshot and watch that a client of any frontend
+ * sends to the cluster. It authorizes the request for its principal, holds it during CLIENT PAUSE, and counts it as in
+ * flight, so that clients get backpressure before the cluster has to reject them (R20).
  */
 
 import type { WaitDone, WaitRequest } from '../../api/blocking.ts'
@@ -39,10 +38,10 @@ import { denialOf, denialReply, innerDenialOf, judgedAgain, type KeyRange, mayRe
 import { Pause } from './pause.ts'
 import { ReplyBudget } from './reply-budget.ts'
 
-/** One statement that surely changes nothing: CLIENT PAUSE WRITE lets it pass. */
+/** Matches a single statement that is certainly read-only, which CLIENT PAUSE WRITE lets through. */
 const READS_ONLY = /^\s*(?:select|show|describe|desc|explain)\b[^;]*;?\s*$/i
 
-/** Who gives a command. */
+/** The sender of a command. */
 export type Asker = Pick<ConnectedClient, 'principal' | 'peer'>
 
 export interface GateOptions {
@@ -50,7 +49,7 @@ export interface GateOptions {
   readonly clock: Clock
   /** How long a command may take. */
   readonly timeoutMs: number
-  /** What clients may make the node hold, in all. */
+  /** The total memory budget for clients. */
   readonly clientBytes: number
   readonly turn: TurnClock
   readonly flushes: FlushList
@@ -87,7 +86,7 @@ export class Gate {
     })
   }
 
-  /** Options for the commands that somebody gives at `nowMs`. */
+  /** Builds the options for commands submitted at `nowMs`. */
   executeOptions(
     session: Session,
     principal: Principal,
@@ -98,8 +97,8 @@ export class Gate {
   }
 
   /**
-   * The error reply when somebody may not run a command of Redis, local ones too; else null. Asked before it runs by
-   * who takes it from the client: what a command asks of the cluster in its turn is not judged again.
+   * Authorizes a Redis command, local or not. Returns the error reply, or null if it is allowed. The frontend calls
+   * this before running the command; the cluster requests that the command makes are not authorized separately.
    */
   refusalOf(
     asker: Asker,
@@ -116,18 +115,18 @@ export class Gate {
     return denialReply(principal, denial)
   }
 
-  /** For RESP connections, which judge, time and hold back commands by themselves. Allocates nothing. */
+  /** Submits for a RESP connection, which authorizes, times and pauses commands itself. Allocates nothing. */
   give(command: Command, options: ExecuteOptions, ticket: Ticket, done: ExecuteDone): void {
     this.inFlight.enter(ticket, argumentBytes(command))
     this.#send(command, options, judgedAgain(command, options, done))
   }
 
-  /** For what local commands ask: these are timed and held back as a whole. */
+  /** Submits on behalf of a local command, which is timed and paused as a whole. */
   ask(command: Command, options: ExecuteOptions, done: ExecuteDone): void {
     this.#send(command, options, judgedAgain(command, options, this.#counted(command, done)))
   }
 
-  /** For other clients: the call is judged, counted and timed here, too. `peer` is whom the slow log names. */
+  /** Submits for other clients, and also authorizes, counts and times the call. `peer` is for the slow log. */
   execute(command: Command, options: ExecuteOptions, peer: string, done: ExecuteDone): void {
     const { spec, args } = command
     const sinceMs = this.#options.turn.nowMs()
@@ -143,7 +142,7 @@ export class Gate {
     if (stats !== null) stats.calls++
     const counted = this.#counted(command, (result) => {
       const author = { peer, name: '', user: options.principal.name, takeWorkMs: this.#takeWorkMs }
-      // What HTTP asks of keys has no name among the commands, and is a read or a write all the same.
+      // HTTP key operations have no command name, but still count as reads or writes.
       if (stats === null)
         this.#options.durationsOf(spec.kind).record((this.#options.turn.nowMs() - sinceMs) / 1000)
       else stats.answered(result.reply, sinceMs, author, asked.args)
@@ -151,14 +150,14 @@ export class Gate {
     })
     const judged = judgedAgain(command, options, counted)
     this.whenAllowed(spec, options, (allowed) => {
-      // Rights may have ended while CLIENT PAUSE held it; what it writes would count with those that are left.
+      // Privileges may have been revoked during CLIENT PAUSE, and a write would be stamped with the new ones.
       const ended = allowed === options ? null : innerDenialOf(principal, spec, args)
       if (ended === null) return this.#send(command, allowed, judged)
       counted({ reply: this.#refused({ principal, peer }, ended, 'toplevel'), error: 'FORBIDDEN' })
     })
   }
 
-  /** The same for a snapshot, of which `range` will be read: a read of unknown size. */
+  /** Opens a snapshot for reading `range`. It counts as a read of unknown size. */
   openSnapshot(options: SnapshotOptions, range: KeyRange, done: SnapshotDone): void {
     if (!mayReadRange(options.principal, range)) return done(null, 'FORBIDDEN')
     this.inFlight.add(0)
@@ -183,7 +182,7 @@ export class Gate {
     })
   }
 
-  /** The same for SQL, which may take as long as `options` say. */
+  /** Runs SQL, with the deadline in `options`. */
   runSql(request: SqlRequest, options: ExecuteOptions, done: (answer: SqlAnswer) => void): void {
     const bytes = Buffer.byteLength(request.text)
     this.inFlight.add(bytes)
@@ -196,35 +195,35 @@ export class Gate {
     })
   }
 
-  /** The same for a watch: Executor.watch(); 'forbidden': the account may not read the whole range. */
+  /** Opens a watch (Executor.watch()). Yields 'forbidden' if the account may not read the whole range. */
   watch(
     options: ExecuteOptions,
     range: WatchOptions,
     onReady: () => void,
     done: (watch: Watch | null | 'forbidden') => void,
   ): void {
-    // Judged when it begins: rights may end while CLIENT PAUSE holds it.
+    // Authorize after the pause, since privileges may be revoked during it.
     this.whenAllowed(internalCommands.kvRead, options, ({ principal }) => {
       done(mayReadRange(principal, range) ? this.#executor.watch(range, onReady) : 'forbidden')
     })
   }
 
   /**
-   * The same for a client that waits: Waiting.begin(). What is given for it later is no command in execution, waits for
-   * CLIENT PAUSE there, and is judged each time.
+   * Blocks a client. The commands that are later run for it do not count as in flight. The blocking service holds them
+   * during CLIENT PAUSE, and each one is authorized again.
    */
   wait(client: Client, { command, wish }: Pick<WaitRequest, 'command' | 'wish'>, done: WaitDone): void {
     const { session, principal } = client
     const { spec, args } = command
     const refusal = (): Buffer | null => this.refusalOf(client, spec, args)
     this.#executor.waiting.begin({ command, wish, session, principal, refusal }, (reply, sinceMs) => {
-      // What was read may be no business of the client any more.
+      // The client may have lost the privilege to see what was read.
       const isRead = reply !== null && spec.kind === 'read'
       done(isRead ? (refusal() ?? reply) : reply, sinceMs)
     })
   }
 
-  /** The same for a live query: LiveQueries.open(). */
+  /** Opens a live query (LiveQueries.open()). */
   openLive(
     request: LiveRequest,
     options: ExecuteOptions,
@@ -236,7 +235,7 @@ export class Gate {
     })
   }
 
-  /** CLIENT PAUSE: calls `go` at once, or when the pause is over, the time of the command counted from then. */
+  /** Calls `go` at once, or after CLIENT PAUSE ends. The command's timeout restarts after the pause. */
   whenAllowed(spec: CommandSpec, options: ExecuteOptions, go: (options: ExecuteOptions) => void): void {
     if (!this.pause.isActive) return go(options)
     const { clock } = this.#options
@@ -251,7 +250,7 @@ export class Gate {
     deleteInBatches(command, (batch, batchDone) => this.#executor.execute(batch, options, batchDone), done)
   }
 
-  /** The command is in execution from now on, until what this returns is called. */
+  /** Counts the command as in flight until the returned callback is called. */
   #counted(command: Command, done: ExecuteDone): ExecuteDone {
     const bytes = argumentBytes(command)
     this.inFlight.add(bytes)
@@ -262,7 +261,7 @@ export class Gate {
   }
 }
 
-/** A command under an idempotency key counts as itself. */
+/** Unwraps a command that has an idempotency key. */
 function askedFor(command: Command): Pick<Command, 'spec' | 'args'> {
   if (command.spec.code !== internalCommands.once.code) return command
   const { code, args } = decodeOnce(command.args).command

@@ -1,7 +1,7 @@
 /**
- * What all clients of the node have in execution together. While it is too much they are not read: clients are paused
- * before the cluster has to refuse them (R20). Of the byte budget this is a share all its own, without names: commands
- * come and go too fast for them.
+ * In-flight limit: counts the commands that all clients of the node have in execution. Above the limit, clients are not
+ * read, so they get backpressure before the cluster has to reject them (R20). Its share of the byte budget is fully
+ * reserved and tracks no holders, because commands come and go too fast.
  */
 import { limits } from '../../protocol/limits.ts'
 import type { Flushable, FlushList } from '../connection/flush-list.ts'
@@ -11,7 +11,7 @@ import type { Part } from './byte-budget.ts'
 const BYTES_MAX = limits.originBytes / 2
 const COMMANDS_MAX = limits.pendingReads / 2
 
-/** Whoever waits for an answer, and calls remove() with its bytes when that is there. Made once and used often. */
+/** A reusable record of one command. Its owner calls remove() with these bytes when the reply arrives. */
 export interface Ticket {
   inFlight: InFlight | null
   bytes: number
@@ -25,7 +25,7 @@ export class InFlight implements Part {
   #bytes = 0
   #commands = 0
 
-  /** `scale`: that of the budget. */
+  /** `scale` is the scale of the byte budget. */
   constructor(flushes: FlushList, scale: number) {
     this.#flushes = flushes
     this.bytesMax = BYTES_MAX * scale
@@ -61,7 +61,7 @@ export class InFlight implements Part {
     if (this.#waiting.size > 0 && !this.isFull) this.#wake()
   }
 
-  /** The queue's connection is looked at again when there is room; once. */
+  /** Flushes the queue once, when there is room again. */
   awaitRoom(queue: Flushable): void {
     this.#waiting.add(queue)
   }

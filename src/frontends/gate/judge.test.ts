@@ -1,4 +1,4 @@
-/** What commands of other doors count as for access rules, and which part of the keys a range lies in. */
+/** Tests of authorization: the Redis equivalents of other frontends' commands, and the prefix of a range. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { Principal } from '../../api/execute.ts'

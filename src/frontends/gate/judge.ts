@@ -1,6 +1,6 @@
 /**
- * What accounts may ask of the cluster, by their access rules; root is asked for nothing. Doors that speak other
- * languages than Redis give commands of their own: each counts as the commands of Redis that say the same.
+ * Authorization: checks requests against an account's ACL rules. Root is always allowed. The internal commands of other
+ * frontends are authorized as their equivalent Redis commands.
  */
 
 import type { ExecuteDone, ExecuteOptions, Principal } from '../../api/execute.ts'
@@ -14,7 +14,7 @@ import { errorCodeReply, errorReply } from '../../protocol/reply.ts'
 import { decodeInner, decodeWatched } from '../../protocol/transaction.ts'
 import { rulesOf } from '../../replica/authorization-stamps.ts'
 
-/** A command and its arguments, as clients of Redis give it. */
+/** A Redis command and its arguments. */
 interface Given {
   readonly spec: CommandSpec
   readonly args: readonly Buffer[]
@@ -36,7 +36,7 @@ const CHANGED = errorCodeReply('ACCOUNT_CHANGED')
 const { once, exec, execRead, watch } = internalCommands
 const { grantLease, renewLease, revokeLease, readLease } = internalCommands
 
-/** Null: it may be given. `args` are without the command's name. */
+/** Returns the denial, or null if the command is allowed. `args` excludes the command name. */
 export function denialOf(principal: Principal, spec: CommandSpec, args: readonly Buffer[]): Denial | null {
   return rulesOf(principal)?.refusal(spec, args) ?? null
 }
@@ -45,7 +45,7 @@ export function denialReply({ name }: Principal, denial: Denial): Buffer {
   return errorReply(`NOPERM ${denialText(denial, name)}`)
 }
 
-/** The same for a command of the cluster, whatever door made it. */
+/** The same for a cluster command from any frontend. */
 export function innerDenialOf(
   principal: Principal,
   spec: CommandSpec,
@@ -60,8 +60,8 @@ export function innerDenialOf(
 }
 
 /**
- * A read is judged once more when its answer is there: this node may have been behind when it was given, and has
- * applied by now whatever was acknowledged before. Writes carry a warrant (protocol/warrant.ts).
+ * Authorizes a read again when its result arrives: this node may have lagged at submission, but has now applied
+ * everything acknowledged before. Writes carry an authorization stamp instead (protocol/warrant.ts).
  */
 export function judgedAgain(
   { spec, args }: Command,
@@ -70,7 +70,7 @@ export function judgedAgain(
 ): ExecuteDone {
   const { account } = principal
   if (account === null || spec.kind !== 'read') return done
-  // A login changes nothing; and what a local command asks may be another command than the one that was judged.
+  // Compare revisions: a login changes none, and a local command may submit a different command than was authorized.
   const before = account.now?.revision
   return (result) => {
     const isAllowed = account.now?.revision === before || innerDenialOf(principal, spec, args) === null
@@ -78,19 +78,19 @@ export function judgedAgain(
   }
 }
 
-/** Whether every key of a range may be read, whatever it is. */
+/** Whether the principal may read every possible key in the range. */
 export function mayReadRange(principal: Principal, range: KeyRange): boolean {
   return rulesOf(principal)?.covers(GET, prefixOf(range)) ?? true
 }
 
-/** Whether somebody may hear that a key has changed: one that he could read, by whatever command. */
+/** Whether a client may be notified that a key changed: it must be able to read the key with some command. */
 export function mayHearOf({ principal }: { readonly principal: Principal }, key: Buffer): boolean {
   return rulesOf(principal)?.mayRead(key) ?? true
 }
 
 /**
- * Whether somebody may see a command that another gave: one that he might give himself. A script names keys and values
- * that it does not declare.
+ * Whether a viewer may see another client's command: the viewer must be allowed to run it. A script can contain
+ * undeclared keys and values, so it requires read access to all keys.
  */
 export function maySee(viewer: Principal, spec: CommandSpec, args: readonly Buffer[]): boolean {
   if (denialOf(viewer, spec, args) !== null) return false
@@ -109,7 +109,7 @@ function* meaningOf({ code, args }: Pick<DecodedCommand, 'code' | 'args'>): Gene
     case renewLease.code:
     case revokeLease.code:
     case readLease.code:
-      // Whose lease it is the engine judges; its keys were judged when they were put.
+      // The engine checks who owns the lease. Its keys were authorized when they were put.
       return yield { spec: SET, args: [] }
     case once.code:
       return yield* meaningOf(decodeOnce(args).command)
@@ -122,7 +122,7 @@ function* meaningOf({ code, args }: Pick<DecodedCommand, 'code' | 'args'>): Gene
       for (const key of args) yield { spec: GET, args: [key] }
       return
     default:
-      // Of a command that only the program itself gives: nobody has a right to it.
+      // If this is an internal command, no ACL rule allows it.
       yield { spec: commandRow(code), args }
   }
 }
@@ -134,12 +134,12 @@ function* meaningOfKv(operation: KvOperation): Generator<Given> {
   if (kind === 'delete') yield { spec: DEL, args: [key] }
 }
 
-/** What all keys of a range begin with. */
+/** The common prefix of all keys in a range. */
 export function prefixOf({ from, to }: KeyRange): Buffer {
   if (to === null) return NO_VALUE
   let at = 0
   while (at < from.length && at < to.length && from[at] === to[at]) at++
-  // The first key behind a prefix is the next one of its length; behind a key, the key and a zero.
+  // A prefix range ends at the prefix with its last byte incremented; a single key, at the key plus a zero byte.
   const isNext = at === to.length - 1 && (to[at] as number) === (from[at] ?? -1) + 1
   return from.subarray(0, isNext ? at + 1 : at)
 }

@@ -1,4 +1,4 @@
-/** CLIENT PAUSE concerns every door, and every door's commands are counted. */
+/** Tests that CLIENT PAUSE and command statistics cover every frontend. */
 import assert from 'node:assert/strict'
 import { afterEach, beforeEach, describe, test } from 'node:test'
 import { httpRequest } from '../../testing/clients/http-client.ts'
@@ -39,7 +39,7 @@ function http(
   return httpRequest(fixture.doors.httpPort, path, { method, ...(body === undefined ? {} : { body }) })
 }
 
-/** What changes something, by every door but RESP. */
+/** Sends a write through every frontend except RESP. */
 function writes(): Promise<{ status: number }>[] {
   return [
     http('PUT', '/v1/kv/a', '1'),

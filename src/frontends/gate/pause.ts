@@ -1,7 +1,7 @@
 /**
- * CLIENT PAUSE: commands of clients wait at this node until the pause ends. A RESP connection whose command waits looks
- * at nothing behind it; of other doors, what a session gives behind a waiting command waits with it. So order is kept,
- * and memory is bounded by what was read already.
+ * CLIENT PAUSE: holds client commands at this node until the pause ends. A RESP connection with a held command
+ * processes nothing after it. In other frontends, later commands of the same session are held too. This preserves
+ * order, and bounds memory by what was already read.
  */
 import type { Session } from '../../api/execute.ts'
 import type { Clock, Timer } from '../../lib/clock.ts'
@@ -14,13 +14,13 @@ const MAY_WRITE = new Set(['exec', 'publish', 'spublish'])
 
 export class Pause {
   readonly #clock: Clock
-  /** Connections have to look again whether they are concerned. */
+  /** Tells connections to check whether the pause affects them. */
   readonly #onChange: () => void
   #mode: PauseMode | null = null
   #untilMs = 0
   #timer: Timer | null = null
   #waiting: (() => void)[] = []
-  /** Those of pass(). */
+  /** The sessions with a command held by pass(). */
   readonly #waitingSessions = new Set<Session>()
 
   constructor(clock: Clock, onChange: () => void) {
@@ -32,7 +32,7 @@ export class Pause {
     return this.#mode !== null
   }
 
-  /** Null: there is none. */
+  /** Null if there is no pause. */
   get mode(): PauseMode | null {
     return this.#mode
   }
@@ -42,7 +42,7 @@ export class Pause {
     return this.#waiting.length
   }
 
-  /** A second pause lasts until the later end, and holds back what either does. */
+  /** Overlapping pauses last until the later end, in the stricter mode. */
   start(mode: PauseMode, forMs: number): void {
     const nowMs = this.#clock.monotonicMs()
     this.#untilMs = Math.max(this.#mode === null ? 0 : this.#untilMs, nowMs + forMs)
@@ -70,7 +70,7 @@ export class Pause {
     return this.#mode === 'all' || spec.kind === 'write' || MAY_WRITE.has(spec.name)
   }
 
-  /** Calls `go` at once, or when the pause is over if it holds the command or one before it of the same session. */
+  /** Calls `go` at once, or after the pause if it holds this command or an earlier one of the session. */
   pass(spec: CommandSpec, session: Session, go: () => void): void {
     if (!this.holds({ spec }) && !this.#waitingSessions.has(session)) return go()
     this.#waitingSessions.add(session)

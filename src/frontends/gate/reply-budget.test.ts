@@ -1,4 +1,4 @@
-/** What all clients together have not taken is bounded, and the one with the most pays for it. */
+/** Tests of the reply budget: total unsent output is bounded, and the client with the most is dropped. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { limits } from '../../protocol/limits.ts'
@@ -52,7 +52,7 @@ const MESSAGES = 30
 const SUBSCRIBERS = 26
 
 test('R20: deaf clients cannot fill the memory together: some are closed, and the others not read', async () => {
-  // A clock that stands: what is judged is how much they leave, not for how long.
+  // The clock is stopped, because the test is about the amount of unsent output and not its age.
   const fixture = await openFixture({}, undefined, null, new HandClock())
   const { door } = fixture.doors
   const deaf: RawClient[] = []

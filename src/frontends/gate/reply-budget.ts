@@ -1,16 +1,16 @@
 /**
- * What the clients of a node have not taken of their replies and messages, together (R20). While it is much, a client
- * that has some of it waiting is not read; beyond its share the client with the most is given up.
+ * Reply budget: bounds the unsent replies and pushes of all clients together (R20). When it is tight, clients with
+ * unsent output are not read. When it is exceeded, the client with the most is disconnected.
  */
 import type { Socket } from 'node:net'
 import { limits } from '../../protocol/limits.ts'
 import type { ByteBudget, Holder, Share } from './byte-budget.ts'
 
-/** What waits for one client. */
+/** The unsent output of one client. */
 export interface Unsent extends Holder {
-  /** Drops everything that waits; the connection is closed at the end of the turn. Calls count(this, 0). */
+  /** Drops all output and closes the connection after the current callback. Calls count(this, 0). */
   giveUp(): void
-  /** Looks again at what waits: some limits are a matter of time. */
+  /** Checks the output again, because some limits depend on time. */
   review(): void
 }
 
@@ -21,19 +21,19 @@ export class ReplyBudget {
     this.#share = budget.open('replies', limits.unsentBytes)
   }
 
-  /** What waits for all clients. */
+  /** The unsent bytes of all clients. */
   get bytes(): number {
     return this.#share.bytes
   }
 
-  /** Clients that have something waiting are not to be read. */
+  /** If true, clients with unsent output must not be read. */
   get isTight(): boolean {
     return this.#share.bytes > this.#share.room
   }
 
   /**
-   * `bytes` wait for the client of `socket` now, what is in the socket included. Less than what makes a socket tell
-   * when it is empty again counts as nothing: nobody would take it back.
+   * Records a client's unsent `bytes`, including those in the socket. Amounts below the high-water mark count as zero,
+   * because no 'drain' event would come to release them.
    */
   look(unsent: Unsent, bytes: number, socket: Socket): void {
     if (socket.destroyed) return
@@ -47,7 +47,7 @@ export class ReplyBudget {
     if (this.#share.room < 0) this.#largest()?.giveUp()
   }
 
-  /** To be called now and then. */
+  /** Call this periodically. */
   review(): void {
     for (const unsent of [...this.#share.holders]) unsent.review()
   }

@@ -1,4 +1,4 @@
-/** Accept headers: of two types, which one a client wants. */
+/** Tests of Accept header negotiation between two media types. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { isPreferred } from './accept.ts'

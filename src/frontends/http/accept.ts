@@ -1,14 +1,14 @@
-/** What an Accept header asks for (RFC 9110, 12.5.1): types in any case, by quality, the most specific range first. */
+/** Content negotiation by the Accept header (RFC 9110, 12.5.1): case-insensitive, by quality, most specific first. */
 
 interface Wish {
   readonly quality: number
-  /** The type stands there itself, not only a range that holds it. */
+  /** The type is named explicitly, not just matched by a range. */
   readonly isNamed: boolean
 }
 
 const NOT_WANTED: Wish = { quality: 0, isNamed: false }
 
-/** Is `type` wanted rather than `usual`, which is what clients get that do not say? Named beside it, it is. */
+/** Whether the client prefers `type` to the default `usual`. An explicitly named `type` wins a tie. */
 export function isPreferred(accept: string | undefined, type: string, usual: string): boolean {
   if (accept === undefined) return false
   const ranges = rangesOf(accept)
@@ -17,7 +17,7 @@ export function isPreferred(accept: string | undefined, type: string, usual: str
   return wish.quality > quality || (wish.isNamed && wish.quality > 0 && wish.quality === quality)
 }
 
-/** Qualities by range, in lower case; of one that comes twice (in two versions) the higher. */
+/** Qualities by lower-case range. For a range that occurs twice (in two versions), the higher one counts. */
 function rangesOf(accept: string): ReadonlyMap<string, number> {
   const ranges = new Map<string, number>()
   for (const element of accept.toLowerCase().split(',')) {

@@ -1,4 +1,4 @@
-/** R20: bodies that wait for room, by a clock that the test moves. */
+/** Tests of R20: request bodies that wait for memory, under a manual clock. */
 import assert from 'node:assert/strict'
 import { IncomingMessage, ServerResponse } from 'node:http'
 import { Socket } from 'node:net'

@@ -1,7 +1,7 @@
 /**
- * The bodies of all HTTP requests that are under way at one node, together (R20): a body counts by the size it
- * announces, or by the largest there may be, from before it is read until its answer is sent. What does not fit waits
- * unread; a sender that has room and sends nothing loses it when others wait.
+ * Memory budget for a node's HTTP request bodies (R20). A body counts by its Content-Length, or by the maximum size,
+ * from before it is read until its response is sent. A body that does not fit waits unread. A client that is admitted
+ * but sends nothing is disconnected if others wait.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Clock, Timer } from '../../lib/clock.ts'
@@ -10,15 +10,15 @@ import type { ByteBudget, Holder, Share } from '../gate/byte-budget.ts'
 import { whenOver } from './answers/when-over.ts'
 import { WaitingLine } from './waiting-line.ts'
 
-/** Such bodies are let in at once: what all connections together can have of them is bounded by their number. */
+/** Bodies up to this size are admitted at once, because the connection limit bounds their total. */
 const SMALL_BYTES = 16 * 1024
 const LOOK_MS = 500
-/** Looks, not milliseconds: a node that stood still read nothing itself. */
+/** Counted in checks, not milliseconds, because a stalled node reads nothing itself. */
 const SILENT_LOOKS = 10
 
 interface Body extends Holder {
   readonly request: IncomingMessage
-  /** What its connection had brought at the last look, and for how many looks. */
+  /** The socket's bytes read at the last check, and for how many checks that has not changed. */
   seen: number
   silentLooks: number
 }
@@ -50,7 +50,7 @@ export class BodyBudget {
     this.#watch()
   }
 
-  /** All of it has come: it counts for what it is. */
+  /** Reduces the charge to the actual size once the whole body has arrived. */
   arrived(request: IncomingMessage, bytes: number): void {
     const body = this.#bodies.get(request)
     if (body !== undefined && bytes < body.held) this.#share.hold(body, bytes)
@@ -63,7 +63,7 @@ export class BodyBudget {
     whenOver(response, () => this.#share.hold(body, 0))
   }
 
-  /** Looks at the senders for as long as somebody waits. */
+  /** Checks for silent senders while any request waits. */
   #watch(): void {
     if (this.#look !== null || this.#line.isEmpty) return
     this.#look = this.#clock.setTimer(LOOK_MS, () => {
@@ -81,7 +81,7 @@ function cutWhenSilent(body: Body): void {
   if (body.silentLooks >= SILENT_LOOKS) socket.destroy()
 }
 
-/** A larger body than there may be is refused before it is read: it counts for no more. */
+/** An oversized body is rejected unread, so it counts only as the maximum. */
 function announced(length: string | undefined, encoding: string | undefined): number {
   if (encoding !== undefined) return limits.jsonBodyBytes
   return length === undefined ? 0 : Math.min(Number(length), limits.jsonBodyBytes)

@@ -1,7 +1,7 @@
-/** What is answered to bytes that node's parser cannot read as a request, and why, as far as the request line tells. */
+/** Error responses for requests that the Node.js HTTP parser rejects, with a hint based on the request line. */
 import { rawProblem } from './problem.ts'
 
-/** What the parser says of the bytes it refused. */
+/** The parser's error. */
 export interface ParserError extends Error {
   readonly code?: string
   /** The bytes that it was reading. */
@@ -11,13 +11,13 @@ export interface ParserError extends Error {
 }
 
 const LF = 0x0a
-/** A method that node does not know, with all that belongs to a request line (RFC 9112, 3). */
+/** A well-formed request line (RFC 9112, 3), whose method Node.js may not know. */
 const REQUEST_LINE = /^[!#$%&'*+.^`|~\w-]+ \S+ HTTP\/1\.\d\r?\n$/
 const SPACE_IN_TARGET = /^[A-Z]+ \S+ .*HTTP\/1\.\d\r?\n$/
 const ENCODE =
   'a URL is written in ASCII without spaces: everything else in percent encoding, such as %E2%82%AC for € and %20 for a space'
 
-/** The whole response; the connection ends with it. */
+/** Returns the raw response, after which the connection is closed. */
 export function brokenAnswer(error: ParserError): string {
   switch (error.code) {
     case 'ERR_HTTP_REQUEST_TIMEOUT':
@@ -36,7 +36,7 @@ export function brokenAnswer(error: ParserError): string {
   return rawProblem('PROTOCOL', 'Bad Request')
 }
 
-/** The line in which the parser stopped, with its end; '' when it is not known whole. */
+/** The line where the parser stopped, with its terminator, or '' if it is incomplete. */
 function lineOf({ rawPacket, bytesParsed = 0 }: ParserError): string {
   if (!Buffer.isBuffer(rawPacket)) return ''
   const begin = bytesParsed === 0 ? 0 : rawPacket.lastIndexOf(LF, bytesParsed - 1) + 1

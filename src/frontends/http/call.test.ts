@@ -1,4 +1,4 @@
-/** What a request holds while it waits is given back, whatever API it speaks and however its waiting ends. */
+/** Tests that a waiting request releases its resources in every API, however the wait ends. */
 import assert from 'node:assert/strict'
 import { IncomingMessage, ServerResponse } from 'node:http'
 import { Socket } from 'node:net'
@@ -51,7 +51,7 @@ describe('a listing whose first value is larger than a page', () => {
 
     test(`R20: keeps no snapshot for a client that leaves: ${path}`, () =>
       whileWaiting(path, async (client) => {
-        // An orderly end alone would not say that nobody reads any more.
+        // A FIN alone would not show that the client has stopped reading.
         client.socket.resetAndDestroy()
       }))
   }

@@ -1,6 +1,6 @@
 /**
- * One HTTP request on its way, whatever API it speaks: the commands that it gives, and room for what it answers (R20).
- * What this node has no room for is thrown as a ProblemError; what the cluster refuses is in the result.
+ * HttpCall: one HTTP request of any API. It submits commands and reserves memory for the response (R20). Local overload
+ * is thrown as a ProblemError; errors of the cluster are returned in the result.
  */
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import type { ExecuteDone, ExecuteOptions, Principal, Result } from '../../api/execute.ts'
@@ -22,7 +22,7 @@ import { ProblemError } from './problem.ts'
 import { ConnectionSessions } from './sessions.ts'
 import { EMPTY_QUERY } from './v1/query.ts'
 
-/** More values than this are many. */
+/** Commands that touch more values than this run one at a time. */
 const MANY_VALUES = 16
 export const NO_ROOM = 'too many large answers wait for their clients at this node'
 const BUSY = 'too much is in execution at this node'
@@ -31,12 +31,12 @@ const BUSY = 'too much is in execution at this node'
 export type Reading = Pick<ExecuteOptions, 'consistency' | 'minRevision'>
 const LINEARIZABLE: Reading = { consistency: 'linearizable' }
 
-/** A moment of the keyspace, to be released; or why there is none. */
+/** A snapshot, which the caller must release, or the error. */
 export type Opened =
   | { readonly snapshot: PinnedSnapshot; readonly error: null }
   | { readonly snapshot: null; readonly error: ErrorCode }
 
-/** Room for a page, and how large the page may be therefore. */
+/** The memory reserved for a page, and the page size that it allows. */
 export interface ReservedPage {
   claim: Claim
   readonly size: PageSize
@@ -45,7 +45,7 @@ export interface ReservedPage {
 type Handle = (call: Call) => Promise<void>
 type Fail = (call: Call, error: Error) => void
 
-/** What the HTTP requests of one node share: the line in which their commands wait, and a session per connection. */
+/** State shared by a node's HTTP requests: the admission queue, and one session per connection. */
 export class HttpCalls {
   readonly door: Door
   readonly queue: ExecutionQueue
@@ -58,14 +58,14 @@ export class HttpCalls {
   }
 
   /**
-   * A route's handler, of which `fail` answers what it throws. fastify does not get the promise: it would watch the end
-   * of every response for it.
+   * Wraps a route handler; `fail` answers what it throws. The promise is not returned to fastify, which would then
+   * watch the end of every response.
    */
   handler(handle: Handle, fail: Fail): (request: FastifyRequest, reply: FastifyReply) => void {
     return (request, reply) => {
       const call = new Call(this, request, reply)
       handle(call).catch((error: Error) => {
-        // Nobody reads a refusal any more.
+        // The client has disconnected, so there is no point in sending the error.
         if (!(call.isGone && error instanceof ProblemError)) fail(call, error)
       })
     }
@@ -75,7 +75,7 @@ export class HttpCalls {
 export class Call {
   readonly request: FastifyRequest
   readonly reply: FastifyReply
-  /** Of the native API; the others read theirs in their own ways. */
+  /** The parsed query string of the native API. Other APIs parse their own. */
   query = EMPTY_QUERY
   readonly #calls: HttpCalls
 
@@ -94,7 +94,7 @@ export class Call {
     return Buffer.isBuffer(this.request.body) ? this.request.body : Buffer.alloc(0)
   }
 
-  /** Who asks. */
+  /** The authenticated user. */
   get principal(): Principal {
     return this.request.identity.principal
   }
@@ -109,7 +109,7 @@ export class Call {
     return this.request.raw.socket.destroyed
   }
 
-  /** For commands that are given now. */
+  /** Builds the options for a command submitted now. */
   options({ consistency, minRevision = 0 }: Reading): ExecuteOptions {
     const { door, sessions } = this.#calls
     const session = sessions.of(this.request.raw.socket)
@@ -120,8 +120,8 @@ export class Call {
   }
 
   /**
-   * Gives a command once less than too much is in execution at this node. `values`: how many it looks at, if that may
-   * be many. What changes something is not begun without room for what it answers.
+   * Submits a command once the node admits it. `values` is how many values it touches, if that may be many. A write is
+   * not started unless there is memory for its response.
    */
   async execute(command: Command, reading = LINEARIZABLE, values = 0): Promise<Result> {
     if (values > MANY_VALUES) return this.#executeInTurn(command, reading)
@@ -135,14 +135,14 @@ export class Call {
     return result
   }
 
-  /** The answer is going to be made of `reply`. */
+  /** Charges `reply` to the response budget. */
   count(reply: Buffer, isRead: boolean): void {
     const overdraft = isRead ? 0 : limits.kvReplyBytes
     if (this.door.httpReplies.admit(this.reply.raw, reply.length, overdraft)) return
     throw isRead ? noRoom() : new ProblemError('REPLY_NOT_KEPT', NO_ROOM)
   }
 
-  /** What was read of a large value is let go, and read again when there is room for it. */
+  /** Drops a large read result, and repeats the read once there is memory for it. */
   async #executeAgain(command: Command, reading: Reading, bytes: number): Promise<Result> {
     const claim = await this.reserve(bytes)
     const result = await new Promise<Result>((resolve) => this.#run(command, reading, resolve))
@@ -151,7 +151,7 @@ export class Call {
     return result
   }
 
-  /** Commands that look at many values take turns: together they would be executed in one turn of the loop. */
+  /** Commands that touch many values run one at a time, so that they do not share one event-loop iteration. */
   async #executeInTurn(command: Command, reading: Reading): Promise<Result> {
     const { clock, config, httpReplies } = this.door
     const endMs = clock.monotonicMs() + config.commandTimeoutMs
@@ -172,7 +172,7 @@ export class Call {
         try {
           if (!isLetIn) throw new ProblemError('OVERLOADED', BUSY)
           if (!mayRun()) throw noRoom()
-          // In this very call: the next one in the line must find it counted.
+          // Submit synchronously, so that the next request in the queue sees this one counted.
           this.#run(command, reading, resolve)
         } catch (error) {
           reject(error)
@@ -185,13 +185,13 @@ export class Call {
     this.#calls.queue.execute(command, this.options(reading), peerOf(this.request.raw.socket), done)
   }
 
-  /** Gives SQL once less than too much is in execution; it has its own time. */
+  /** Submits SQL once the node admits it. SQL has its own timeout. */
   runSql(request: SqlRequest, reading: Reading): Promise<SqlAnswer> {
     const { clock, config, credentials, gate } = this.door
     return new Promise((resolve, reject) => {
       this.#calls.queue.enter(this.request.raw.socket, (isLetIn) => {
         if (!isLetIn) return reject(new ProblemError('OVERLOADED', BUSY))
-        // In this very call: the next one in the line must find it counted.
+        // Submit synchronously, so that the next request in the queue sees this one counted.
         const deadlineMs = clock.monotonicMs() + config.sqlTimeoutMs
         const { socket } = this.request.raw
         const isSecure = 'encrypted' in socket
@@ -206,7 +206,7 @@ export class Call {
     })
   }
 
-  /** The state of a database that a read would see now, to read keys of `range`. */
+  /** Opens a snapshot of a database for reading the keys in `range`. */
   snapshot(database: number, range: KeyRange, reading: Reading): Promise<Opened> {
     return new Promise((resolve) => {
       this.door.gate.openSnapshot({ ...this.options(reading), database }, range, (snapshot, error) => {
@@ -217,18 +217,18 @@ export class Call {
     })
   }
 
-  /** Room for `bytes` that a large answer is going to be made of. */
+  /** Reserves `bytes` for a large response. */
   reserve(bytes: number): Promise<Claim> {
     const { httpReplies, config } = this.door
     return new Promise((resolve, reject) => {
       const end = (claim: Claim | null): void => (claim === null ? reject(noRoom()) : resolve(claim))
       httpReplies.reserve(this.reply.raw, bytes, config.commandTimeoutMs, end)
-      // Then nobody else calls it, and who waits may have a snapshot to give back.
+      // reserve() does not call back once the response has ended, but the caller may have a snapshot to release.
       whenOver(this.reply.raw, () => end(null))
     })
   }
 
-  /** Room for a page, once less is in execution; the page may have to be a short one. */
+  /** Waits for admission, then reserves memory for a page, which may have to be a short one. */
   async reservePage(wanted: PageSize): Promise<ReservedPage> {
     const { httpReplies, config } = this.door
     const { socket } = this.request.raw
@@ -242,7 +242,7 @@ export class Call {
     })
   }
 
-  /** What `read` gives of a page. One value may be larger than a page: it is read again when there is room for it. */
+  /** Reads a page. If one value makes it exceed the reservation, it is read again once there is memory. */
   async fit<Page extends { readonly bytes: number }>(
     room: ReservedPage,
     read: () => Promise<Page>,
@@ -260,7 +260,7 @@ export class Call {
   }
 }
 
-/** A page, or why there is none: the snapshot ended, or what is stored cannot be read. */
+/** Reads a page. Returns 'gone' if the snapshot has ended, or 'damaged' if the stored data is corrupt. */
 export function readPage(
   snapshot: PinnedSnapshot,
   options: PageOptions,
@@ -277,7 +277,7 @@ function noRoom(): ProblemError {
   return new ProblemError('OVERLOADED', NO_ROOM)
 }
 
-/** Bodies of any type reach the routes of `app` as bytes: what they mean is a matter of the route. */
+/** Makes `app` pass bodies of any type to its routes as raw bytes. */
 export function takeRawBodies(app: FastifyInstance): void {
   app.removeAllContentTypeParsers()
   app.addContentTypeParser('*', { parseAs: 'buffer' }, (_request, body, done) => done(null, body))

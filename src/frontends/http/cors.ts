@@ -1,6 +1,6 @@
 /**
- * Cross-origin requests (the Fetch standard, CORS): off, until origins are named. Pages of those may then do what a
- * page of this node may, with the password if there is one.
+ * CORS (the Fetch standard): disabled unless origins are configured. Pages from those origins may then do whatever this
+ * node's own pages may, with the password if one is set.
  */
 import type { FastifyReply, FastifyRequest } from 'fastify'
 
@@ -26,7 +26,7 @@ export class Cors {
     return this.#origins.size > 0 && origin !== undefined && this.#origins.has(origin.toLowerCase())
   }
 
-  /** Adds what lets a named page read the answer. True when that was all: the request was a preflight. */
+  /** Adds the CORS headers for an allowed origin. Returns true if the request was a preflight and is answered. */
   answer(request: FastifyRequest, reply: FastifyReply): boolean {
     if (this.#origins.size === 0) return false
     reply.header('vary', 'origin')

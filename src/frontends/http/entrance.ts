@@ -1,6 +1,6 @@
 /**
- * What every HTTP request must show before its route sees it (R18, R19): a Host that is a name of this node, no page of
- * another site behind a change, and credentials where a password is set. The same for upgrades.
+ * Request guard: the checks that every HTTP request and upgrade must pass before its route runs (R18, R19). These are
+ * the Host header, cross-site (CSRF) protection for changes, and authentication and authorization if a password is set.
  */
 import type { IncomingMessage } from 'node:http'
 import { hostname } from 'node:os'
@@ -17,23 +17,23 @@ import { AS_STRANGER, type Identity } from '../security/identity.ts'
 import type { Cors } from './cors.ts'
 import { bareHost, hasTwoHosts, isCrossSiteChange, isKnownHost, knownHosts, unknownHost } from './safety.ts'
 
-/** How many good Host headers are remembered. */
+/** How many valid Host headers are cached. */
 const GOOD_HOSTS = 64
 
-/** By which port a connection came, and whether its client may ask without a password. */
+/** What the connection's port serves, and whether its client may connect without a password. */
 export interface Way {
   readonly scope: HttpScope
   readonly isTrusted: boolean
 }
 
-/** Why the request is refused, or null; and who sent it. */
+/** Receives the reason for a rejection, or null, and the client's identity. */
 export type Judged = (refusal: Refusal | null, who: Identity) => void
 
 export class Entrance {
   readonly #door: Door
   readonly #cors: Cors
   readonly #known: ReadonlySet<string>
-  /** Host headers that were found to be good. */
+  /** Cache of valid Host headers. */
   readonly #goodHosts = new Set<string>()
 
   constructor(door: Door, cors: Cors) {
@@ -50,7 +50,7 @@ export class Entrance {
     ])
   }
 
-  /** `done` gets null and who asks when the route may see it. `config` is the route's. */
+  /** Calls `done` with null and the client's identity if the request may proceed. `config` is the route's. */
   judge(request: IncomingMessage, config: FastifyContextConfig, way: Way | undefined, done: Judged): void {
     const isOpen = config.isOpen === true
     const refusal = this.#requestRefusal(request, config) ?? (isOpen ? null : wayRefusal(config, way))
@@ -61,12 +61,12 @@ export class Entrance {
     })
   }
 
-  /** May it become a connection of its own, on which its client says who it is? */
+  /** Whether the request may be upgraded to a connection on which the client authenticates later. */
   isLetIn(request: IncomingMessage, config: FastifyContextConfig, way: Way | undefined): boolean {
     return this.#requestRefusal(request, config) === null && wayRefusal(config, way) === null
   }
 
-  /** Whoever sends it. */
+  /** The checks that do not depend on the client's identity. */
   #requestRefusal(request: IncomingMessage, config: FastifyContextConfig): Refusal | null {
     const { isForOwnPages = false, takesTicket = false } = config
     const { headers, method = '' } = request
@@ -87,7 +87,7 @@ export class Entrance {
     return null
   }
 
-  /** Root may ask every route; an account those that say what it must be allowed. */
+  /** Root may use every route. Other accounts may use only routes that declare a privilege which they have. */
   #rightRefusal(asker: Asker, { right, isLogin = false }: FastifyContextConfig): Refusal | null {
     if (asker.principal.account === null || isLogin || right === 'own') return null
     const isAllowed = right !== undefined && this.#door.refusalOf(asker, right) === null
@@ -102,26 +102,26 @@ export class Entrance {
     return true
   }
 
-  /** The host under which the other nodes know this one, which it may have learned from them. */
+  /** Whether this is the host of the node's peer address, which it may have learned from other nodes. */
   #isOwnHost(host: string | undefined): boolean {
     const own = this.#door.executor.status().peers[0]?.member.peerAddress ?? ''
     return own !== '' && bareHost(hostOf(own)) === bareHost(host ?? '')
   }
 
-  /** R19, for everything but health. */
+  /** R19: authentication, for everything except health checks. */
   #identify(request: IncomingMessage, { isLogin = false }: FastifyContextConfig, done: Judged): void {
     const { authorization } = request.headers
     const { newcomer } = this.#door
     const isSilent = authorization === undefined || !saysWho(authorization)
     if (isLogin || (newcomer !== AS_STRANGER && isSilent)) return done(null, newcomer)
     const judged: Authorized = (who) => ('principal' in who ? done(null, who) : done(who, AS_STRANGER))
-    // A browser adds by itself the password that somebody once gave it for another page: the console is its session.
+    // A browser resends credentials that it cached for another page, so the console uses only its session.
     if (isFromConsole(request.headers)) this.#door.consoleSessions.authorize(request, judged)
     else authorize(this.#door, authorization, peerOf(request.socket), 'access', judged)
   }
 }
 
-/** By which port it came, and from where. */
+/** Checks the port and the source address of the connection. */
 function wayRefusal({ isOnEveryPort = false }: FastifyContextConfig, way: Way | undefined): Refusal | null {
   if (way?.scope !== 'all' && !isOnEveryPort) {
     return { code: 'NOT_FOUND', detail: 'this port serves health and metrics only; use the HTTP port' }

@@ -1,6 +1,6 @@
 /**
- * An answer without an end: messages as server-sent events, or as lines of JSON. Whoever makes them makes none while
- * the socket is full, and what waits in it counts as the node's (R20). Over when its socket closes, or the door does.
+ * Event stream: an endless response of server-sent events or NDJSON. The source produces nothing while the socket is
+ * full, and unsent bytes count against the node's budget (R20). It ends when the socket or the frontend closes.
  */
 import type { OutgoingHttpHeaders, ServerResponse } from 'node:http'
 import type { Timer } from '../../lib/clock.ts'
@@ -9,9 +9,9 @@ import type { Claim, Waiter } from './answers/answer-share.ts'
 import { whenOver } from './answers/when-over.ts'
 import type { Call } from './call.ts'
 
-/** Silence on a connection is broken after this long, so that proxies keep it and losses are noticed. */
+/** The heartbeat interval, which keeps proxies from closing the connection and detects dead clients. */
 const HEARTBEAT_MS = 15_000
-/** A client that has ended its sending side may read on, or be gone: a second message after this long tells which. */
+/** A client that half-closed may still be reading, or be gone. A second message after this delay finds out. */
 const PROBE_MS = 1_000
 /** How soon a browser connects again. */
 const RETRY_MS = 500
@@ -23,11 +23,11 @@ const TYPES: Readonly<Record<StreamForm, string>> = {
   ndjson: 'application/x-ndjson; charset=utf-8',
 }
 
-/** Who has something to tell. */
+/** The producer of the messages. */
 export interface StreamSource {
-  /** After hasRoom was false. */
+  /** Called when there is room again after hasRoom was false. */
   hasRoomAgain(): void
-  /** What breaks the silence. */
+  /** Returns the heartbeat message. */
   beat(): string
   ended(): void
 }
@@ -35,9 +35,9 @@ export interface StreamSource {
 export interface StreamParts {
   readonly form: StreamForm
   readonly source: StreamSource
-  /** Those that end when the doors close (R17). */
+  /** The open streams, which are ended at shutdown (R17). */
   readonly streams: Set<{ finish(): void }>
-  /** Where a client may go on that got nothing; null: it asks again as it did. */
+  /** The resume position for a client that has received no event. If null, it repeats its request. */
   readonly firstId: string | null
 }
 
@@ -53,21 +53,21 @@ export class EventStream {
   readonly #streams: StreamParts['streams']
   readonly #response: ServerResponse
   #heartbeat: Timer
-  /** The socket is full: it says when it is not. */
+  /** The socket is full, until its 'drain' event. */
   #isFull = false
   #hasEnded = false
-  /** For the bytes that the client has not taken. */
+  /** Accounts for the unsent bytes. */
   readonly #claim: Claim
   readonly #waiter: Waiter = { bytes: 1, go: () => this.#source.hasRoomAgain() }
 
-  /** Answers at once, with the headers that the reply has. */
+  /** Sends the reply's headers at once. */
   constructor(call: Call, { form, source, streams, firstId }: StreamParts) {
     this.#call = call
     this.#streams = streams
     this.#source = source
     this.#heartbeat = this.#nextHeartbeat()
     call.reply.header('content-type', TYPES[form])
-    // Proxies shall not gather what is meant to arrive at once.
+    // Tell proxies not to buffer the stream.
     call.reply.header('x-accel-buffering', 'no')
     call.reply.hijack()
     this.#response = call.reply.raw
@@ -86,7 +86,7 @@ export class EventStream {
     else socket.once('end', () => this.#probe())
   }
 
-  /** False: nothing more is to be made for it until its source hears of room again. */
+  /** If false, the source must produce nothing until hasRoomAgain() is called. */
   get hasRoom(): boolean {
     if (this.#isFull || this.#hasEnded) return false
     const { large } = this.#call.door.httpReplies
@@ -101,7 +101,7 @@ export class EventStream {
     if (!this.#response.write(bytes, () => this.#taken(bytes.length))) this.#isFull = true
   }
 
-  /** The client goes on at another node, from the last event it saw. */
+  /** Ends the stream. The client resumes at another node, from the last event that it saw. */
   finish(): void {
     this.#end()
     this.#response.end()
@@ -114,7 +114,7 @@ export class EventStream {
   }
 
   #beat(nextMs = HEARTBEAT_MS): void {
-    // A client that takes nothing gets none: its silence is what the server cuts it off for.
+    // A stalled client gets no heartbeat, so that the idle timeout disconnects it.
     if (!this.#isFull) this.write(this.#source.beat())
     this.#heartbeat = this.#nextHeartbeat(nextMs)
   }
@@ -127,7 +127,7 @@ export class EventStream {
     if (!this.#hasEnded) this.#count(-bytes)
   }
 
-  /** R20: so many bytes more wait for the client, or fewer, since it took them. */
+  /** R20: adjusts the unsent bytes. `bytes` is negative when the client has read them. */
   #count(bytes: number): void {
     this.#claim.sent()
     this.#claim.resize(this.#claim.bytes + bytes)

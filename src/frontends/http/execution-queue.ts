@@ -1,6 +1,6 @@
 /**
- * Requests whose commands wait until less is in execution (R20), as RESP connections do that are not read meanwhile. So
- * little is let in at once that a slow disk is done with it long before a command's time is over.
+ * Admission queue: HTTP requests wait here while too much is in flight (R20), the equivalent of not reading a RESP
+ * connection. The limit is low enough that a slow disk finishes the admitted commands well before they time out.
  */
 import type { Socket } from 'node:net'
 import type { ExecuteDone, ExecuteOptions } from '../../api/execute.ts'
@@ -9,13 +9,13 @@ import type { Flushable } from '../connection/flush-list.ts'
 import type { Door } from '../door.ts'
 import { WaitingLine } from './waiting-line.ts'
 
-/** Two writes of the log, which keep a disk busy. One command may be larger. */
+/** Two log writes, which keep a disk busy. A single command may be larger. */
 const BYTES_MAX = 8 * 1024 * 1024
 
 export class ExecutionQueue implements Flushable {
   readonly #door: Door
   readonly #line: WaitingLine
-  /** Of the commands that this queue let in. */
+  /** The bytes of the admitted commands. */
   #bytes = 0
   readonly #hasRoom = (): boolean => this.#bytes < BYTES_MAX && !this.#door.gate.inFlight.isFull
 
@@ -25,13 +25,13 @@ export class ExecutionQueue implements Flushable {
     this.#line = new WaitingLine(door.clock, 6 * door.config.httpHeadersMs)
   }
 
-  /** Calls `go` once, when a command may be given, or with false when that took too long. */
+  /** Calls `go` once: with true when a command may be submitted, or with false on timeout. */
   enter(socket: Socket, go: (mayRun: boolean) => void): void {
     this.#line.enter(socket, this.#hasRoom, go)
     this.#await()
   }
 
-  /** Gate.execute() for one that may. */
+  /** Calls Gate.execute() for an admitted command. */
   execute(command: Command, options: ExecuteOptions, peer: string, done: ExecuteDone): void {
     const bytes = argumentBytes(command)
     this.#bytes += bytes

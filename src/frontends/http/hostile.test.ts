@@ -1,6 +1,6 @@
 /**
- * Hostile and broken HTTP requests, byte for byte: each gets its documented answer (docs/http.md), and only its own
- * connection suffers.
+ * Tests of hostile and malformed HTTP requests: each gets its documented response (docs/http.md), and affects only its
+ * own connection.
  */
 import assert from 'node:assert/strict'
 import type { Socket } from 'node:net'
@@ -29,7 +29,7 @@ before(async () => {
 })
 after(() => fixture.close())
 
-/** `ends`: the connection is closed behind the answer. */
+/** `ends`: the connection is closed after the response. */
 interface Case {
   readonly name: string
   readonly bytes: string
@@ -489,7 +489,7 @@ const bodies: readonly Case[] = [
   },
 ]
 
-/** Sends the bytes of a case and gives all that comes back until the answer is complete. */
+/** Sends the bytes of a case and returns the complete response. */
 async function answerTo({ bytes, ends }: Case): Promise<string> {
   const client = await fixture.webClient()
   client.send(bytes)
@@ -504,7 +504,7 @@ async function answerTo({ bytes, ends }: Case): Promise<string> {
   return answer
 }
 
-/** Head and body by its length, or an answer that is no HTTP. */
+/** Whether the text is a complete HTTP response, or a complete RESP error. */
 function isComplete(text: string): boolean {
   if (text.startsWith('-')) return text.endsWith('\r\n')
   const end = text.indexOf('\r\n\r\n')
@@ -591,7 +591,7 @@ describe('R20: clients that are slow, or leave', () => {
     const asked = (): RawClient[] => clients.filter((client) => client.received.includes('100 Continue'))
     for (const client of clients) client.send(head)
     await eventually(() => asked().length === count)
-    // One that is sent unasked waits with its sender, and small ones pass by.
+    // A body sent without waiting for 100 Continue stays unread, and small ones overtake it.
     const hasty = await impatient.webClient()
     hasty.send(send('PUT', '/v1/kv/h', `Content-Length: ${limits.valueBytes}\r\n`))
     hasty.send(Buffer.alloc(limits.valueBytes))

@@ -1,4 +1,4 @@
-/** One HTTP connection among the clients of the node. */
+/** The client registry's entry for an HTTP connection. */
 import type { Socket } from 'node:net'
 import type { Principal } from '../../api/execute.ts'
 import type { ConnectedClient } from '../connection/client.ts'
@@ -13,7 +13,7 @@ export class HttpClient implements ConnectedClient {
   readonly connectedAtMs: number
   lastActiveMs: number
   principal: Principal
-  /** Requests are the HTTP server's business. */
+  /** Unknown here, because the HTTP server tracks requests. */
   readonly pendingCommands = Number.NaN
   readonly #door: Door
   readonly #socket: Socket
@@ -38,7 +38,7 @@ export class HttpClient implements ConnectedClient {
     return this.#socket.writableLength
   }
 
-  /** A request has come. */
+  /** Records a request. */
   sends(method: string): void {
     this.lastActiveMs = this.#door.turn.nowMs()
     this.#method = method

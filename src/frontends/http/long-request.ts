@@ -1,13 +1,13 @@
 /**
- * A request that may be worked on for longer than its connection may be silent, and whose client may leave meanwhile.
- * One that has ended its sending side may still read, or be gone: interim responses tell which (RFC 9110, 15.2).
+ * Long-running requests: suspends the idle timeout and detects disconnects. A client that half-closed may still be
+ * reading, or be gone; interim responses find out which (RFC 9110, 15.2).
  */
 import type { Timer } from '../../lib/clock.ts'
 import type { Call } from './call.ts'
 
 const PROBE_MS = 1_000
 
-/** Returns what is to be called when the answer is at hand. */
+/** Returns a function to call when the response is ready. */
 export function beginLongRequest({ door: { clock }, request, reply }: Call): () => void {
   const { socket } = request.raw
   const idleMs = socket.timeout ?? 0

@@ -1,6 +1,4 @@
-/**
- * ACL over the wire: users are made, changed, shown and dropped as redis-server does it, and what it has not is told.
- */
+/** Tests of ACL against redis-server: creating, changing, listing and dropping users, and the differences. */
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
 import type { EditAccount } from '../../../api/accounts.ts'
@@ -145,9 +143,9 @@ describe('ACL', () => {
   })
 })
 
-/** Without what is hidden here, or checked for everybody; users in one order. */
+/** Normalizes a reply: removes what Kvorum hides or always checks, and sorts the users. */
 function comparable(words: readonly string[], reply: string): string {
-  // Of a password that is to be taken away: it is repeated nowhere.
+  // Unlike Redis, Kvorum never echoes a password that is being removed.
   if (words.some((word) => word.startsWith('<')) && reply.startsWith('-ERR')) return 'an error'
   const lines = reply
     .replace(/\$64\r\n[0-9a-f]{64}/g, '$8\r\n(hidden)')

@@ -1,4 +1,4 @@
-/** ACL: who clients are and what they may do. */
+/** The ACL command: users and their privileges. */
 import { randomBytes } from 'node:crypto'
 import { NOT_AN_INTEGER } from '../../../protocol/arguments.ts'
 import { parseInteger } from '../../../protocol/integers.ts'
@@ -12,7 +12,7 @@ import { log } from './log.ts'
 import { row } from './row.ts'
 import { userCommands } from './users.ts'
 
-/** As Redis: GENPASS gives 256 bits when not told otherwise, 4096 at most. */
+/** As in Redis, GENPASS returns 256 bits by default and at most 4096. */
 const PASSWORD_BITS = 256
 const PASSWORD_BITS_MAX = 4096
 

@@ -1,6 +1,6 @@
 /**
- * What ACL SETUSER makes of an account: its words in their order, as Redis takes them. Rules of commands, keys and
- * channels are those of AclRules; the others are about the account itself and its passwords.
+ * ACL SETUSER: applies the modifiers to an account in order, as Redis does. AclRules handles the rules for commands,
+ * keys and channels; the others concern the account itself and its passwords.
  */
 import type { AccountDraft } from '../../../api/accounts.ts'
 import type { Account } from '../../../engine/accounts/account.ts'
@@ -17,7 +17,7 @@ interface State {
 
 const NO_HASHES = 'a hash of a password is not taken here: give the password itself, with >'
 
-/** The draft, or the error text. */
+/** Returns the changed account, or the error text. */
 export function changedUser(
   account: Account,
   words: readonly ByteString[],
@@ -26,7 +26,7 @@ export function changedUser(
   const state: State = { account, rules: AclRules.of(account.acl), added: [], removed: [] }
   for (const word of words) {
     const error = take(state, word, find)
-    // A password is not repeated.
+    // Never echo a password.
     const shown = /^[<>]/.test(word) ? `${word.charAt(0)}…` : word
     if (error !== null) return `Error in ACL SETUSER modifier '${shown}': ${error}`
   }
@@ -34,9 +34,7 @@ export function changedUser(
   return { account: { ...state.account, acl: rules.text }, addedPasswords, removedPasswords }
 }
 
-/**
- * Joins the words of selectors: '(~a' '+get)' is one. The error text when a parenthesis stays open.
- */
+/** Joins the words of a selector such as '(~a' '+get)'. Returns the error text for an unclosed parenthesis. */
 export function joinSelectors(words: readonly ByteString[]): ByteString[] | string {
   const joined: ByteString[] = []
   let open: ByteString | null = null
@@ -52,7 +50,7 @@ export function joinSelectors(words: readonly ByteString[]): ByteString[] | stri
   return open === null ? joined : `Unmatched parenthesis in acl selector starting at '${open.split(' ')[0]}'.`
 }
 
-/** Null: it was taken. */
+/** Returns the error text, or null on success. */
 function take(state: State, word: ByteString, find: FindKind): string | null {
   switch (word.toLowerCase()) {
     case 'on':
@@ -70,7 +68,7 @@ function take(state: State, word: ByteString, find: FindKind): string | null {
       state.account = { ...state.account, isOn: false }
       state.rules = AclRules.of('')
       return null
-    // What RESTORE takes is looked at for everybody.
+    // RESTORE always validates its payload.
     case 'sanitize-payload':
     case 'skip-sanitize-payload':
       return null

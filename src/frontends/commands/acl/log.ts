@@ -1,4 +1,4 @@
-/** ACL LOG: what was refused at this node. */
+/** ACL LOG: the requests that this node denied. */
 import { parseInteger } from '../../../protocol/integers.ts'
 import {
   arrayReply,

@@ -1,4 +1,4 @@
-/** What the rows of ACL share. */
+/** Command options shared by the ACL subcommands. */
 
 export const row = {
   group: 'server',

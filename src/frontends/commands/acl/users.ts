@@ -1,5 +1,6 @@
 /**
- * ACL SETUSER, DELUSER, GETUSER, LIST, USERS and DRYRUN: accounts of the cluster, and root, whom Redis calls default.
+ * ACL SETUSER, DELUSER, GETUSER, LIST, USERS and DRYRUN. They cover the cluster's accounts and root, which Redis calls
+ * default.
  */
 import { type ChangeDone, type EditAccount, nameProblem } from '../../../api/accounts.ts'
 import { type ExecuteOptions, ROOT } from '../../../api/execute.ts'
@@ -30,7 +31,7 @@ import type { Door } from '../../door.ts'
 import { changedUser, joinSelectors } from './change-user.ts'
 import { adminRow } from './row.ts'
 
-/** Stands for each password: what is kept of one is shown to nobody. */
+/** Placeholder for a password. Password hashes are never shown. */
 const HIDDEN = '(hidden)'
 const EVERYTHING = AclRules.of(ALL_RIGHTS)
 const NOT_THERE = 'there is no such user'
@@ -70,7 +71,7 @@ const delUser = localCommand('acl|deluser', {
       const edit: EditAccount = (before) =>
         before === null || before.droppedMs > 0 ? NOT_THERE : { account: { ...before, droppedMs: 1 } }
       changeAs(client, door, { name, action: 'ACL_DELUSER', details: '' }, edit, (failure) => {
-        // Names that nobody can have are those of nobody, too.
+        // An invalid name counts as a user that does not exist.
         const isThere =
           failure !== null && 'text' in failure && failure.text !== NOT_THERE && nameProblem(name) === null
         if (failure === null) dropped++
@@ -143,7 +144,7 @@ const dryRun = localCommand('acl|dryrun', {
 
 export const userCommands: readonly LocalCommand[] = [setUser, delUser, getUser, list, users, dryRun]
 
-/** Takes the place for the reply; what follows on the connection waits for it. */
+/** Reserves a reply slot and blocks later commands on the connection until it is filled. */
 function later(client: Client): (reply: Buffer) => void {
   const answer = client.promise()
   client.block()
@@ -180,7 +181,7 @@ function change(client: Client, door: Door, what: Change, edit: EditAccount): vo
   })
 }
 
-/** Nobody changes who stands above him. */
+/** Changes an account on behalf of the client, which may not change a user with a higher role. */
 function changeAs(
   client: Client,
   door: Door,
@@ -204,7 +205,7 @@ function failureReply(failure: { readonly text: string } | { readonly code: Erro
   return 'code' in failure ? errorCodeReply(failure.code) : errorReply(`ERR ${failure.text}`)
 }
 
-/** One text for root and for each account, in the order of their names. */
+/** Replies with one line for root and one for each account, sorted by name. */
 function listed(client: Client, door: Door, root: string, textOf: (account: Account) => string): null {
   const answer = later(client)
   const lines = [bulkReply(Buffer.from(root, 'latin1'))]

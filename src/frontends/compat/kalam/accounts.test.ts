@@ -1,4 +1,4 @@
-/** How KalamDB's clients log in, and which credentials let them use SQL: at this node, another one, after a change. */
+/** Tests of KalamDB's login, and of its credentials on this node, on another one, and after an account change. */
 import assert from 'node:assert/strict'
 import { createHmac } from 'node:crypto'
 import { after, afterEach, before, beforeEach, describe, test } from 'node:test'

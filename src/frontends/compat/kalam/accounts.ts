@@ -1,6 +1,6 @@
 /**
- * /v1/api/auth/: how KalamDB's clients log in, with the fields of both of its generations. Nothing is kept of who is
- * logged in: tokens hold until they expire, or the password that they stand for ends.
+ * KalamDB's authentication routes under /v1/api/auth/, with the fields of both of its generations. Logins are
+ * stateless: a token is valid until it expires or its password is removed.
  */
 import type { FastifyInstance, FastifyReply } from 'fastify'
 import type { RowSink } from '../../../api/sql.ts'
@@ -28,9 +28,9 @@ const SINCE = "SELECT created_at FROM system.users WHERE user_id = 'root'"
 const SINCE_WAIT_MS = 1_000
 const ROOT_FIELDS = { id: ROOT_USER.name, username: ROOT_USER.name, role: ROOT_USER.role, email: null }
 const CONFIGURED = 'the password of root is set where the nodes are configured (--password)'
-/** When root came to be, as system.users has it, by the node that has learned it. */
+/** Root's creation time from system.users, cached per node. */
 const sinceMs = new WeakMap<Door, number>()
-/** Nodes that ask for it; all who wait do so together. */
+/** The pending query for it, shared by all logins on the node. */
 const learning = new WeakMap<Door, Promise<void>>()
 
 export function accountRoutes(app: FastifyInstance, door: Door, calls: HttpCalls): void {
@@ -73,7 +73,7 @@ async function logIn(call: Call): Promise<void> {
   return sendTokens(call, who)
 }
 
-/** By the token of the header, or of the cookie that came with it. Without a password everybody may be root. */
+/** Authenticates by the token in the header or the cookie. Without a configured password, anyone may be root. */
 async function letIn(
   { door, request, reply }: Call,
   kind: TokenKind,
@@ -91,7 +91,7 @@ async function letIn(
 
 async function userOf(call: Call, who: Identity): Promise<object> {
   const { account } = who.principal
-  // What it asks of the cluster it asks as who it is now.
+  // The query below runs as the newly authenticated user.
   call.request.identity = who
   if (account !== null) return accountFields(account.now)
   if (!sinceMs.has(call.door)) await (learning.get(call.door) ?? learnSince(call))
@@ -100,7 +100,7 @@ async function userOf(call: Call, who: Identity): Promise<object> {
 }
 
 function accountFields(account: Account | null): object {
-  // Dropped since it was let in.
+  // The account was dropped after authentication.
   if (account === null) throw new ProblemError('WRONG_PASSWORD', '')
   const { name, role, email, createdMs, updatedMs } = account
   return {
@@ -109,7 +109,7 @@ function accountFields(account: Account | null): object {
   }
 }
 
-/** Ends in time, whatever becomes of the query: people log in to nodes that are busy, or do not know SQL yet. */
+/** Resolves within a timeout, because users also log in to nodes that are busy or cannot run SQL yet. */
 function learnSince(call: Call): Promise<void> {
   const { door } = call
   const rows = (): RowSink => ({
@@ -201,7 +201,7 @@ function refuse(reply: FastifyReply, { code, detail }: Refusal): void {
   sendError(reply, http, word, detail === '' ? errorMeaning(code) : detail)
 }
 
-/** What a route threw, or fastify did. */
+/** Handles errors thrown by a route or by fastify. */
 function answerError(door: Door, reply: FastifyReply, error: Error & { statusCode?: number }): void {
   if (error instanceof ProblemError) return refuse(reply, { code: error.code, detail: error.message })
   const status = error.statusCode ?? 500

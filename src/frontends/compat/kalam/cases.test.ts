@@ -1,6 +1,6 @@
 /**
- * What KalamDB's own tests ask of it, as requests over HTTP to one node: each step is a statement and what its answer
- * has to hold. Every test has a namespace of its own, `n`.
+ * KalamDB's own test cases, as HTTP requests to one node. Each step is a statement and a pattern for its response.
+ * Every test has its own namespace, `n`.
  */
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
@@ -13,7 +13,7 @@ const OK = /^200 /
 const ERROR = /^400 .*"status":"error"/
 const ITEMS = 'CREATE TABLE n.items (id BIGINT PRIMARY KEY, name TEXT, amount INT)'
 
-/** Rows as they stand in the answer. */
+/** A pattern for these rows in a response. */
 function rows(...wanted: readonly (readonly unknown[])[]): RegExp {
   return new RegExp(`"rows":${JSON.stringify(wanted).replace(/[[\]{}()*+?.\\^$|]/g, '\\$&')},`)
 }

@@ -1,4 +1,4 @@
-/** GET /v1/api/cluster/health in KalamDB's form. There is one Raft group; of other machines no figures are known. */
+/** GET /v1/api/cluster/health in KalamDB's format. It reports one Raft group, and machine metrics of this node only. */
 import type { FastifyInstance } from 'fastify'
 import type { NodeStatus, PeerStatus } from '../../../api/execute.ts'
 import { machineFields } from '../../../api/machine-metrics.ts'
@@ -34,7 +34,7 @@ function clusterHealth(door: Door, protocol: string): Record<string, unknown> {
   }
 }
 
-/** Since when a majority was heard last; null when it never was. */
+/** Milliseconds since a majority was last heard from; null if it never was. */
 function quorumSilence(status: NodeStatus, voters: readonly PeerStatus[]): number | null {
   const silences = voters
     .map((peer) => (peerFacts(status, peer).isSelf ? 0 : peer.lastHeardMs))

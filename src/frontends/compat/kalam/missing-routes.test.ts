@@ -1,4 +1,4 @@
-/** What clients are told who ask for files, exports or topics of KalamDB. */
+/** Tests of the errors for KalamDB's file, export and topic routes. */
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
 import { type DoorFixture, openFixture } from '../../../testing/frontends/door-fixture.ts'

@@ -1,12 +1,12 @@
 /**
- * Routes of KalamDB that nothing serves here: they say so in its envelope, and what serves instead. Strangers
- * are told as well.
+ * Unsupported KalamDB routes. They answer with an error and an alternative in KalamDB's envelope, without requiring
+ * authentication.
  */
 import type { FastifyInstance } from 'fastify'
 import { takeRawBodies } from '../../http/call.ts'
 import { refuse, sendFailure } from '../../http/sql/send-failure.ts'
 
-/** By their paths: what is not there, and what to do. */
+/** The missing feature and its alternative, by path. */
 const MISSING: Readonly<Record<string, readonly [what: string, hint: string]>> = {
   '/v1/files/*': [
     'Files in tables are',
@@ -22,9 +22,9 @@ export function missingRoutes(app: FastifyInstance): void {
     app.route({
       method: ['GET', 'POST'],
       url,
-      // Strangers may send them, and nobody reads them.
+      // Unauthenticated clients may send bodies, and nothing reads them.
       bodyLimit: 16 * 1024,
-      // Whoever has no password yet is to see the reason as well.
+      // Clients without credentials should see the reason too.
       config: { isLogin: true, refuse },
       handler: (_request, reply) => {
         const error = { code: 'UNSUPPORTED', message: `${what} not supported`, hint, effect: 'none' } as const

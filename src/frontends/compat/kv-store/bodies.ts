@@ -1,10 +1,10 @@
-/** Bodies of the Django store's API, with the checks and the words of its serializers. */
+/** Request bodies of the Django store's API, with the validation and messages of its serializers. */
 import { isByteValue } from '../../../lib/well-formed.ts'
 import { limits } from '../../../protocol/limits.ts'
 import type { Call } from '../../http/call.ts'
 import { detail, Refusal } from './replies.ts'
 
-/** As the store's tables had it, in characters. */
+/** The limit of the store's tables, in characters. */
 export const KEY_LENGTH_MAX = 255
 export const BATCH_ITEMS_MAX = 10_000
 
@@ -44,7 +44,7 @@ export function batchItems(call: Call): readonly BatchItem[] {
   return items as BatchItem[]
 }
 
-/** The key is too long for the store; null when it is not. */
+/** Returns the error text if the key is too long, otherwise null. */
 export function keyProblem(key: string): string | null {
   // Characters, not UTF-16 units.
   return key.length > KEY_LENGTH_MAX && [...key].length > KEY_LENGTH_MAX ? TOO_LONG : null
@@ -73,7 +73,7 @@ function problemOf(value: unknown): string | null {
     : null
 }
 
-/** A JSON object, or a form's fields; curl -d without a content type says form and means JSON. */
+/** Parses a JSON object or a form. `curl -d` without a content type labels JSON as a form. */
 function fieldsOf(call: Call): Fields {
   const { body } = call
   const type = (call.header('content-type') ?? '').split(';', 1)[0]?.trim().toLowerCase() ?? ''
@@ -96,7 +96,7 @@ function parse(body: Buffer): unknown {
   }
 }
 
-/** Python's names, which these clients have seen. */
+/** Python's type names, which these clients expect. */
 function typeName(value: unknown): string {
   if (Array.isArray(value)) return 'list'
   if (value === null) return 'NoneType'

@@ -1,4 +1,4 @@
-/** What the Django store's API is, in words: its operations and schemas have the names that generated clients know. */
+/** OpenAPI description of the Django store's API. Operations and schemas keep the names that generated clients use. */
 import type { Content, Parameter, RouteText, Schema } from '../../http/v1/api.ts'
 import { BATCH_ITEMS_MAX, KEY_LENGTH_MAX } from './bodies.ts'
 import { PAGE_MAX } from './range.ts'
@@ -54,7 +54,7 @@ function json(description: string, schema: Schema, example?: unknown): Content {
 
 const detail = (description: string): Content => json(description, reference('Detail'))
 const entry = (description: string): Content => json(description, reference('KeyValue'))
-/** By field: the words of its problems. */
+/** Validation messages, by field. */
 const invalid = json('What is wrong, by field.', { type: 'object' })
 
 const busy = { 429: detail('Too many requests at a time: not executed.') }

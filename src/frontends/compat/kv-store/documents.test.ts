@@ -1,4 +1,4 @@
-/** What /kv-store/schema/ tells of the Django store's API is valid and true; its pages stand alone. */
+/** Tests that /kv-store/schema/ is valid and accurate, and that the documentation pages are self-contained. */
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
 import { Validator } from '@seriousme/openapi-schema-validator'

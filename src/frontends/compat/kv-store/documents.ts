@@ -1,6 +1,6 @@
 /**
- * Where the Django store described itself: /kv-store/schema/ for machines, docs/ and redoc/ for people. Who may call
- * the API may read them; all are made once, and the page runs no script.
+ * API documentation at the Django store's paths: /kv-store/schema/ for tools, docs/ and redoc/ for people. Anyone who
+ * may call the API may read them. They are generated once, and the page runs no script.
  */
 import type { FastifyInstance } from 'fastify'
 import { DOCS_POLICY, htmlPage, routeSections } from '../../http/v1/docs-page.ts'
@@ -12,7 +12,7 @@ const PAGES = ['/kv-store/docs/', '/kv-store/redoc/']
 const TITLE = 'Kvorum: the kv-store API'
 
 export function documentRoutes(app: FastifyInstance, version: string): void {
-  // JSON is YAML, too, which that store sent unless told otherwise.
+  // That store sent YAML by default, and JSON is valid YAML.
   const schema = JSON.stringify(schemaOf(version))
   const page = htmlPage(
     TITLE,
@@ -28,7 +28,7 @@ ${routeSections(operations)}`,
       return reply.type('text/html; charset=utf-8').send(page)
     })
   }
-  // Every address of that store ends with a slash.
+  // Every URL of that store ends with a slash.
   for (const path of [SCHEMA, ...PAGES]) {
     app.get(path.slice(0, -1), options, (_request, reply) => reply.redirect(path, 301))
   }

@@ -1,11 +1,11 @@
-/** GET /kv-store/v1/health/: always 200; what matters is in `cluster`. */
+/** GET /kv-store/v1/health/: always answers 200, with the actual state in `cluster`. */
 import type { NodeStatus, PeerStatus } from '../../../api/execute.ts'
 import { httpAddressOf } from '../http.ts'
 
-/** Load balancers read these two; the cluster does both by itself. */
+/** Load balancers read the retry and failover fields. The cluster does both automatically. */
 const RETRY_ATTEMPTS = 3
 
-/** `protocol`: 'http' or 'https', as the client came. */
+/** `protocol` is the scheme of the request, 'http' or 'https'. */
 export function storeHealth(status: NodeStatus, protocol: string): Record<string, unknown> {
   const voters = status.peers.filter(({ voter }) => voter)
   const others = status.peers.filter(({ member }) => member.peerId !== status.peerId)
@@ -28,7 +28,7 @@ export function storeHealth(status: NodeStatus, protocol: string): Record<string
   }
 }
 
-/** How many nodes certainly did not take a write that no majority could. */
+/** The node count to report for a write that failed for lack of a majority. It is below the quorum. */
 export function reachedNodes(status: NodeStatus): number {
   const reached = status.peers.filter((peer) => peer.voter && isHealthy(status, peer)).length
   return Math.max(1, Math.min(reached, quorumOf(status.confState.voters.length) - 1))
@@ -42,7 +42,7 @@ function isHealthy(status: NodeStatus, peer: PeerStatus): boolean {
   return peer.reachable || peer.member.peerId === status.peerId
 }
 
-/** As REPLICA_NODES would have it; a node that was not heard of yet is known by its peer address only. */
+/** The URL as REPLICA_NODES would have it. A node not yet heard from is known only by its peer address. */
 function urlOf({ member, httpAddress }: PeerStatus, protocol: string): string {
   if (member.peerAddress.startsWith('http://')) return `${member.peerAddress}/kv-store/v1`
   return `${protocol}://${httpAddressOf(httpAddress, member.peerAddress) ?? member.peerAddress}/kv-store/v1`

@@ -1,6 +1,6 @@
 /**
- * GET /kv-store/v1/kv/?start=&end=: both ends inclusive, in pages. A cursor is the last key of the page before, so that
- * no row between two pages is lost, whatever is written meanwhile.
+ * GET /kv-store/v1/kv/?start=&end=: a paged range read with both ends inclusive. The cursor is the last key of the
+ * previous page, so concurrent writes cannot make a row between two pages get lost.
  */
 import { isUtf8 } from 'node:buffer'
 import type { ListingEntry, ListingPage, PinnedSnapshot } from '../../../api/listing.ts'
@@ -11,11 +11,11 @@ import { readPage } from '../../http/call.ts'
 import { detail, listedJson } from './replies.ts'
 
 export const PAGE_MAX = 10_000
-/** Keys and values of one page, in bytes: beyond it the page ends early, and says that there is more. */
+/** Limit on the keys and values of one page. Beyond it the page ends early and reports that there is more. */
 const PAGE_BYTES_MAX = 16 * 1024 * 1024
 
 const NEXT_BYTE = Buffer.from([0])
-/** Begins a cursor that is not the key itself: base64 of one that is no UTF-8, or that begins like this. */
+/** Prefix of a base64 cursor, used for keys that are not UTF-8 or that start with this prefix. */
 const ENCODED = '\0base64:'
 
 export interface RangePage {
@@ -58,12 +58,12 @@ function cursorFor(key: Buffer): string {
   return isUtf8(key) && !text.startsWith(ENCODED) ? text : ENCODED + key.toString('base64')
 }
 
-/** Of a page that has all it may have. */
+/** The size of a full page. */
 export function pageSize({ limit }: RangeQuery): PageSize {
   return { limit, maxBytes: PAGE_BYTES_MAX }
 }
 
-/** The body of one page, and what it is made of in bytes. Throws what refuses it; the snapshot stays open. */
+/** Returns the body of one page and its size in bytes. Throws on failure, and leaves the snapshot open. */
 export async function rangePage(
   snapshot: PinnedSnapshot,
   query: RangeQuery,
@@ -103,7 +103,7 @@ function* listed(entries: readonly ListingEntry[]): Generator<unknown> {
   for (const entry of entries) yield listedJson(entry)
 }
 
-/** The least key above `key`. */
+/** The smallest key greater than `key`. */
 export function justBehind(key: Buffer): Buffer {
   return Buffer.concat([key, NEXT_BYTE])
 }

@@ -1,4 +1,4 @@
-/** The forms of the Django store's answers: compact JSON, errors as Django REST Framework words them. */
+/** Response formats of the Django store: compact JSON, with errors worded as in Django REST Framework. */
 import { isUtf8 } from 'node:buffer'
 import type { FastifyReply } from 'fastify'
 import type { ListingEntry } from '../../../api/listing.ts'
@@ -32,8 +32,8 @@ export function send(reply: FastifyReply, status: number, body: unknown): void {
 }
 
 /**
- * An entry as this API shows it. Only other doors can store bytes that are no UTF-8, which become U+FFFD, and hashes
- * and sets, whose value is null.
+ * Formats an entry. Other frontends can store bytes that are not UTF-8, which become U+FFFD, and hashes and sets, whose
+ * value is null.
  */
 export function entryJson(
   key: string,
@@ -53,7 +53,7 @@ export function listedJson({ key, item }: ListingEntry): Record<string, unknown>
   return entryJson(key.toString(), valueText(item), item)
 }
 
-/** Long values become text when they are sent. */
+/** Long values are converted to text while they are sent. */
 export function valueText({ value }: KvItem): string | LongText | null {
   if (value === null) return null
   return isUtf8(value) ? jsonText(value, 'utf8') : value.toString()

@@ -1,6 +1,7 @@
 /**
- * The Django store's HTTP API below /kv-store/v1/ (docs/migrate/kv-store.md): keys and values are text, any node takes
- * writes, ranges include both ends. Its error of failed replication is only for writes that certainly did not happen.
+ * The Django store's HTTP API under /kv-store/v1/ (docs/migrate/kv-store.md). Keys and values are text, any node
+ * accepts writes, and ranges include both ends. Its "Replication failed" error is used only for writes that certainly
+ * did not happen.
  */
 import { isUtf8 } from 'node:buffer'
 import type { FastifyInstance, FastifyReply } from 'fastify'
@@ -68,7 +69,7 @@ async function dispatch(call: Call): Promise<void> {
   const path = pathOf(call)
   const methods = methodsAt(path)
   if (methods === null) {
-    // Every address ends with a slash. The redirect keeps method and body, so that nothing is done by halves.
+    // Every URL ends with a slash. The redirect preserves the method and the body.
     if (methodsAt(`${path}/`) === null) throw notFound()
     const query = request.originalUrl.slice(path.length)
     const status = request.method === 'GET' || request.method === 'HEAD' ? 301 : 308
@@ -117,7 +118,7 @@ async function deleteKey(call: Call): Promise<void> {
   call.reply.code(204).send()
 }
 
-/** One command: all items or none. */
+/** The batch is one command, so it is atomic. */
 async function putBatch(call: Call): Promise<void> {
   const items = batchItems(call)
   const operations = items.map(({ key, value }) => putOf(key, value))
@@ -180,7 +181,7 @@ function keyOf(call: Call): string {
   return key
 }
 
-/** The key of '/kv-store/v1/kv/<key>/', or null: it is text without a slash, percent-encoded. */
+/** Extracts the key from '/kv-store/v1/kv/<key>/', or null. A key is percent-encoded text without a slash. */
 function keyIn(path: string): string | null {
   if (!path.endsWith('/')) return null
   const bytes = decodePercent(path.slice(KEYS.length, -1), false)

@@ -1,11 +1,11 @@
-/** AUTH in the text protocols: they had no passwords, so it is a verb of its own, for clusters that have one (R19). */
+/** Authentication in the text protocols. The originals had no passwords, so AUTH is an added command (R19). */
 import type { ErrorCode } from '../../../protocol/errors.ts'
 import { logIn } from '../../security/login.ts'
 import type { TextClient } from './language.ts'
 
 /**
- * `words` are AUTH and the password, with a user's name between them or without. `answer` makes the reply: of why the
- * client is not let in, or null. Lines behind it wait.
+ * `words` is AUTH, an optional user name, and the password. `answer` builds the reply from the error code, which is
+ * null on success. Later lines wait.
  */
 export function authenticate(
   client: TextClient,

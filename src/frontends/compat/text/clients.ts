@@ -1,6 +1,6 @@
 /**
- * The text connections of one port: made from sockets whose first line is plain text (--inline json or plain), closed
- * together when the node leaves.
+ * The text connections of one port. They are created for sockets whose first line is plain text (--inline json or
+ * plain), and closed together at shutdown.
  */
 import type { Socket } from 'node:net'
 import type { Door } from '../../door.ts'
@@ -9,7 +9,7 @@ import { jsonLanguage } from './json-language.ts'
 import type { Language } from './language.ts'
 import { plainLanguage } from './plain-language.ts'
 
-/** What the bytes begin with decides; null = plain text is for Redis here. */
+/** The configured text protocol, or null if plain text is parsed as Redis inline commands. */
 export function textLanguage(door: Door): Language | null {
   if (door.config.inline === 'json') return jsonLanguage
   return door.config.inline === 'plain' ? plainLanguage : null
@@ -18,7 +18,7 @@ export function textLanguage(door: Door): Language | null {
 export interface FirstBytes {
   readonly language: Language
   readonly first: Buffer
-  /** Nothing more will come. */
+  /** The client has half-closed. */
   readonly hasEnded: boolean
 }
 
@@ -30,7 +30,7 @@ export class TextClients {
     this.#door = door
   }
 
-  /** Serves a socket whose first bytes are read already. */
+  /** Serves a socket whose first bytes have already been read. */
   take(socket: Socket, { language, first, hasEnded }: FirstBytes): void {
     const service = { door: this.#door, language }
     const connection: TextConnection = new TextConnection(service, socket, () => this.#forget(connection))

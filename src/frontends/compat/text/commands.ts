@@ -1,4 +1,4 @@
-/** Commands of the cluster by their names, as the doors of earlier stores give them: on database 0. */
+/** Builds cluster commands by name for the compatibility frontends, which always use database 0. */
 import { must } from '../../../lib/assert.ts'
 import type { Command } from '../../../protocol/commands.ts'
 import type { Door } from '../../door.ts'

@@ -1,4 +1,4 @@
-/** Connections of the text protocols over a fake executor: framing, passwords, limits, order, the node's end. */
+/** Tests of text connections over a fake executor: framing, passwords, limits, ordering and shutdown. */
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import type { PeerStatus } from '../../../api/execute.ts'
@@ -129,7 +129,7 @@ describe('R20: limits', () => {
     const witness = await fixture.client()
     for (let i = 0; i < 50; i++) await ask(witness, 'GET none')
     const taken = executor.seen.length - 50
-    // What waits for it and what the kernel holds, not what it asked for.
+    // Only the queued replies and the kernel's buffers were produced, not all that was requested.
     assert.ok(taken * MiB < limits.replyQueueBytesMax + 32 * MiB, `${taken} replies were made`)
     deaf.socket.resume()
     await deaf.until(() => deaf.received.length === wanted * (MiB + 1) || deaf.isClosed)
@@ -168,7 +168,7 @@ describe('threads that share a connection', () => {
       client.send('PING\n'.repeat(3))
       for (let i = 0; i < 3; i++) {
         await client.until(() => client.received !== '')
-        // Whatever else was written in that turn would be here, too, by the end of an exchange of its own.
+        // Anything else written in that event-loop iteration would have arrived by now.
         await new Promise((resolve) => setTimeout(resolve, 10))
         assert.equal(await client.takeUntil('\n'), PONG)
         clock.pass(20)

@@ -1,6 +1,6 @@
 /**
- * One connection of a text protocol: bytes in, lines in their order to the language, replies out in the same order. It
- * stops reading while too much is in execution or too many replies wait for the client (R20); idle it may stay forever.
+ * A text protocol connection: passes lines to the protocol and sends the replies in the same order. It applies
+ * backpressure while too many commands are in flight or too many replies are unsent (R20). It has no idle timeout.
  */
 import type { Socket } from 'node:net'
 import type { NodeStatus, Principal, Session } from '../../../api/execute.ts'
@@ -42,7 +42,7 @@ export class TextConnection implements TextClient, ConnectedClient, Holder {
   lastActiveMs: number
   lastCommand = 'NULL'
   principal: Principal
-  /** Of the line under way. */
+  /** Bytes of the unfinished line that are charged to the budget. */
   held = 0
 
   readonly #language: Language
@@ -54,18 +54,18 @@ export class TextConnection implements TextClient, ConnectedClient, Holder {
   readonly #farewell: Farewell
   readonly #output: OutputWatch
   readonly #onClosed: () => void
-  /** Of the account that it is. */
+  /** Stops watching the client's account. */
   #letGo: () => void = () => {}
   #stage: Stage = 'open'
   #status: NodeStatus | null = null
-  /** A reply in parts: begins when nothing stands before it, and nothing behind it is looked at. */
+  /** A streamed reply. It starts after all earlier replies, and blocks later lines. */
   #source: ((out: TextStream) => void) | null = null
   #isStreaming = false
   #onRoom: (() => void) | null = null
   #onGone: (() => void) | null = null
   #isPumping = false
   #isDirty = false
-  /** The client's last line may lack its end. */
+  /** The client's last line, which may lack its terminator, is still to be processed. */
   #isRestDue = false
 
   constructor({ door, language }: TextService, socket: Socket, onClosed: () => void) {
@@ -114,7 +114,7 @@ export class TextConnection implements TextClient, ConnectedClient, Holder {
 
   push(chunk: Buffer): void {
     this.door.stats.bytesIn += chunk.length
-    // As in RESP: what comes behind the end of service is taken and dropped.
+    // As in RESP, input is discarded once the connection is closing.
     if (this.#stage !== 'open' || this.#intake.hasEnded) return
     this.#lines.push(chunk)
     this.#pump()
@@ -127,7 +127,7 @@ export class TextConnection implements TextClient, ConnectedClient, Holder {
     this.finish()
   }
 
-  /** R17: nothing more is read; what was read is answered. */
+  /** R17: stops reading, and answers what was already read. */
   finish(): void {
     if (this.#intake.hasEnded) return
     this.#intake.end()
@@ -171,7 +171,7 @@ export class TextConnection implements TextClient, ConnectedClient, Holder {
     this.#stage = 'finishing'
   }
 
-  /** At the end of a turn in which replies became known, or when there is room in execution again. */
+  /** Called at the end of an iteration that produced replies, or when the in-flight limit has room again. */
   flush(): void {
     this.#isDirty = false
     if (this.#stage === 'closed') return
@@ -201,7 +201,7 @@ export class TextConnection implements TextClient, ConnectedClient, Holder {
     this.door.flushes.add(this)
   }
 
-  /** Hands lines to the language while there are any and nothing forbids it; then sends what is known. */
+  /** Passes lines to the protocol for as long as allowed, then sends the available replies. */
   readonly #pump = (): void => {
     if (this.#isPumping) return
     this.#isPumping = true
@@ -216,7 +216,7 @@ export class TextConnection implements TextClient, ConnectedClient, Holder {
     return this.#stage === 'open' && this.#source === null && !this.#isStreaming && !this.#intake.isCongested
   }
 
-  /** False when there is nothing more to take for now. */
+  /** Returns false when no more lines can be processed for now. */
   #takeLine(): boolean {
     const line = this.#lines.next()
     if (this.#lines.hasHttp) return this.#refuseHttp()
@@ -239,7 +239,7 @@ export class TextConnection implements TextClient, ConnectedClient, Holder {
     this.#language.line(this, line, isWhole)
   }
 
-  /** Somebody made a program send HTTP here: the service ends. */
+  /** Cross-protocol request: an application was tricked into sending HTTP here. Closes the connection. */
   #refuseHttp(): boolean {
     this.door.refused(this.peer, HTTP_AMONG_COMMANDS)
     this.reply(this.#language.failure('PROTOCOL', HTTP_AMONG_COMMANDS))
@@ -247,7 +247,7 @@ export class TextConnection implements TextClient, ConnectedClient, Holder {
     return false
   }
 
-  /** Keeps account of the line under way; one that is too long, or one too many, ends the service (R20). */
+  /** Charges the current line to the budget. A line that is too long or does not fit ends the connection (R20). */
   #charge(bytes: number): boolean {
     const { lines } = this.door.gate
     const isTooLong = bytes > limits.textLineBytes
@@ -257,7 +257,7 @@ export class TextConnection implements TextClient, ConnectedClient, Holder {
       lines.hold(this, counted)
       return true
     }
-    // What it sent so far makes room for the others at once, not when its connection is gone.
+    // Release the partial line now, instead of when the connection has closed.
     this.#lines.takeRest()
     lines.hold(this, 0)
     const limit = `a line may have ${limits.textLineBytes} bytes`
@@ -266,7 +266,7 @@ export class TextConnection implements TextClient, ConnectedClient, Holder {
     return false
   }
 
-  /** After each flush and drain: goes on with the reply in parts, closes, reads on, or stops reading. */
+  /** After each flush and drain: continues a streamed reply, closes, resumes reading or pauses it. */
   #flushed(): void {
     if (this.#stage === 'closed' || this.#isPumping) return
     if (!this.#output.allows(this.#replies.bytes, this.door.tuning.output.normal)) {

@@ -1,6 +1,6 @@
 /**
- * The line protocol of KV-Store (docs/migrate/primary-secondary.md): SET, GET, DELETE answered in JSON, by the primary
- * alone, which is the leader while it has a majority. Values are stored as the bytes sent; replies show them as JSON.
+ * The line protocol of KV-Store (docs/migrate/primary-secondary.md). SET, GET and DELETE are answered in JSON, and only
+ * by the primary, which is the leader while it has a majority. Values are stored as sent and shown as JSON.
  */
 import type { NodeStatus, Result } from '../../../api/execute.ts'
 import { parseJsonObject } from '../../../lib/json.ts'
@@ -14,7 +14,7 @@ import { bulkBytes, errorText, type Language, type TextClient } from './language
 import { shownVerb, splitWords, trim, verbOf } from './words.ts'
 
 const BRACE = 0x7b
-/** Longer lines are no message of that system's nodes. */
+/** Longer lines cannot be messages between that system's nodes. */
 const MESSAGE_BYTES = 64 * 1024
 const ONE_REMOVED = 0x31
 const NULL = 'null'
@@ -36,7 +36,7 @@ function line(client: TextClient, bytes: Buffer, isWhole: boolean): void {
   if (client.principal === STRANGER) return client.reply(failure('UNAUTHENTICATED'))
   const verb = verbs[`${name} ${words.length}`] ?? verbs[name]
   if (verb === undefined) return client.reply(error(`Unknown command: ${shownVerb(first)}`))
-  // What a sender that died had begun to write must not be stored as if it were all.
+  // A truncated line from a client that died must not be applied as if it were complete.
   if (!isWhole && (verb === set || verb === remove))
     return client.reply(error('The line has no end: not applied'))
   const right = RIGHTS[name]
@@ -45,14 +45,14 @@ function line(client: TextClient, bytes: Buffer, isWhole: boolean): void {
   else verb(client, words)
 }
 
-/** Commands of Redis that say the same, for verbs that give none to the cluster. */
+/** Commands that never reach the cluster are authorized as these equivalent Redis commands. */
 const RIGHTS: Readonly<Record<string, string>> = {
   STATUS: 'info',
   NODES: 'kvorum|status',
   SHUTDOWN: 'shutdown',
 }
 
-/** By verb and number of words, or by verb alone where words behind it mean nothing. */
+/** Keyed by command and word count, or by command alone if extra words are ignored. */
 const verbs: Readonly<Record<string, Verb>> = {
   'SET 3': set,
   'GET 2': get,
@@ -83,7 +83,7 @@ function get(client: TextClient, words: readonly Buffer[]): void {
   })
 }
 
-/** Null cannot be told from nothing in that system: a stored null is 'not found' there. */
+/** That system does not distinguish null from a missing key: a stored null is 'not found'. */
 function valueReply(key: Buffer, value: Buffer | null): string {
   const json = value === null ? NULL : jsonText(value)
   return json === NULL ? error(`Key '${key}' not found`) : `{"status": "OK", "value": ${json}}`
@@ -111,15 +111,15 @@ function admission(refused: ErrorCode | null): string {
   return refused === null ? ok({ message: 'Authenticated' }) : failure(refused)
 }
 
-/** One that leads without a majority is none: then no node is primary, and never two. */
+/** A leader without a majority is not primary, so there are never two primaries. */
 function isPrimary(client: TextClient): boolean {
   const { node, leader } = client.door.executor.position()
   return node === leader && client.status().quorum
 }
 
 /**
- * Another node is primary. While none is, the command waits for one as everywhere, and is refused at once without a
- * majority, with what is missing.
+ * Whether another node is primary. If none is, the command waits for a leader as usual, or fails at once with the
+ * reason if there is no majority.
  */
 function isSecondary(client: TextClient): boolean {
   const { node, leader } = client.door.executor.position()
@@ -131,7 +131,7 @@ function statusFields(client: TextClient): object {
   return { node_id: node, role: isPrimary(client) ? 'primary' : 'secondary', election_term: term }
 }
 
-/** Not of that system: how a client finds the primary again. */
+/** An extension that lets a client find the primary. */
 function nodes(status: NodeStatus): object[] {
   return status.peers.map(({ member, redisAddress }) => ({
     node_id: member.name,
@@ -140,13 +140,13 @@ function nodes(status: NodeStatus): object[] {
   }))
 }
 
-/** Nodes of that system wrote to each other over the clients' port; here nobody may change a copy that way. */
+/** That system replicated over the client port. Here no client may change a replica that way. */
 function isNodeMessage(line: Buffer): boolean {
   if (line[0] !== BRACE || line.length > MESSAGE_BYTES) return false
   return parseJsonObject<{ type: unknown }>(line.toString())?.type !== undefined
 }
 
-/** The reply when the command was refused or lost, else null. Programs of that system look for 'not primary'. */
+/** Returns the error reply of a failed command, or null. That system's clients look for 'not primary'. */
 function refusal({ error: code, reply }: Result): string | null {
   if (code !== null && LEADERLESS.has(code)) {
     return failure(code, `This node is not primary: ${errorText(reply)}`)
@@ -155,7 +155,7 @@ function refusal({ error: code, reply }: Result): string | null {
   return isErrorReply(reply) ? error(errorText(reply)) : null
 }
 
-/** `code` is not of that system: what happened to the command, for programs. */
+/** `code` is an extension that tells applications what happened to the command. */
 function failure(code: ErrorCode, text = errorMeaning(code)): string {
   return object({ status: 'ERROR', message: text, code })
 }

@@ -1,7 +1,7 @@
 /**
- * A stored value as the JSON protocol shows it: the value itself when its bytes are JSON, else a string. Numbers keep
- * their digits, since they are copied and not converted; white space becomes what that system printed, a space behind
- * each ':' and ','. One pass, no recursion: values come from strangers and may be 16 MiB of brackets.
+ * Value formatting for the JSON protocol: a value that is valid JSON is shown as such, any other as a string. Numbers
+ * are copied, so they keep their digits. White space is normalized as in that system, to one space after each ':' and
+ * ','. It takes one pass without recursion, because a value is untrusted and may be 16 MiB of brackets.
  */
 import { isUtf8 } from 'node:buffer'
 
@@ -38,7 +38,7 @@ function toAscii(text: string): string {
 class Spacer {
   readonly #in: Buffer
   readonly #out: Buffer
-  /** The end of each object or array that is open. */
+  /** The closing bracket of each open object or array. */
   readonly #open: number[] = []
   #at = 0
   #length = 0
@@ -116,7 +116,7 @@ class Spacer {
     return true
   }
 
-  /** Behind the closing quote of the string that begins here, or -1. */
+  /** Returns the offset after the closing quote of the string that starts here, or -1. */
   #stringEnd(): number {
     for (let at = this.#at + 1; at < this.#in.length; at++) {
       const byte = this.#in[at] as number
@@ -132,7 +132,7 @@ class Spacer {
     return -1
   }
 
-  /** A number or a literal: what stands before the next white space or separator. */
+  /** Reads a number or a literal, up to the next white space or separator. */
   #scalar(): boolean {
     let end = this.#at
     while (end < this.#in.length && !isEnd(this.#in[end] as number)) end++

@@ -1,6 +1,6 @@
 /**
- * What a text protocol is to the connection that serves it, and the connection to the protocol. A language answers
- * lines; it knows no socket, and has no rule of its own: values are judged by the commands they become.
+ * The interface between a text protocol and its connection. A protocol only answers lines. It sees no socket and
+ * validates no values; the commands that it builds do that.
  */
 import type { Consistency, NodeStatus, Principal, Result } from '../../../api/execute.ts'
 import type { Command } from '../../../protocol/commands.ts'
@@ -8,55 +8,55 @@ import type { ErrorCode } from '../../../protocol/errors.ts'
 import type { Door } from '../../door.ts'
 import type { Identity } from '../../security/identity.ts'
 
-/** A command of the cluster, and how its result reads in the language: the reply, or a request to run instead. */
+/** A cluster command, and a function that turns its result into a reply or a follow-up request. */
 export interface TextRequest {
   readonly command: Command
   readonly consistency: Consistency
   readonly answer: (result: Result) => string | Buffer | TextRequest
 }
 
-/** Replies are given without their line end, and leave in the order in which these methods are called. */
+/** Replies are passed without a line terminator, and are sent in the order of these calls. */
 export interface TextClient {
   readonly door: Door
   readonly peer: string
   readonly principal: Principal
-  /** It is somebody else from now on. */
+  /** Changes the client's identity. */
   authenticate(who: Identity): void
   reply(text: string): void
   run(request: TextRequest): void
-  /** Once everything before it is answered, `source` writes a reply of any length; commands behind it wait. */
+  /** After all earlier replies, `source` writes a reply of any length. Later commands wait. */
   stream(source: (out: TextStream) => void): void
-  /** What the node says of itself in this turn, with addresses that this client can connect to. */
+  /** The node's status, cached for this iteration, with addresses that this client can connect to. */
   status(): NodeStatus
-  /** Closes once everything before is sent; lines behind are not looked at. */
+  /** Closes after all earlier replies are sent. Later lines are ignored. */
   closeAfterReplies(): void
 }
 
 export interface TextStream {
   readonly client: TextClient
-  /** Bytes as they are; calls `then` when there is room for more, never when the client has gone. */
+  /** Writes raw bytes. Calls `then` when there is room for more, but never after a disconnect. */
   write(bytes: string, then: () => void): void
   end(): void
-  /** Nothing was written: answers with the error instead. */
+  /** Answers with an error instead. Allowed only if nothing was written. */
   fail(code: ErrorCode): void
-  /** What was written is not all: breaks the connection. */
+  /** Aborts an incomplete reply by destroying the connection. */
   cut(): void
-  /** `run` is called when the client goes before the end. */
+  /** Calls `run` if the client disconnects before the end. */
   whenGone(run: () => void): void
 }
 
 export interface Language {
-  /** As --inline names it. */
+  /** The value of --inline. */
   readonly name: 'json' | 'plain'
-  /** Clients take what one read gives them for one reply. */
+  /** Clients treat each socket read as one reply, so replies must be sent separately. */
   readonly repliesApart: boolean
-  /** Answers a line. `isWhole`: it ended with LF; the last one of a sender may not, and then be only a part. */
+  /** Answers a line. `isWhole` is false for a last line without LF, which may be truncated. */
   line(client: TextClient, line: Buffer, isWhole: boolean): void
-  /** How the language says an error of the table; `text` is its text when there is a longer one. */
+  /** Formats an error. `text` replaces the code's default message. */
   failure(code: ErrorCode, text?: string): string
 }
 
-/** What an error reply says, without its prefix ('-MASTERDOWN no leader ...'). */
+/** The text of an error reply without its prefix ('-MASTERDOWN no leader ...'). */
 export function errorText(reply: Buffer): string {
   const line = reply.toString('utf8', 1, reply.length - 2)
   return line.slice(line.indexOf(' ') + 1)

@@ -1,13 +1,13 @@
 /**
- * Cuts lines out of received bytes, however they are cut into packets. Keeps one unfinished line in a buffer that
- * doubles, so that a sender of single bytes costs no more than a sender of large ones.
+ * Line reader: splits received bytes into lines, regardless of packet boundaries. The unfinished line is kept in a
+ * doubling buffer, so sending single bytes costs no more than sending large chunks.
  */
 import { copyToKeep } from '../../../lib/bytes.ts'
 import { isHttpLine, passLines } from '../../connection/http-line.ts'
 
 const LF = 0x0a
 const FIRST_BYTES = 256
-/** Lines up to this size are copied: a held command must not keep the whole packet it came in. */
+/** Lines up to this size are copied, so that a pending command does not retain its whole packet. */
 const COPY_BYTES = 4 * 1024
 
 export class LineReader {
@@ -16,10 +16,10 @@ export class LineReader {
   #at = 0
   #line: Buffer = Buffer.alloc(0)
   #length = 0
-  /** A line is HTTP: the one just given, or one behind it. What is given from then on must not be executed. */
+  /** The line just returned, or a later one, is HTTP. Nothing from then on may be executed. */
   hasHttp = false
 
-  /** Bytes of the unfinished line that next() has looked at. */
+  /** Bytes of the unfinished line that next() has scanned. */
   get pendingBytes(): number {
     return this.#length
   }
@@ -45,12 +45,12 @@ export class LineReader {
     return null
   }
 
-  /** Takes the unfinished line: what stood behind the last LF when the sender ended. */
+  /** Takes the unfinished line: the bytes after the last LF when the client half-closed. */
   takeRest(): Buffer {
     return this.#finish(Buffer.alloc(0))
   }
 
-  /** Looks ahead at the lines that are whole in a new chunk, whose first line ends at `end`. */
+  /** Scans the complete lines of a new chunk, whose first line ends at `end`, for HTTP. */
   #look(chunk: Buffer, end: number): void {
     const from = this.#length === 0 ? 0 : end + 1
     if (end >= 0 && passLines(chunk, from, false) < 0) this.hasHttp = true

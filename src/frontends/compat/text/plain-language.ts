@@ -1,6 +1,6 @@
 /**
- * The line protocol of simple-kv (docs/migrate/simple-kv.md): OK, the value, DELETED, 'Key not found'. Every node takes
- * every line; reads are linearizable while a majority is reachable, else answered at once from this node's own state.
+ * The line protocol of simple-kv (docs/migrate/simple-kv.md): OK, the value, DELETED, 'Key not found'. Any node accepts
+ * any command. Reads are linearizable while a majority is reachable, and otherwise served locally at once.
  */
 import type { Consistency, Result } from '../../../api/execute.ts'
 import type { Command } from '../../../protocol/commands.ts'
@@ -16,7 +16,7 @@ import { shownVerb, splitWords, trim, verbOf } from './words.ts'
 
 /** SET key value, and one more word shows that there are too many. */
 const WORDS_MAX = 4
-/** What nodes of that system appended for each other; programs that wrote like a node did, too. */
+/** The suffix that that system's nodes appended when replicating. Some applications sent it too. */
 const METADATA = /\|msg-id:[^|\s]*\|ts:\d+$/
 const METADATA_BYTES = 256
 const LF = 0x0a
@@ -34,7 +34,7 @@ function line(client: TextClient, bytes: Buffer, isWhole: boolean): void {
   if (client.principal === STRANGER) return client.reply(failure('UNAUTHENTICATED'))
   const verb = verbs[name]
   if (verb === undefined) return client.reply(`Unknown command: ${shownVerb(first)}`)
-  // What a sender that died had begun to write must not be stored as if it were all.
+  // A truncated line from a client that died must not be applied as if it were complete.
   if (!isWhole && (verb === set || verb === remove))
     return client.reply('Error: the line has no end: not applied')
   verb(client, words)
@@ -73,14 +73,14 @@ function get(client: TextClient, words: readonly Buffer[]): void {
   client.run(readRequest(command, bestConsistency(client.door.executor), valueReply))
 }
 
-/** A reply is one line: what the other doors may have stored beside that would be read as further replies. */
+/** A reply is one line. A multi-line value stored through another frontend would look like several replies. */
 function valueReply(reply: Buffer): string | Buffer {
   const value = bulkBytes(reply)
   if (value === null) return 'Key not found'
   return value.includes(LF) ? 'Error: the value has more than one line: read it with Redis or HTTP' : value
 }
 
-/** A linearizable read that nobody could confirm is asked again of this node alone. */
+/** A linearizable read that cannot be confirmed is retried as a stale read. */
 function readRequest(
   command: Command,
   consistency: Consistency,
@@ -96,7 +96,7 @@ function readRequest(
   }
 }
 
-/** Counted when the reads and writes before it are done, so that pipelined lines are in there. */
+/** Counts after earlier commands have completed, so that pipelined writes are included. */
 function stats(client: TextClient): void {
   const { door } = client
   client.run(
@@ -116,13 +116,13 @@ function admission(refused: ErrorCode | null): string {
   return refused === null ? 'OK' : failure(refused)
 }
 
-/** The reply when the command was refused or lost, else null. */
+/** Returns the error reply of a failed command, or null. */
 function refusal({ error, reply }: Result): string | null {
   if (error !== null) return failure(error, errorText(reply))
   return isErrorReply(reply) ? `Error: ${errorText(reply)}` : null
 }
 
-/** That system knew no refusals: all that is one begins with 'Error: '. */
+/** That system had no such errors. Here they all start with 'Error: '. */
 function failure(code: ErrorCode, text = errorMeaning(code)): string {
   return `Error: ${text}`
 }

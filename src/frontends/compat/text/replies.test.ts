@@ -1,4 +1,4 @@
-/** Replies of a text connection count in the node's budget, too. */
+/** Tests that the replies of a text connection count against the node's budget. */
 import assert from 'node:assert/strict'
 import { Socket } from 'node:net'
 import { test } from 'node:test'

@@ -1,7 +1,7 @@
 /**
- * The replies of one text connection, in the order of its lines whatever order they become known in. Each ends with
- * LF; all that is known at the end of a turn leaves in one write. Not where clients take what one read gives them for
- * one reply: threads that share such a connection would get two at once, and one of them none.
+ * Reply queue of a text connection: sends replies in request order, each ending with LF. All replies available at the
+ * end of an event-loop iteration go out in one write, unless clients treat each socket read as one reply. In that case,
+ * one of the threads sharing the connection would get two replies and another none.
  */
 import type { Socket } from 'node:net'
 import type { Clock, Timer } from '../../../lib/clock.ts'
@@ -10,14 +10,14 @@ import type { Unsent } from '../../gate/reply-budget.ts'
 
 const LINE_END = Buffer.from('\n')
 const NOTHING = Buffer.alloc(0)
-/** Replies from this size on are counted at once, and not at the end of the turn. */
+/** Replies of at least this size are charged at once instead of at the end of the iteration. */
 const LARGE_BYTES = 16 * 1024
-/** Between two replies that are sent apart, at most: time for a thread to wake up and take the first. */
+/** The longest delay between two separate replies: enough for a thread to wake up and read the first. */
 const APART_MS = 20
-/** Whoever waits for more than this reads lines: no program has so many threads on one connection. */
+/** A client with more pending replies must be reading lines: no application shares a connection so widely. */
 const THREADS_MAX = 8
 
-/** The place of a reply that is still to come. */
+/** The queue position of a pending reply. */
 export interface Slot {
   bytes: Buffer | null
   next: Slot | null
@@ -32,19 +32,19 @@ export class TextReplies implements Unsent {
   #out: Buffer[] = []
   #outBytes = 0
   #waitingBytes = 0
-  /** Places that are not sent yet. */
+  /** The number of slots not yet sent. */
   length = 0
-  /** Of the node's budget. */
+  /** Bytes charged to the node's budget. */
   held = 0
   #isGivenUp = false
-  /** Null when replies need not be apart. */
+  /** Null when replies need not be sent separately. */
   #clock: Clock | null
-  /** Runs while the reply sent last may still wait for its thread. */
+  /** Runs while the last reply may still be unread. */
   #pause: Timer | null = null
-  /** Replies awaited at a time, at most: the threads that share the connection. Each waits for one. */
+  /** The estimated number of threads on the connection: the most replies awaited at once. */
   #threads = 1
 
-  /** `owner` is flushed when there is something to send again, or to give up. With a `clock` replies are sent apart. */
+  /** `owner` is flushed when there is more to send, or to drop. With a `clock`, replies are sent separately. */
   constructor(socket: Socket, share: ReplyShare, owner: Flushable, clock: Clock | null = null) {
     this.#clock = clock
     this.#socket = socket
@@ -53,7 +53,7 @@ export class TextReplies implements Unsent {
     socket.on('drain', () => this.#account())
   }
 
-  /** Bytes that the client has not taken yet: here and in the socket. Infinite when they were given up. */
+  /** Unsent bytes, here and in the socket. Infinite once the replies were dropped. */
   get bytes(): number {
     if (this.#isGivenUp) return Number.POSITIVE_INFINITY
     return this.#waitingBytes + this.#outBytes + this.#socket.writableLength
@@ -90,7 +90,7 @@ export class TextReplies implements Unsent {
     if (slot.bytes.length >= LARGE_BYTES) this.#account()
   }
 
-  /** Bytes of a reply that is sent in parts: only while no place is open. */
+  /** Writes part of a streamed reply. No slot may be open. */
   write(bytes: Buffer): void {
     this.#out.push(bytes)
     this.#outBytes += bytes.length
@@ -112,7 +112,7 @@ export class TextReplies implements Unsent {
     this.#share.flushes.add(this.#owner)
   }
 
-  /** The client is gone. */
+  /** Called when the client has disconnected. */
   abandon(): void {
     this.#head = null
     this.#tail = null
@@ -133,7 +133,7 @@ export class TextReplies implements Unsent {
     if (!this.#isGivenUp) this.#share.gate.replies.look(this, this.bytes, this.#socket)
   }
 
-  /** Replies that are not sent; only where these are apart is each one buffer. */
+  /** The number of unsent replies. It is exact only when they are sent separately, one buffer each. */
   get #awaited(): number {
     return this.length + this.#out.length
   }

@@ -1,6 +1,6 @@
 /**
- * SYNC of the plain line protocol: everything this node holds, as one line of JSON. It is one moment of the data,
- * read in pages while the client takes what came before: never more than a page is in memory.
+ * SYNC of the plain line protocol: streams a snapshot of the data as one line of JSON. It is read page by page as the
+ * client consumes it, so at most one page is in memory.
  */
 
 import type { Consistency } from '../../../api/execute.ts'
@@ -14,12 +14,12 @@ const FIRST_KEY = Buffer.alloc(0)
 const NANOSECONDS = '000000'
 const ID_PREFIX = '00000000-0000-0000-0000-'
 
-/** Writes 'SNAPSHOT:' and the line; when it cannot be completed it breaks the connection: a part is not all. */
+/** Writes 'SNAPSHOT:' and the line. If it cannot finish, it destroys the connection to show the truncation. */
 export function sendSnapshot(out: TextStream): void {
   openSnapshot(out, bestConsistency(out.client.door.executor))
 }
 
-/** What nobody can confirm is asked of this node alone. */
+/** Falls back to a stale snapshot if the read cannot be confirmed. */
 function openSnapshot(out: TextStream, consistency: Consistency): void {
   const { door, principal } = out.client
   const session = door.executor.openSession()
@@ -68,8 +68,8 @@ function pageText({ entries }: ListingPage, isFirst: boolean): string {
 }
 
 /**
- * That system had nanoseconds and UUIDs here: these are the time and the revision of the change. The data of a hash or
- * set, which that system had not, is null.
+ * That system had nanoseconds and UUIDs; here they hold the time and the revision of the change. It had no hashes or
+ * sets, so their data is null.
  */
 function entryText({ key, item }: ListingEntry): string {
   const data = JSON.stringify(item.value?.toString() ?? null)

@@ -1,4 +1,4 @@
-/** Lines taken apart: both text protocols separate words by white space and ignore it at the ends. */
+/** Tokenizer of both text protocols: words are separated by white space, which is ignored at the ends. */
 
 /** ASCII white space: tab, LF, VT, FF, CR, space. */
 function isSpace(byte: number): boolean {
@@ -13,7 +13,7 @@ export function trim(line: Buffer): Buffer {
   return line.subarray(from, to)
 }
 
-/** The words of a trimmed line, `most` at most: the last one is then the rest, with the white space inside it. */
+/** Splits a trimmed line into at most `most` words. The last one is the rest of the line. */
 export function splitWords(line: Buffer, most: number): Buffer[] {
   const words: Buffer[] = []
   let at = 0
@@ -29,14 +29,14 @@ export function splitWords(line: Buffer, most: number): Buffer[] {
 
 const SHOWN_BYTES = 128
 
-/** A verb as error messages repeat it: upper case, shortened, what cannot be shown as '?'. */
+/** Formats a command name for an error: upper case, truncated, with '?' for control characters. */
 export function shownVerb(word: Buffer): string {
   const text = word.toString('utf8', 0, SHOWN_BYTES).toUpperCase()
   // biome-ignore lint/suspicious/noControlCharactersInRegex: they are what is looked for
   return text.replace(/[\x00-\x1f\x7f]/g, '?') + (word.length > SHOWN_BYTES ? '...' : '')
 }
 
-/** The verb for looking it up; '' for what is too long to be one. */
+/** The command name for lookup, or '' if the word is too long to be one. */
 export function verbOf(word: Buffer | undefined): string {
   return word === undefined || word.length > 16 ? '' : word.toString('latin1').toUpperCase()
 }

@@ -1,15 +1,15 @@
 /**
- * Base64 as VikDB's clients meet it: values in the standard alphabet with padding, judged as strictly as Go's decoder
- * and with its words; keys in the URL-safe alphabet, or else plain text.
+ * Base64 in VikDB's API. Values use the padded standard alphabet, with the strictness and error messages of Go's
+ * decoder. Keys use the URL-safe alphabet, or else are plain text.
  */
 import { isUtf8 } from 'node:buffer'
 
-/** What nearly all senders send: judged at once. */
+/** Fast path for well-formed input. */
 const WHOLE = /^[A-Za-z0-9+/]*={0,2}$/
 const LINE_END = /[\r\n]/
 const ALPHABET = /[A-Za-z0-9+/]/
 
-/** The bytes, or the position (in characters) of what makes `text` no base64. Line ends in it count for nothing. */
+/** Returns the bytes, or the index of the first invalid character. Line ends are ignored. */
 export function decodeStandard(text: string): Buffer | number {
   const illegal = text.length % 4 === 0 && WHOLE.test(text) ? -1 : firstIllegal(text)
   return illegal < 0 ? Buffer.from(text, 'base64') : illegal
@@ -31,12 +31,12 @@ function firstIllegal(text: string): number {
   return padding > 0 ? text.length : text.length - rest
 }
 
-/** What Go's decoder says. */
+/** The error message of Go's decoder. */
 export function illegalAt(position: number): string {
   return `illegal base64 data at input byte ${position}`
 }
 
-/** The key that a path names: padded URL-safe base64 when it is exactly that, else the bytes themselves. */
+/** Decodes the key in a path: padded URL-safe base64 if it is exactly that, otherwise the raw bytes. */
 export function keyOf(raw: Buffer): Buffer {
   const text = raw.toString('latin1')
   if (!/^[A-Za-z0-9_-]+={0,2}$/.test(text) || text.length % 4 !== 0) return raw
@@ -45,7 +45,7 @@ export function keyOf(raw: Buffer): Buffer {
   return again === text ? decoded : raw
 }
 
-/** A bound in a query: as keyOf(), but base64 of bytes that are no UTF-8 text was most likely meant as text itself. */
+/** Decodes a range bound like keyOf(), but input that does not decode to UTF-8 is taken as plain text. */
 export function boundOf(raw: Buffer): Buffer {
   const key = keyOf(raw)
   return key !== raw && isUtf8(key) ? key : raw

@@ -1,12 +1,12 @@
 /**
- * Bodies of VikDB's API, read as its JSON decoder did: names of fields in any case, of two the last one; unknown fields
- * are skipped, missing ones are empty.
+ * Request bodies of VikDB's API, parsed as its JSON decoder did: field names ignore case, the last duplicate wins,
+ * unknown fields are skipped and missing ones are empty.
  */
 import { limits } from '../../../protocol/limits.ts'
 import { decodeStandard, illegalAt } from './base64.ts'
 import type { Bounds } from './range.ts'
 
-/** A request that cannot be executed as it stands; the message goes to the client. */
+/** An invalid request. The message is sent to the client. */
 export class FormError extends Error {
   override readonly name = 'FormError'
   readonly status: number
@@ -40,7 +40,7 @@ export function textField(fields: Fields, name: string): string {
   return value
 }
 
-/** As many keys as values, decoded. */
+/** Decodes equally many keys and values. */
 export function decodeBatch(body: Buffer): { readonly keys: Buffer[]; readonly values: Buffer[] } {
   const fields = decodeBody(body)
   const keys = listField(fields, 'keys')
@@ -76,7 +76,7 @@ function listField(fields: Fields, name: string): readonly string[] {
   return value
 }
 
-/** Programs that send `Value` were understood: taking it for an unknown field would store nothing in its place. */
+/** VikDB accepted `Value`. Skipping it as an unknown field would store an empty value. */
 function fieldOf(fields: Fields, name: string): unknown {
   const given = Object.keys(fields).findLast((key) => key.toLowerCase() === name)
   return given === undefined ? undefined : fields[given]

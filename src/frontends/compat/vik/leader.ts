@@ -1,7 +1,6 @@
 /**
- * Who executes a write of VikDB's API: the leader; other nodes redirect to it. A redirect ends at its target: a
- * node that led a moment ago executes through the cluster instead of sending the client on, so that no change of
- * leader makes a client run in circles.
+ * Write routing in VikDB's API: the leader executes a write, and other nodes redirect to it. A node that was leader
+ * recently forwards the write instead of redirecting again, so a leader change cannot cause a redirect loop.
  */
 import type { NodeStatus } from '../../../api/execute.ts'
 import type { Door } from '../../door.ts'
@@ -13,7 +12,7 @@ const POLL_MS = 20
 /** Longer than a client takes to follow a redirect. */
 const LED_LATELY_MS = 10_000
 
-/** `redirect`: to the leader at this address; `here`: this node executes it; `none`: nobody leads. */
+/** `redirect`: the leader is at this address. `here`: this node executes it. `none`: there is no leader. */
 export type Place =
   | { readonly kind: 'here' }
   | { readonly kind: 'redirect'; readonly address: string }
@@ -34,11 +33,11 @@ export async function placeOfWrite(door: Door): Promise<Place> {
 function placeOf(door: Door): Place {
   if (door.executor.position().sinceLedMs <= LED_LATELY_MS) return { kind: 'here' }
   const address = leaderAddress(door.executor.status())
-  // Known to lead and not yet heard of where: executing it is better than refusing it.
+  // The leader's address is not known yet, so forward the write rather than fail it.
   return address === null ? { kind: 'here' } : { kind: 'redirect', address }
 }
 
-/** Where clients reach the leader's HTTP port, as host:port; null when that is not known. */
+/** The leader's HTTP address as host:port, or null if unknown. */
 export function leaderAddress({ leader, leaderHttpAddress, peers }: NodeStatus): string | null {
   const peer = peers.find(({ member }) => member.name === leader)?.member.peerAddress ?? ''
   return httpAddressOf(leaderHttpAddress, peer)

@@ -1,6 +1,6 @@
 /**
- * GET and POST /kv/range: start inclusive, end exclusive, all keys of one moment. The answer is written page by page as
- * the client takes it, so that no range is too large for memory.
+ * GET and POST /kv/range: reads the keys from start (inclusive) to end (exclusive) in one snapshot. The response is
+ * streamed page by page, so no range is too large for memory.
  */
 import { Readable } from 'node:stream'
 import type { ListingEntry, PinnedSnapshot } from '../../../api/listing.ts'
@@ -17,10 +17,10 @@ import { DATABASE } from '../http.ts'
 
 const HEAD = '{"success":true,"items":['
 const TAIL = ']}\n'
-/** A page is in memory for a client that does not read; the answer has as many of them as it takes. */
+/** One page stays in memory for a client that does not read. A response may have any number of pages. */
 const PAGE = { limit: 500, maxBytes: 256 * 1024 } as const
 
-/** Long answers at a time: each pins a snapshot until it is taken, and others want to list, too. */
+/** Limit on concurrent streamed responses: each pins a snapshot, and other listings need snapshots too. */
 const STREAMS_MAX = limits.openSnapshots / 4
 
 export interface Bounds {
@@ -29,7 +29,7 @@ export interface Bounds {
   readonly end: Buffer | null
 }
 
-/** `streams`: the long answers that are under way at this node. */
+/** `streams` holds this node's streamed responses in progress. */
 export async function sendRange(call: Call, bounds: Bounds, streams: Set<Readable>): Promise<void> {
   const { door, reply } = call
   const room = await call.reservePage(PAGE)
@@ -37,7 +37,7 @@ export async function sendRange(call: Call, bounds: Bounds, streams: Set<Readabl
   const { snapshot, error } = await readFreshest(call, (reading) => call.snapshot(DATABASE, range, reading))
   if (snapshot === null) throw new ProblemError(error, '')
   const pages = pagesOf(call, snapshot, bounds, room)
-  // What fails before the first page can still be said.
+  // A failure before the first page can still be sent as an error response.
   const { value: page } = await pages.next()
   if (page?.isLast !== false) {
     await pages.return(undefined)
@@ -50,7 +50,7 @@ export async function sendRange(call: Call, bounds: Bounds, streams: Set<Readabl
   }
   const stream = streamOf(call, page, pages)
   streams.add(stream)
-  // A client that is gone before the first byte never starts the generator, whose end releases the snapshot.
+  // If the client disconnects before the first byte, the body generator never runs to release the snapshot.
   stream.once('close', () => {
     streams.delete(stream)
     void pages.return(undefined)
@@ -61,7 +61,7 @@ export async function sendRange(call: Call, bounds: Bounds, streams: Set<Readabl
 
 type Pages = AsyncGenerator<Page, undefined>
 
-/** A snapshot holds memory and files: who does not take a page in the time of a lease is cut off. */
+/** A snapshot holds memory and files, so a client that reads nothing for a lease period is disconnected. */
 function streamOf({ door, reply }: Call, first: Page, pages: Pages): Readable {
   const { clock, httpReplies } = door
   const begin = (): Timer => clock.setTimer(limits.cursorLeaseMs, () => stream.destroy())
@@ -73,11 +73,11 @@ function streamOf({ door, reply }: Call, first: Page, pages: Pages): Readable {
 
 interface Lease {
   begin(): Timer
-  /** The client has taken what was given so far. */
+  /** The client has read everything so far. */
   sent(): void
 }
 
-/** An error here cuts the connection: the client sees that the answer is not whole. */
+/** An error here destroys the connection, so the client sees that the response is incomplete. */
 async function* body(first: Page, pages: Pages, lease: Lease): AsyncGenerator<Buffer> {
   let timer = lease.begin()
   const renewed = (piece: Buffer): Buffer => {
@@ -102,7 +102,7 @@ interface Page {
   readonly isLast: boolean
 }
 
-/** Pages that are not empty; releases the snapshot in the end, whatever ends it. */
+/** Yields the non-empty pages, and always releases the snapshot at the end. */
 async function* pagesOf(
   call: Call,
   snapshot: PinnedSnapshot,
@@ -116,7 +116,7 @@ async function* pagesOf(
       const { entries, next } = await call.fit(room, async () => {
         const page = await readPage(snapshot, options)
         if (typeof page === 'string') throw new ProblemError('CORRUPT', '')
-        // Room for the next one stays.
+        // Keep the reservation for the next page.
         return { ...page, bytes: Math.max(roomOf(size).bytes, sizeOf(page.entries)) }
       })
       from = next === null ? null : Buffer.from(next)

@@ -1,4 +1,4 @@
-/** The forms of VikDB's answers: compact JSON with a line end, fields left out when empty. */
+/** Response formats of VikDB: compact JSON with a trailing newline. Empty fields are omitted. */
 import type { FastifyReply } from 'fastify'
 import { jsonText } from '../../http/answers/json-pieces.ts'
 import type { Call } from '../../http/call.ts'
@@ -19,7 +19,7 @@ export function succeeded({ reply }: Call, { message, count }: Success = {}): vo
   sendJson(reply, 200, `${JSON.stringify(body)}\n`)
 }
 
-/** In base64; nothing is left out. */
+/** Sends the value in base64. An empty value is omitted. */
 export function sendValue(call: Call, value: Buffer): void {
   const body = { success: true, value: value.length === 0 ? undefined : jsonText(value, 'base64') }
   sendJsonPieces(call, body, '\n')

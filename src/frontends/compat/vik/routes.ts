@@ -1,6 +1,6 @@
 /**
- * VikDB's HTTP API: /kv/{key}, /kv/batch and /kv/range, with its bodies, its statuses and its redirects (docs/migrate/
- * vikdb.md). Keys and values are bytes; they go by base64.
+ * VikDB's HTTP API: /kv/{key}, /kv/batch and /kv/range, with its bodies, statuses and redirects
+ * (docs/migrate/vikdb.md). Keys and values are bytes, sent in base64.
  */
 import type { Readable } from 'node:stream'
 import type { FastifyInstance, FastifyReply } from 'fastify'
@@ -41,7 +41,7 @@ export function vikRoutes(app: FastifyInstance, door: Door, calls: HttpCalls): v
   app.all(`${PREFIX}*`, options, handler)
 }
 
-/** What a route threw, or fastify did: a body that is too large, or one that ended early. */
+/** Handles errors thrown by a route, or by fastify for a body that is too large or truncated. */
 function answerError(door: Door, reply: FastifyReply, error: Error & { statusCode?: number }): void {
   if (error instanceof FormError) return failed(reply, error.status, error.message)
   if (error instanceof ProblemError) {
@@ -54,7 +54,7 @@ function answerError(door: Door, reply: FastifyReply, error: Error & { statusCod
   failed(reply, 500, 'internal error')
 }
 
-/** As error texts name it. */
+/** The name of the action in error messages. */
 function actionOf({ request: { method, originalUrl } }: FastifyReply): string {
   const path = pathOf(originalUrl)
   if (path === RANGE) return 'get range'
@@ -86,7 +86,7 @@ async function getKey(call: Call, key: Buffer): Promise<void> {
   const command = commandOf(call.door, 'get', [key])
   const { reply, error } = await readFreshest(call, (reading) => call.execute(command, reading))
   if (isErrorReply(reply)) return refused(call, { reply, error })
-  // '$-1' is nothing; else '$<length>', the bytes and a line end.
+  // '$-1' is null; otherwise '$<length>', the bytes and a line end.
   if (reply[1] === 0x2d) return failed(call.reply, 404, 'key not found')
   sendValue(call, reply.subarray(reply.indexOf(0x0a) + 1, reply.length - 2))
 }
@@ -98,7 +98,7 @@ async function putKey(call: Call, key: Buffer): Promise<void> {
   return write(call, 'set', [key, value], { message: 'key stored successfully' })
 }
 
-/** One command, hence atomic. Of a key that comes twice the last value stays. */
+/** The batch is one command, so it is atomic. For a duplicate key, the last value wins. */
 async function putBatch(call: Call): Promise<void> {
   const { keys, values } = decodeBatch(call.body)
   if (keys.length === 0) return succeeded(call)
@@ -116,7 +116,7 @@ function boundsOf({ request: { method, originalUrl }, body }: Call): Bounds {
   return { start: boundOf(start), end: end === null || end.length === 0 ? null : boundOf(end) }
 }
 
-/** At the leader, or wherever a redirect has led to. */
+/** Executes a write here, or redirects it to the leader. */
 async function write(call: Call, name: string, args: readonly Buffer[], success: Success): Promise<void> {
   const { request, reply } = call
   const place = await placeOfWrite(call.door)
@@ -130,7 +130,7 @@ async function write(call: Call, name: string, args: readonly Buffer[], success:
   succeeded(call, success)
 }
 
-/** A command that clients may send, by its lower-case name. */
+/** Extracts the key from a path. */
 function keyIn(path: string): Buffer {
   const raw = decodePercent(path.slice(PREFIX.length), false)
   if (raw === null) throw new FormError(400, 'invalid URL escape in key')
@@ -157,7 +157,7 @@ function checkSizes(keys: readonly Buffer[], values: readonly Buffer[]): void {
     throw new FormError(413, `value is ${large.length} bytes, limit is ${limits.valueBytes}`)
 }
 
-/** Without a majority nobody leads, which is what this API calls it; an unknown outcome never looks like a refusal. */
+/** This API reports a lost majority as "no leader". An unknown outcome is never reported as a rejection. */
 function refused({ reply }: Call, { reply: answer, error }: Result): void {
   if (error === 'NO_LEADER' || error === 'NO_QUORUM') return failed(reply, 503, NO_LEADER)
   const code = error ?? errorCodeOf(answer.toString('latin1', 1))

@@ -1,4 +1,4 @@
-/** GET /cluster/status in VikDB's form, and the words that it and /health use for roles. */
+/** GET /cluster/status in VikDB's format, and the role names that it shares with /health. */
 import type { FastifyInstance } from 'fastify'
 import type { NodeStatus } from '../../../api/execute.ts'
 import type { Door } from '../../door.ts'
@@ -10,7 +10,7 @@ export function clusterStatusRoutes(app: FastifyInstance, door: Door): void {
   )
 }
 
-/** 'single-node' for a cluster of one, else Raft's; a learner follows, and who looks for a leader is a candidate. */
+/** 'single-node' for a cluster of one. A learner counts as a follower, and a node seeking a leader as a candidate. */
 export function roleOf(status: NodeStatus): 'single-node' | 'leader' | 'follower' | 'candidate' {
   if (isSingle(status)) return 'single-node'
   if (status.role === 'leader') return 'leader'

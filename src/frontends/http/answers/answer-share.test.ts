@@ -1,4 +1,4 @@
-/** Claims on the memory of answers: given back once, waited for in turn, taken from those who keep others waiting. */
+/** Tests of response memory claims: released once, granted in order, and taken from stalled clients. */
 import assert from 'node:assert/strict'
 import { IncomingMessage, ServerResponse } from 'node:http'
 import { Socket } from 'node:net'
@@ -150,7 +150,7 @@ test('clients that take nothing are cut off for others: the longest silent first
   ask()
   looks(STALLED_LOOKS)
   assert.deepEqual([given, slow?.bytes], [3, 0])
-  // One that is being made keeps nobody waiting by its silence.
+  // A response that is still being built does not count as stalled.
   ask()
   looks(2 * STALLED_LOOKS)
   assert.deepEqual([given, making?.bytes, share.bytes], [3, 25, 100])

@@ -1,7 +1,7 @@
 /**
- * What the answers of one kind hold of a node's memory (R20). Each holds a claim, from before it is made until its
- * client has taken it or is gone, and gives it back exactly once. Who finds no room waits in turn, for a while;
- * meanwhile answers whose clients take nothing are cut off, so that nobody can keep the others out.
+ * Memory budget for one class of HTTP responses (R20). A response holds a claim from before it is built until the
+ * client has read it or disconnected, and releases it exactly once. Responses that find no room queue up, with a
+ * timeout. Meanwhile stalled clients are disconnected, so that they cannot starve the others.
  */
 import type { ServerResponse } from 'node:http'
 import type { Socket } from 'node:net'
@@ -10,26 +10,26 @@ import { limits } from '../../../protocol/limits.ts'
 import type { Holder, Share } from '../../gate/byte-budget.ts'
 import { whenOver } from './when-over.ts'
 
-/** While there is little room, clients are looked at so often. */
+/** How often clients are checked while memory is tight. */
 export const LOOK_MS = 250
-/** One that took nothing between so many looks may be cut off. No time: a busy node stalls its clients itself. */
+/** A client that reads nothing for this many checks is stalled. Time would be unfair: a busy node stalls clients. */
 export const STALLED_LOOKS = 16
 
-/** What waits for room. */
+/** A response that waits for room. */
 export interface Waiter {
   readonly bytes: number
-  /** Called once, when there is room for them. */
+  /** Called once, when there is room. */
   readonly go: () => void
 }
 
-/** What one answer holds. */
+/** The memory that one response holds. */
 export class Claim implements Holder {
   readonly #share: AnswerShare
   readonly #cut: () => void
   /** Written by the share. */
   held = 0
   #isOver = false
-  /** The look before something was last sent to the client; NaN when nothing was. */
+  /** The check count when something was last sent; NaN if nothing was. */
   #sentLook = Number.NaN
 
   /** `cut` ends the connection. */
@@ -42,12 +42,12 @@ export class Claim implements Holder {
     return this.held
   }
 
-  /** From now on it counts for `bytes`, whether there is room or not; for nothing once the answer is over. */
+  /** Sets the claim to `bytes`, whether there is room or not. Does nothing after release. */
   resize(bytes: number): void {
     if (!this.#isOver) this.#share.hold(this, bytes)
   }
 
-  /** The client is sent some of the answer, having taken what came before. */
+  /** Records progress: the client has read the earlier output and is being sent more. */
   sent(): void {
     this.#sentLook = this.#share.looks
     this.#share.renew(this)
@@ -73,12 +73,12 @@ export class Claim implements Holder {
 
 export class AnswerShare {
   readonly #clock: Clock
-  /** Those that were sent something longest ago come first. */
+  /** Claims are ordered by last progress, oldest first. */
   readonly #share: Share<Claim>
   readonly #waiting = new Set<Waiter>()
   #looking: Timer | null = null
   #looks = 0
-  /** What becomes free is for whom it is made. */
+  /** While true, freed memory goes to the caller of makeRoom() instead of the waiters. */
   #isCutting = false
 
   constructor(clock: Clock, share: Share<Claim>) {
@@ -87,17 +87,17 @@ export class AnswerShare {
     share.onRoom = () => this.#serve()
   }
 
-  /** Of all claims together. */
+  /** The total of all claims. */
   get bytes(): number {
     return this.#share.bytes
   }
 
-  /** Answers that wait for room. */
+  /** The number of responses that wait for room. */
   get waiting(): number {
     return this.#waiting.size
   }
 
-  /** How often clients have been looked at. */
+  /** The number of stall checks so far. */
   get looks(): number {
     return this.#looks
   }
@@ -106,22 +106,22 @@ export class AnswerShare {
     return this.#share.room <= 0
   }
 
-  /** A claim for nothing yet; it ends with the response at the latest. */
+  /** Opens an empty claim, which is released when the response ends at the latest. */
   open(response: ServerResponse): Claim {
-    // Not destroy() of the response: one that waits behind another (pipelining) would stay, with all it holds.
+    // Destroy the socket, not the response: a pipelined response would stay queued and keep its memory.
     const claim = new Claim(this, () => response.req.socket.destroy())
     whenOver(response, () => claim.release())
     return claim
   }
 
-  /** The same for a connection that is sent messages for as long as it lives. */
+  /** Opens a claim for a long-lived connection that receives messages. */
   openFor(socket: Socket): Claim {
     const claim = new Claim(this, () => socket.destroy())
     socket.once('close', () => claim.release())
     return claim
   }
 
-  /** Room for `bytes` now, or null. `overdraft`: so much more than there is may be taken. */
+  /** Claims `bytes` now, or returns null. The budget may be exceeded by `overdraft`. */
   claim(response: ServerResponse, bytes: number, overdraft = 0): Claim | null {
     if (!this.makeRoom(bytes - overdraft)) return null
     const claim = this.open(response)
@@ -130,8 +130,8 @@ export class AnswerShare {
   }
 
   /**
-   * Room for `bytes` before they are made, waiting for it up to `waitMs`. `done` gets null when there is none by then;
-   * it is not called at all when the response is over.
+   * Reserves `bytes` before they are produced, waiting up to `waitMs`. `done` gets null on timeout, and is not called
+   * at all if the response has ended.
    */
   reserve(
     response: ServerResponse,
@@ -165,7 +165,7 @@ export class AnswerShare {
     whenOver(response, end)
   }
 
-  /** Its `go` is called when there is room; those that came first go first. */
+  /** Calls the waiter's `go` when there is room, in FIFO order. */
   wait(waiter: Waiter): void {
     this.#waiting.add(waiter)
     this.#keepLooking()
@@ -175,7 +175,7 @@ export class AnswerShare {
     this.#waiting.delete(waiter)
   }
 
-  /** Is there room for so much more, maybe when those that stall are gone? One alone always has room. */
+  /** Whether `bytes` more fit, after disconnecting stalled clients if needed. A lone claim always fits. */
   makeRoom(bytes: number): boolean {
     if (this.#fits(bytes)) return true
     this.#isCutting = true
@@ -187,13 +187,13 @@ export class AnswerShare {
     return this.#fits(bytes)
   }
 
-  /** For claims alone. */
+  /** Called only by claims. */
   hold(claim: Claim, bytes: number): void {
     this.#share.hold(claim, bytes)
     this.#keepLooking()
   }
 
-  /** For claims alone. */
+  /** Called only by claims. */
   renew(claim: Claim): void {
     this.#share.renew(claim)
   }
@@ -216,7 +216,7 @@ export class AnswerShare {
     if (isNeeded) this.#looking ??= this.#clock.setTimer(LOOK_MS, () => this.#look())
   }
 
-  /** Clients stall without telling. */
+  /** Stalls raise no event, so they must be polled for. */
   #look(): void {
     this.#looking = null
     this.#looks++

@@ -1,6 +1,6 @@
 /**
- * The memory that HTTP answers may take at one node (R20), in two shares: small answers are served however many large
- * ones lie untaken. The smallest are not counted: connections are few enough for them.
+ * Memory budget for a node's HTTP responses (R20). It has two shares, so that small responses are served however many
+ * large ones are unread. The smallest are not counted, because the connection limit bounds them.
  */
 import type { ServerResponse } from 'node:http'
 import type { Clock } from '../../../lib/clock.ts'
@@ -10,21 +10,21 @@ import type { DoorsConfig } from '../../settings/config.ts'
 import { AnswerShare, type Claim } from './answer-share.ts'
 import { OneAtATime } from './one-at-a-time.ts'
 
-/** Answers below this size are not counted. */
+/** Responses below this size are not counted. */
 const COUNTED_BYTES = 16 * 1024
-/** From this size on they count as large, and are sent piece by piece. */
+/** Responses of at least this size count as large, and are sent in chunks. */
 export const LARGE_BYTES = 256 * 1024
 
 type ShareSizes = Pick<DoorsConfig, 'httpReplyBytes' | 'httpSmallReplyBytes'>
 
-/** What a page takes at most, as a rule, and a short one. */
+/** The usual upper bounds on the memory of a full page and of a short one. */
 export interface PageRoom {
   readonly bytes: number
   readonly shortBytes: number
 }
 
 export class Answers {
-  /** Listings, watches, and what is large. */
+  /** The share of listings, watches and large responses. */
   readonly large: AnswerShare
   readonly small: AnswerShare
   readonly #claims = new WeakMap<ServerResponse, Claim>()
@@ -44,8 +44,8 @@ export class Answers {
   }
 
   /**
-   * The answer is going to be made of `bytes` bytes, instead of what it was to be made of before. False: there is no
-   * room. `overdraft`: what has taken effect already may take so much more.
+   * Replaces the response's claim with one for `bytes`. Returns false if there is no room. A write that has already
+   * taken effect may exceed the budget by `overdraft`.
    */
   admit(response: ServerResponse, bytes: number, overdraft = 0): boolean {
     this.#claims.get(response)?.release()
@@ -56,7 +56,7 @@ export class Answers {
     return claim !== null
   }
 
-  /** Room for `bytes` of a large answer that is not made yet: AnswerShare.reserve(). */
+  /** Reserves `bytes` for a large response that is not built yet; see ResponseShare.reserve(). */
   reserve(
     response: ServerResponse,
     bytes: number,
@@ -70,8 +70,8 @@ export class Answers {
   }
 
   /**
-   * The same for a page: while there is no room for all of `bytes`, a short one of `shortBytes` is made of the small
-   * answers' share, so that nobody who takes nothing keeps the others from listing.
+   * Reserves memory for a page. If a full page does not fit, a short one is taken from the small share, so that stalled
+   * clients cannot keep others from listing.
    */
   reservePage(
     response: ServerResponse,
@@ -86,12 +86,12 @@ export class Answers {
     done(claim, whole === null)
   }
 
-  /** Some of the answer goes out. */
+  /** Records that part of the response was sent. */
   sent(response: ServerResponse): void {
     this.#claims.get(response)?.sent()
   }
 
-  /** A whole answer goes out; false: it was not counted before, there is no room, and it may be refused. */
+  /** Accounts for a whole response. Returns false if it is refusable, has no claim and does not fit. */
   send(response: ServerResponse, payload: unknown, isRefusable: boolean): boolean {
     const isWhole = typeof payload === 'string' || Buffer.isBuffer(payload)
     if (!isWhole || payload.length < COUNTED_BYTES) return true

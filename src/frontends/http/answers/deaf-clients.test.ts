@@ -1,6 +1,6 @@
 /**
- * R20: many clients that ask for much and read nothing. What the node holds for them stays within its shares and is
- * given back, and everybody else is served meanwhile.
+ * Tests of R20 with many clients that request much and read nothing. Their memory stays within the shares and is
+ * released, and other clients are served meanwhile.
  */
 import assert from 'node:assert/strict'
 import { IncomingMessage, ServerResponse } from 'node:http'
@@ -29,7 +29,7 @@ let fixture: DoorFixture
 const keyOf = (i: number): string => `k${String(i).padStart(2, '0')}`
 
 before(async () => {
-  // How long an answer waits for room is not what this is about: deaf clients are found by looks, not by time.
+  // The wait for room must not time out: stalled clients are detected by counting checks, not by time.
   const commandTimeoutMs = 600_000
   const bytes = { httpReplyBytes: BYTES_MAX, httpSmallReplyBytes: SMALL_BYTES_MAX }
   fixture = await openFixture({ ...bytes, commandTimeoutMs })
@@ -151,7 +151,7 @@ describe('a client that leaves', () => {
       client.send(get(path))
       await eventually(() => large.waiting === 1)
       const pinned = fixture.executor.listings.size
-      // An orderly end alone would not say that nobody reads any more.
+      // A FIN alone would not show that the client has stopped reading.
       client.socket.resetAndDestroy()
       await eventually(() => fixture.executor.listings.size < pinned)
       claim?.release()
@@ -165,7 +165,7 @@ describe('a client that leaves', () => {
       const leaving = await Promise.all(Array.from({ length: DEAF }, () => fixture.webClient()))
       for (const client of leaving) client.send(post('/v1/batch', { ops: ops4 }) + get('/kv/range?start=a'))
       await eventually(() => httpReplies.large.bytes > 0)
-      // An orderly end says only that nothing more is sent: that nobody reads is found out by sending.
+      // A FIN only ends the client's output. The server finds out that nobody reads by sending.
       for (const client of leaving) i === 0 ? client.destroy() : client.socket.resetAndDestroy()
       await eventually(() => clients.all.size === 0 && httpReplies.large.bytes === 0)
     }
@@ -176,7 +176,7 @@ describe('a client that leaves', () => {
   })
 })
 
-/** The body of an answer that came in chunks. */
+/** Decodes the body of a chunked response. */
 function unchunked(answer: string): string {
   let rest = answer.slice(answer.indexOf('\r\n\r\n') + 4)
   let body = ''

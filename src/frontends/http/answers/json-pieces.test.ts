@@ -1,4 +1,4 @@
-/** JSON in pieces is the JSON that JSON.stringify() gives, whatever is long in it. */
+/** Tests that chunked JSON equals the output of JSON.stringify(). */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'

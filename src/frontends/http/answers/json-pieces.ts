@@ -1,14 +1,14 @@
 /**
- * JSON in pieces: the text of an answer is made as its client takes it, so that a large one is never in memory as a
- * whole beside the bytes that it is made of.
+ * Streaming JSON encoder: produces a response in chunks as the client reads it, so that a large one is never fully in
+ * memory next to its source bytes.
  */
 
-/** About as much text is made at a time. */
+/** The approximate size of a chunk. */
 const PIECE_CHARACTERS = 64 * 1024
-/** So many bytes become text at a time; a multiple of three, as base64 needs it. */
+/** Bytes converted to text at a time. Base64 needs a multiple of three. */
 const SLICE_BYTES = 48 * 1024
 
-/** A long text: its bytes, which are UTF-8, or which are to be shown in base64. */
+/** A long string, kept as bytes that are UTF-8 or are to be shown in base64. */
 export class LongText {
   readonly #bytes: Buffer
   readonly #encoding: 'utf8' | 'base64'
@@ -22,7 +22,7 @@ export class LongText {
     return this.#bytes.toString(this.#encoding)
   }
 
-  /** As JSON, quotes and all. */
+  /** Yields the JSON string, including its quotes. */
   *pieces(): Generator<string> {
     yield '"'
     for (let at = 0; at < this.#bytes.length; ) {
@@ -52,12 +52,12 @@ export function* base64Pieces(bytes: Buffer): Generator<Buffer> {
   if (bytes.length === 0) yield bytes
 }
 
-/** The text of `bytes` for JSON: long ones are turned into text when they are sent. UTF-8 is well formed. */
+/** Converts `bytes` to a JSON string value, lazily if long. UTF-8 input must be well formed. */
 export function jsonText(bytes: Buffer, encoding: 'utf8' | 'base64'): string | LongText {
   return bytes.length < SLICE_BYTES ? bytes.toString(encoding) : new LongText(bytes, encoding)
 }
 
-/** An array whose elements are made one after another, once. */
+/** An array whose elements are produced lazily, once. */
 export class JsonList {
   readonly elements: Iterable<unknown>
 
@@ -66,7 +66,7 @@ export class JsonList {
   }
 }
 
-/** What JSON.stringify() gives, with `tail` behind it, in pieces. `value` may hold LongText and JsonList. */
+/** Yields the output of JSON.stringify() and then `tail`, in chunks. `value` may contain LongText and JsonList. */
 export function* jsonPieces(value: unknown, tail = ''): Generator<Buffer> {
   yield* gather(partsOf(value), tail)
 }
@@ -116,7 +116,7 @@ function* elementParts(before: string, elements: Iterable<unknown>): Generator<s
   if (count === 0) yield before
 }
 
-/** Is there anything in it that is to be made later? */
+/** Whether the value contains anything lazy. */
 function holdsMore(value: unknown): boolean {
   if (typeof value !== 'object' || value === null) return false
   if (value instanceof LongText || value instanceof JsonList) return true

@@ -1,4 +1,4 @@
-/** One at a time, in order, each in a turn of its own. */
+/** Tests of the serial queue: tasks run in order, each in its own time slice. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { OneAtATime } from './one-at-a-time.ts'

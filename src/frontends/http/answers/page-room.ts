@@ -1,6 +1,6 @@
 /**
- * How much memory a page of a listing takes before it is read (R20): its bounds, and the short one that it becomes
- * while clients leave much of their answers lying.
+ * Memory estimates for a listing page before it is read (R20), and the shorter page size that is used while clients
+ * leave many responses unread.
  */
 import type { ListingEntry, PageOptions } from '../../../api/listing.ts'
 import type { PageRoom } from './answers.ts'
@@ -12,7 +12,7 @@ const SHORT_KEYS = 100
 
 export type PageSize = Pick<PageOptions, 'limit' | 'maxBytes'>
 
-/** Unless its last value is larger than a page. */
+/** An upper bound, unless the page's last value is larger than a page. */
 export function roomOf(size: PageSize): PageRoom {
   return { bytes: bound(size), shortBytes: bound(shortened(size)) }
 }
@@ -21,7 +21,7 @@ export function shortened({ limit, maxBytes }: PageSize): PageSize {
   return { limit: Math.min(limit, SHORT_KEYS), maxBytes: Math.min(maxBytes, SHORT_BYTES) }
 }
 
-/** What `entries` take. */
+/** The memory that `entries` use. */
 export function sizeOf(entries: readonly ListingEntry[]): number {
   let bytes = entries.length * ENTRY_BYTES
   for (const { key, item } of entries) bytes += key.length + (item.value?.length ?? 0)

@@ -1,9 +1,9 @@
-/** Sends large answers piece by piece, as their clients take them. */
+/** Sends large responses in chunks, at the pace of the client. */
 import { Readable } from 'node:stream'
 import type { FastifyReply } from 'fastify'
 import { type Answers, LARGE_BYTES } from './answers.ts'
 
-/** What fits one piece goes out whole, with its length. `pieces` has one at least. */
+/** A single chunk is sent whole, with a Content-Length. `chunks` must yield at least one. */
 export function sendPieces(answers: Answers, reply: FastifyReply, pieces: Iterator<Buffer>): FastifyReply {
   const first = pieces.next()
   const second = pieces.next()
@@ -11,18 +11,18 @@ export function sendPieces(answers: Answers, reply: FastifyReply, pieces: Iterat
   return reply.send(streamOf(answers, reply, [first.value, second.value], pieces))
 }
 
-/** Bytes as they are. */
+/** Sends raw bytes. */
 export function sendBytes(answers: Answers, reply: FastifyReply, bytes: Buffer): FastifyReply {
   if (bytes.length < LARGE_BYTES || reply.request.method === 'HEAD') return reply.send(bytes)
   reply.header('content-length', bytes.length)
   return reply.send(streamOf(answers, reply, [], slices(bytes)))
 }
 
-/** One piece per event-loop iteration, so that a client that reads quickly does not hold up the others. */
+/** One chunk per event-loop iteration, so that a client that reads quickly does not hold up the others. */
 function streamOf(answers: Answers, reply: FastifyReply, made: Buffer[], pieces: Iterator<Buffer>): Readable {
   const give = (): void => {
     if (stream.destroyed) return
-    // Those before are taken.
+    // The client has read the earlier chunks.
     answers.sent(reply.raw)
     try {
       stream.push(made.shift() ?? nextOf(pieces))

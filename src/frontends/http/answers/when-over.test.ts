@@ -1,4 +1,4 @@
-/** Ends of answers over real connections. */
+/** Tests of response completion over real connections. */
 import assert from 'node:assert/strict'
 import { createServer, get } from 'node:http'
 import { type AddressInfo, connect } from 'node:net'

@@ -1,6 +1,6 @@
 /**
- * The end of an answer, whatever ends it. Node tells it of the response that is being sent; those that wait behind it
- * on the same connection (pipelining) hear nothing when the connection dies, and what they hold would be held for ever.
+ * Completion callbacks for HTTP responses. When a connection dies, Node.js notifies only the response being sent.
+ * Pipelined responses queued after it get no event, and would leak what they hold.
  */
 import type { ServerResponse } from 'node:http'
 import type { Socket } from 'node:net'
@@ -10,7 +10,7 @@ type Run = () => void
 const runsOf = new WeakMap<ServerResponse, Run[]>()
 const responsesOf = new WeakMap<Socket, Set<Run>>()
 
-/** Calls `run` once: when the answer is sent, or its connection is gone. */
+/** Calls `run` once, when the response has been sent or its connection has closed. */
 export function whenOver(response: ServerResponse, run: Run): void {
   if (response.req.socket.closed) return run()
   const runs = runsOf.get(response)
@@ -18,7 +18,7 @@ export function whenOver(response: ServerResponse, run: Run): void {
   else runs.push(run)
 }
 
-/** One listener per answer, however much is to be done at its end. */
+/** One listener per response, however many callbacks it has. */
 function watch(response: ServerResponse, runs: Run[]): void {
   const { socket } = response.req
   const responses = responsesOf.get(socket) ?? watched(socket)
@@ -32,7 +32,7 @@ function watch(response: ServerResponse, runs: Run[]): void {
   response.once('close', finish)
 }
 
-/** One listener per connection, however many answers it has. */
+/** One listener per connection, however many responses it has. */
 function watched(socket: Socket): Set<Run> {
   const responses = new Set<Run>()
   responsesOf.set(socket, responses)

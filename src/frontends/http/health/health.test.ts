@@ -1,4 +1,4 @@
-/** Probes as orchestrators and balancers send them: statuses, lines, and what a caller may leave out. */
+/** Tests of the health probes of orchestrators and load balancers: statuses, report lines and exclusions. */
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
 import type { HealthCheck } from '../../../api/execute.ts'

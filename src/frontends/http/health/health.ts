@@ -1,6 +1,6 @@
 /**
- * Is the node alive, ready, the leader? Text for probes, JSON for people. Readable from everywhere without a
- * password; tells no keys and no values.
+ * Health checks: liveness, readiness and leadership, as text for probes and JSON for people. They need no password, are
+ * open to any address, and reveal no keys or values.
  */
 import type { FastifyInstance, FastifyReply } from 'fastify'
 import type { NodeStatus } from '../../../api/execute.ts'
@@ -26,7 +26,7 @@ export function healthRoutes(app: FastifyInstance, door: Door): void {
     sendReport(reply, readinessReport(door, listOf(request.query.exclude)), request.query),
   )
   app.get('/readyz/leader', { config }, (_request, reply) => sendLeadership(reply, door))
-  // Answers 200 as VikDB does, whatever it has to say: reads go on where writes cannot. Balancers ask /readyz.
+  // Always 200, as in VikDB, because reads continue when writes cannot. Load balancers should use /readyz.
   for (const path of ['/health', '/v1/api/healthcheck']) {
     app.all(path, { config }, ({ protocol }, reply) =>
       sendJson(reply, 200, `${JSON.stringify(health(door, protocol))}\n`),
@@ -35,12 +35,12 @@ export function healthRoutes(app: FastifyInstance, door: Door): void {
   app.get('/version', { config }, (_request, reply) => reply.send(version(door)))
 }
 
-/** The lines are for people: a check that passed says only so, unless asked for more. */
+/** The report is for people. A successful check returns just 'ok' unless ?verbose is given. */
 function sendReport(reply: FastifyReply, { isOk, text }: Report, { verbose }: Query): FastifyReply {
   return sendText(reply, isOk ? 200 : 503, isOk && verbose === undefined ? 'ok\n' : text)
 }
 
-/** 200 on the leader only, and only while it is ready: what a balancer sends writes to. */
+/** Answers 200 only on a ready leader, so that a load balancer can route writes to it. */
 function sendLeadership(reply: FastifyReply, door: Door): FastifyReply {
   const { role, leader, leaderHttpAddress } = door.executor.status()
   if (role !== 'leader') {
@@ -55,7 +55,7 @@ function listOf(value: string | string[] | undefined): string[] {
   return value === undefined ? [] : [value].flat()
 }
 
-/** One answer for the clients of every earlier system: it has the fields of all of them. */
+/** One response with the fields of all the earlier systems. */
 function health(door: Door, protocol: string): Record<string, unknown> {
   const status = door.executor.status()
   return {

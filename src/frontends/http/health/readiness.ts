@@ -1,12 +1,12 @@
 /**
- * The checks behind /readyz and /livez and their report, in the form of Kubernetes and etcd: one line per check,
- * '[+]name ok' or '[-]name failed: why', and a last line for the whole. What only limits writes is a warning, '[!]'.
+ * The checks of /readyz and /livez, reported as in Kubernetes and etcd: one line per check, '[+]name ok' or '[-]name
+ * failed: why', and a summary line. A condition that only limits writes is a warning, '[!]'.
  */
 import type { HealthCheck } from '../../../api/execute.ts'
 import type { Door } from '../../door.ts'
 
 const NODE = 'node'
-/** A clock this far off is told of. */
+/** Clock skew above this is reported. */
 const CLOCK_SECONDS = 1
 
 export interface Report {
@@ -15,8 +15,8 @@ export interface Report {
 }
 
 /**
- * Is the node ready to serve its default consistency? `excluded` checks are shown but do not count. Short space is no
- * failure: reads and deletions go on, and a balancer that took such nodes out would make it worse.
+ * Whether the node can serve its default consistency level. `excluded` checks are shown but do not count. Low disk
+ * space is not a failure: reads and deletes continue, and removing such nodes from a load balancer would make it worse.
  */
 export function readinessReport(door: Door, excluded: readonly string[] = []): Report {
   const status = door.executor.status()
@@ -29,7 +29,7 @@ export function readinessReport(door: Door, excluded: readonly string[] = []): R
   return report('readyz', checks, excluded, notes)
 }
 
-/** R12: a wrong clock is worth a word, and no more. */
+/** R12: clock skew is only a warning. */
 function clockNotes(door: Door): string[] {
   const seconds = door.executor.measurements().clockSkewMs / 1000
   if (Math.abs(seconds) <= CLOCK_SECONDS) return []
@@ -39,7 +39,7 @@ function clockNotes(door: Door): string[] {
   ]
 }
 
-/** Alive means that this answers: it must not depend on a majority, or a partitioned node would be restarted. */
+/** Liveness only means that the node answers. If it needed a majority, a partitioned node would be restarted. */
 export function livenessReport(): Report {
   return report('livez', [{ name: 'ping', failure: null }], [], [])
 }

@@ -1,17 +1,17 @@
-/** One subscription's way to its client: what the live query tells becomes messages, whatever carries them. */
+/** Live query feed: turns the events of one subscription into messages for any transport. */
 import type { LiveBatch, LiveChange, LiveError, LiveRow, LiveShape, LiveSink } from '../../../api/live.ts'
 import type { LiveStats } from '../../stats/live-stats.ts'
 import { ackMessage, batchMessage, changeBody, changeHead, errorMessage, nameOf } from './messages.ts'
 
-/** What carries the messages. */
+/** The transport of the messages. */
 export interface LiveOutput {
-  /** False: it calls hasRoomAgain() of the subscription when there is room. */
+  /** If false, the transport calls the subscription's hasRoomAgain() when there is room. */
   readonly hasRoom: boolean
-  /** `seq`: where the client may go on behind this message; null: where it could before. */
+  /** `seq` is the resume position after this message, or null if it is unchanged. */
   send(message: Buffer, seq: number | null): void
   /** All changes up to `seq` were sent. */
   settled(seq: number): void
-  /** Nothing follows `message`, which says why. */
+  /** Ends the subscription with `message`, which gives the reason. */
   over(code: LiveError, message: Buffer, text: string): void
 }
 

@@ -1,4 +1,4 @@
-/** Live queries as server-sent events and as lines of JSON. */
+/** Tests of live queries over server-sent events and NDJSON. */
 import assert from 'node:assert/strict'
 import { after, before, test } from 'node:test'
 import type { ExecuteDone, ExecuteOptions } from '../../../api/execute.ts'

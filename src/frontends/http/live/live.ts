@@ -1,6 +1,6 @@
 /**
- * GET /v1/live: a live query as server-sent events or as lines of JSON, in the same messages as over a WebSocket. The
- * id of an event is where to go on behind it, which browsers do by themselves.
+ * GET /v1/live: a live query over server-sent events or NDJSON, with the same messages as over a WebSocket. An event's
+ * id is its resume position, which browsers use automatically.
  */
 import type { LiveError, LiveRequest, LiveSubscription } from '../../../api/live.ts'
 import { readJson } from '../../../lib/exact-json.ts'
@@ -17,11 +17,11 @@ import type { Native } from '../v1/native.ts'
 import { LiveFeed, type LiveOutput } from './feed.ts'
 import { liveParameters } from './parameters.ts'
 
-/** The one subscription of the stream. */
+/** The id of the stream's only subscription. */
 const ID = 'live'
 const BATCH_ROWS = 1_000
 const POSITION = /^\d{1,16}$/
-/** When a browser may ask again for what was ended. */
+/** How long a browser waits before retrying a query that was ended. */
 const LATER_MS = 60_000
 const NOTHING = (): void => {}
 
@@ -72,12 +72,12 @@ function parametersOf({ query }: Call): LiveRequest['parameters'] {
     const parameters = liveParameters(readJson(text))
     if (parameters !== null) return parameters
   } catch {
-    // No JSON is no list either.
+    // Invalid JSON gets the same error as a value that is not an array.
   }
   throw badRequest('?params', text, 'a JSON array')
 }
 
-/** Of a browser that connects again. */
+/** The resume position of a reconnecting browser. */
 function goesOnFrom(call: Call): number | null {
   const id = call.header('last-event-id') ?? ''
   if (id === '') return null
@@ -90,7 +90,7 @@ interface Begin {
   refused(problem: ProblemError): void
 }
 
-/** It answers with the first message: what cannot be is refused with its status, and browsers do not ask again. */
+/** The response starts with the first message, so an invalid query gets an error status and browsers do not retry. */
 class LiveStream implements LiveOutput, StreamSource {
   readonly #call: Call
   readonly #streams: Native['streams']
@@ -153,7 +153,7 @@ class LiveStream implements LiveOutput, StreamSource {
     this.#isOver = true
     if (this.#stream === null)
       return this.#begin.refused(new ProblemError(PROBLEMS[code] ?? 'OVERLOADED', text))
-    // A browser comes back to the same place: without an id it begins anew. Others need not hurry.
+    // A browser resumes at the last id, so clear it to force a restart. Most other errors delay the retry.
     if (this.#form === 'sse') {
       if (code === 'RESUME_TOO_OLD') this.#stream.write('id:\n')
       else if (code !== 'SLOW_CLIENT') this.#stream.write(`retry: ${LATER_MS}\n`)
@@ -168,7 +168,7 @@ class LiveStream implements LiveOutput, StreamSource {
     const stream = new EventStream(this.#call, parts)
     this.#stream = stream
     this.#begin.begun()
-    // It waited while the node left. Not refused: a browser would give up for good.
+    // Shutdown began during the wait. End the stream normally: after an error a browser would never retry.
     if (this.#call.door.isClosing) stream.finish()
     return stream
   }

@@ -1,6 +1,6 @@
 /**
- * What subscribers of live queries are told, as KalamDB's clients read it: compact JSON, rows as objects. The body of a
- * change is made once, however many get it; only what names the subscription stands before it.
+ * Live query messages in KalamDB's format: compact JSON with rows as objects. The body of a change is encoded once for
+ * all subscribers; only the header with the subscription id differs.
  */
 import type { LiveBatch, LiveChange, LiveRow, LiveShape } from '../../../api/live.ts'
 import { jsonCell } from '../../../sql/types/kalam-json.ts'
@@ -9,20 +9,20 @@ import { schemaJson } from '../sql/json-rows.ts'
 
 const SEQ = '_seq'
 const DELETED = '_deleted'
-/** Of a row without a primary key: the `_seq` that it had. */
+/** Identifies a row without a primary key by the `_seq` that it had. */
 const ROW_ID = '_row_id'
-/** Under which the body lies among those of a change. */
+/** The key of this format in a change's cache of encoded bodies. */
 const BODY = 'kalam'
 
 /** '"id":' for each column. */
 const names = new WeakMap<LiveShape, readonly string[]>()
 
-/** The beginning of every message of one subscription, but for its type. */
+/** The subscription id field, which follows the type in every message. */
 export function nameOf(subscription: string): string {
   return `"subscription_id":${JSON.stringify(subscription)}`
 }
 
-/** `checkpoint`: null while rows are to come. A client takes `last_seq_id` for what it knows from now on. */
+/** `checkpoint` is null while initial rows are pending. Clients take `last_seq_id` as their resume position. */
 export function ackMessage(name: string, shape: LiveShape, total: number, checkpoint: number | null): string {
   const control = controlJson(0, checkpoint === null, checkpoint === null ? 'loading' : 'ready', checkpoint)
   const schema = schemaJson(shape.columns)
@@ -41,7 +41,7 @@ export function batchMessage(
   return `{"type":"initial_data_batch",${name},"rows":[${json}],${controlJson(number, !isLast, status, seq)}}`
 }
 
-/** What stands before the body of each change. `shape`: its columns, if they are not those announced last. */
+/** The header of each change. Pass `shape` if the columns differ from those last announced. */
 export function changeHead(name: string, shape: LiveShape | null = null): Buffer {
   const schema = shape === null ? '' : `"schema":${schemaJson(shape.columns)},`
   return Buffer.from(`{"type":"change",${name},${schema}`)
@@ -68,7 +68,7 @@ function changedJson({ kind, shape, key, before, after, seq }: LiveChange): stri
   if (kind === 'delete') return `"old_values":[${goneJson(shape, before ?? keyRow(shape, key), seq)}]`
   const rows = `"rows":[${rowJson(shape, after as LiveRow)}]`
   if (kind === 'insert') return rows
-  // Of what changed while the client was away nobody knows the old values.
+  // Old values are unknown for changes made while the client was disconnected.
   return `${rows},"old_values":[${before === null ? '' : changesJson(shape, before, after as LiveRow)}]`
 }
 
@@ -89,7 +89,7 @@ function rowJson(shape: LiveShape, row: LiveRow): string {
   return `${text}}`
 }
 
-/** The key, `_seq`, and what is another value now. */
+/** The old values of the key, `_seq` and the changed columns. */
 function changesJson(shape: LiveShape, before: LiveRow, after: LiveRow): string {
   const { columns, keyAt, seqAt } = shape
   const cells = columns.flatMap(({ type }, at) => {
@@ -101,8 +101,8 @@ function changesJson(shape: LiveShape, before: LiveRow, after: LiveRow): string 
 }
 
 /**
- * The old row, or what of it is known. Clients drop a deletion whose `_seq` they have passed: it has its own, not that
- * of the row.
+ * The known columns of a deleted row. It carries the `_seq` of the deletion, not of the row, because clients drop
+ * messages whose `_seq` they have passed.
  */
 function goneJson(shape: LiveShape, row: LiveRow, seq: number): string {
   const cells = shape.columns.flatMap(({ name, type }, at) => {

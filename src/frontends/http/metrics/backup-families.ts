@@ -1,4 +1,4 @@
-/** Metrics of the backups that the leader makes by itself. A node that never led has not seen any. */
+/** Metrics of the leader's scheduled backups. A node that was never leader has seen none. */
 import { counter, type Family, gauge } from './family.ts'
 
 export const backupFamilies: readonly Family[] = [

@@ -1,4 +1,4 @@
-/** Metrics of the front doors: connections, commands, errors, HTTP requests. */
+/** Metrics of the frontends: connections, commands, errors and HTTP requests. */
 
 import type { Door } from '../../door.ts'
 import type { CommandEntry } from '../../registry/commands.ts'
@@ -127,7 +127,7 @@ export const doorFamilies: readonly Family[] = [
   ),
 ]
 
-/** Every command of the table, its subcommands one by one; those never called are left out. */
+/** The commands and subcommands that have been called. */
 export function calledCommands({ door }: Scrape): CommandEntry[] {
   return [...door.commands.byName.values()]
     .flatMap((entry) => [entry, ...(entry.subcommands?.values() ?? [])])
