@@ -1,22 +1,22 @@
 /**
- * `npm run bench`: figures of this build on this machine; the module of each kind says what it measures.
+ * Benchmark runner (`npm run bench`). The module of each benchmark describes what it measures.
  *
- *   npm run bench                       Redis commands, and redis-server beside them (bench/commands-bench.ts)
- *   npm run bench -- --turns OTHER      beside another build, or `redis` with replicas, in turns (turns-bench.ts)
+ *   npm run bench                       Redis commands, compared with redis-server (bench/commands-bench.ts)
+ *   npm run bench -- --turns OTHER      interleaved with another build, or `redis` with replicas (turns-bench.ts)
  *   npm run bench -- --growth           1, 10 and 30 million keys (growth-bench.ts)
- *   npm run bench -- --caches           data of ten times the caches, beside data that fits (caches-bench.ts)
- *   npm run bench -- --collections      lists, sets, hashes, sorted sets, beside redis-server (collections-bench.ts)
- *   npm run bench -- --waiting          1 000 workers at an empty queue (waiting-bench.ts)
- *   npm run bench -- --http             the HTTP API, beside etcd (http-bench.ts)
- *   npm run bench -- --client           the package's client, also when its node is lost (client-bench.ts)
- *   npm run bench -- --sql              SQL, beside PostgreSQL (sql-bench.ts)
+ *   npm run bench -- --caches           data ten times the cache size, against data that fits (caches-bench.ts)
+ *   npm run bench -- --collections      lists, sets, hashes, sorted sets, against redis-server (collections-bench.ts)
+ *   npm run bench -- --waiting          1 000 workers blocked on an empty queue (waiting-bench.ts)
+ *   npm run bench -- --http             the HTTP API, compared with etcd (http-bench.ts)
+ *   npm run bench -- --client           the package's client, including failover (client-bench.ts)
+ *   npm run bench -- --sql              SQL, compared with PostgreSQL (sql-bench.ts)
  *   npm run bench -- --live             live queries (live-bench.ts)
- *   npm run bench -- --backup           writes while backups are taken (backup-bench.ts)
- *   npm run bench -- --restore          ten million keys out of a backup (restore-bench.ts)
+ *   npm run bench -- --backup           writes during backups (backup-bench.ts)
+ *   npm run bench -- --restore          a restore of ten million keys (restore-bench.ts)
  *
- * Each takes --quick, for a look instead of a figure, and --json FILE. --turns may be given several times; it and
- * --caches take --rounds N. --growth takes --folder DIR, where the data stays, and --minutes N: the next call goes on
- * from there. --collections takes --members N,N… and --types list,set,hash,zset.
+ * All take --quick (a short, rough run) and --json FILE. --turns may be repeated; it and --caches take --rounds N.
+ * --growth takes --folder DIR, where the data is kept, and --minutes N, after which the next run resumes. --collections
+ * takes --members N,N… and --types list,set,hash,zset.
  */
 import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'

@@ -1,7 +1,7 @@
 /**
- * `npm run test:console [-- FOLDER]`: every page of the console at three nodes under load, in both widths and themes.
- * Each is judged by axe-core and saved as a picture, in .tmp/console unless told otherwise. `overview.png` there is
- * docs/console.png.
+ * Console audit (`npm run test:console [-- FOLDER]`): visits every page of the console on three nodes under load, in
+ * both widths and both themes. Each page is checked with axe-core and saved as a screenshot, in .tmp/console by
+ * default. `overview.png` is the source of docs/console.png.
  */
 import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
@@ -10,11 +10,11 @@ import { openBrowser, PASSWORD, Visit } from './console/visit.ts'
 import type { NodeProcess } from './processes/node-process.ts'
 import { pause } from './processes/wait.ts'
 
-/** Until the charts are full. */
+/** Long enough to fill the charts. */
 const LOAD_MS = 32_000
 const STEP_MS = 20
 
-/** Swells and ebbs, so that there is something to see. */
+/** Generates a load that rises and falls, so that the charts show something. */
 async function load(node: NodeProcess, untilMs: number): Promise<void> {
   const connection = await node.connect(PASSWORD)
   for (let step = 0; performance.now() < untilMs; step++) {

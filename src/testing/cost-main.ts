@@ -1,7 +1,8 @@
 /**
- * npm run bench:cost -- [WORD...]: the most expensive permitted requests, each at a fresh node with `--memory 512mb`
- * that has just restarted. A request is made smaller until it is no longer refused. Prints the CPU time of the node's
- * event loop and the peak of its resident memory, refused attempts included, and fails beyond the bounds. Linux only.
+ * Cost benchmark (npm run bench:cost -- [WORD...]): runs the most expensive permitted requests, each on a fresh node
+ * with `--memory 512mb` that has just restarted. A request is made smaller until it is no longer refused. Prints the
+ * CPU time of the node's event loop and the peak of its resident memory, refused attempts included, and fails beyond
+ * the bounds. Linux only.
  */
 import { once } from 'node:events'
 import { readFileSync, writeFileSync } from 'node:fs'
@@ -16,7 +17,7 @@ import { withCluster } from './processes/cluster.ts'
 import type { NodeProcess } from './processes/node-process.ts'
 
 const MEMORY_MIB = 512
-/** The pause that a cluster survives. */
+/** The longest pause that a cluster survives. */
 const PAUSE_SECONDS = 6
 const SHRINK = 0.85
 const END = 'end of the requests'
@@ -26,7 +27,7 @@ const TICKS_PER_SECOND = 100
 
 interface Case {
   readonly name: (size: number) => string
-  /** 1: there is no smaller one, and the meter may end it. */
+  /** A size of 1 means that the request cannot shrink and that the cost meter may abort it. */
   readonly size: number
   readonly isBatched?: boolean
   readonly setup: (node: NodeProcess) => Promise<unknown>

@@ -1,8 +1,8 @@
 /**
- * `npm run test:deploy [-- --rounds N] [-- --clients N]`: what deploy/ ships, run for real with Debian's Prometheus and
- * HAProxy, and the servers of Kubernetes, which it installs: their own checkers, a scraped cluster, and failover seen
- * through HAProxy, measured. `-- kubernetes` runs that alone. Says so and ends with status 2 where a program is
- * missing. The other tests check what they can without these servers.
+ * Deployment tests (`npm run test:deploy [-- --rounds N] [-- --clients N]`): runs the files in deploy/ with Debian's
+ * Prometheus and HAProxy, and with the Kubernetes servers, which it installs. It runs their own validators, scrapes a
+ * cluster, and measures failover through HAProxy. `-- kubernetes` runs only that part. If a program is missing, it
+ * reports this and exits with status 2. The regular tests check what they can without these servers.
  */
 import { spawnSync } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
@@ -18,7 +18,7 @@ const TESTS = ['prometheus-files', 'prometheus', 'haproxy', 'cluster-script', 's
   (name) => `./deploy/${name}.process.test.js`,
 )
 const KUBERNETES = './deploy/kubernetes-run.js'
-/** HAProxy's patience with a silent connection, and a silence that is much longer. */
+/** HAProxy's idle timeout, and an idle period that is much longer. */
 const QUIET = { timeoutSeconds: 20, seconds: 65 } as const
 
 process.exitCode = await main()
@@ -44,7 +44,7 @@ async function main(): Promise<number> {
     return 2
   }
   if (!runTests([...TESTS, KUBERNETES])) return 1
-  // Every command of the page, those included that the other tests leave out; and that of disasters with a bucket.
+  // Run all commands of the page, including those that the regular tests skip, and disaster recovery with a bucket.
   const pages = ['manual', 'disasters'].map((part) => `../cli/${part}.docs.test.js`)
   if (!runTests(pages, '--test-name-pattern=docs/deploy.md|with a bucket')) return 1
   console.log(await quietWatches(QUIET.timeoutSeconds, QUIET.seconds))
@@ -58,7 +58,7 @@ async function main(): Promise<number> {
   return 0
 }
 
-/** Whether all of these test files pass, one after the other. */
+/** Runs these test files one after another and returns whether all passed. */
 function runTests(files: readonly string[], ...flags: readonly string[]): boolean {
   const paths = files.map((file) => fileURLToPath(new URL(file, import.meta.url)))
   const args = ['--test', '--test-concurrency=1', '--test-reporter=spec', ...flags, ...paths]

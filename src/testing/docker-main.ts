@@ -1,6 +1,7 @@
 /**
- * `npm run test:docker [-- scenario …]`: builds the image, starts the clusters of deploy/docker and deploy/kalamdb and
- * runs every container scenario for real. Says so and ends with status 2 where there is no Docker engine.
+ * Container test runner (`npm run test:docker [-- scenario …]`): builds the image, starts the clusters of deploy/docker
+ * and deploy/kalamdb, and runs every container scenario. Without a Docker engine it reports that and exits with status
+ * 2.
  */
 import { compose } from './docker/compose.ts'
 import { docker, whyNoDocker } from './docker/engine.ts'
@@ -50,7 +51,7 @@ async function main(): Promise<number> {
   }
 }
 
-/** One after the other, since they share the published ports; the first failure ends the run. */
+/** Runs the scenarios sequentially, because they share the published ports. The first failure ends the run. */
 async function runAll(names: readonly string[]): Promise<number> {
   for (const name of names) {
     const start = performance.now()

@@ -1,6 +1,4 @@
-/**
- * Asks DuckDB, which reads the files of FLUSH TABLE as their users do: scripts/install-test-packages.mjs installs it.
- */
+/** DuckDB runner, which reads the files of FLUSH TABLE as users do. scripts/install-test-packages.mjs installs it. */
 import { spawnSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
@@ -12,13 +10,13 @@ const PATHS = [
   '/opt/homebrew/bin/duckdb',
 ]
 
-/** For node:test, why tests with DuckDB are skipped; in CI they are not, and fail without it. */
+/** The skip reason for node:test if DuckDB is missing. In CI the tests fail instead of being skipped. */
 export function skipWithoutDuckDb(): string | false {
   if (PATHS.some((path) => existsSync(path)) || process.env.CI !== undefined) return false
   return 'no DuckDB here: `node scripts/install-test-packages.mjs` installs it'
 }
 
-/** The rows that a query gives, as DuckDB writes them in JSON. */
+/** Runs a query and returns the rows of DuckDB's JSON output. */
 export function askDuckDb(query: string): Record<string, unknown>[] {
   const path = PATHS.find((each) => existsSync(each))
   if (path === undefined) throw new Error('DuckDB is not installed; in CI no test goes without it')

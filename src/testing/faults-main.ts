@@ -1,6 +1,7 @@
 /**
- * `npm run faults -- [scenario …] [--rounds N] [--clients N] [--json]`: the scenarios with real processes and
- * real clients in their long form. Prints what was measured; ends with status 1 when a scenario fails.
+ * Fault scenario runner (`npm run faults -- [scenario …] [--rounds N] [--clients N] [--json]`): the long versions of
+ * the scenarios with real processes and clients. It prints the measurements and exits with status 1 if a scenario
+ * fails.
  */
 import { parseArgs } from 'node:util'
 import { withCluster } from './processes/cluster.ts'
@@ -37,7 +38,7 @@ interface Size {
   readonly clients: number
 }
 
-/** What a run gives: figures, or why it cannot run here. */
+/** The measurements of a run, or the reason why it cannot run here. */
 type Outcome = object | string
 
 const WRITES_MISSED = 200_000

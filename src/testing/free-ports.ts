@@ -1,7 +1,7 @@
 /**
- * Ports for tests that start real processes. Test files run side by side, and the ports of a node that was killed look
- * free until it starts again: so each process takes blocks of ports that are its own until it ends. Who listens on the
- * first port of a block has the block. All are below the ports that systems give to outgoing connections.
+ * Port allocator for tests that start real processes. Test files run in parallel, and a killed node's ports look free
+ * until it restarts, so each process reserves blocks of ports until it exits. Listening on the first port of a block
+ * reserves the block. All ports are below the ephemeral range.
  */
 import { createServer, type Server } from 'node:net'
 
@@ -9,11 +9,11 @@ const LOWEST = 20_000
 const HIGHEST = 32_000
 const BLOCK = 100
 
-/** The rest of the block that is being given out. */
+/** The unallocated rest of the current block. */
 let next = 0
 let end = 0
 
-/** The first of `count` (below 100) consecutive ports of the loopback address that are all free now. */
+/** Returns the first of `count` (less than 100) consecutive loopback ports that are all free now. */
 export async function freePorts(count: number): Promise<number> {
   for (;;) {
     if (next + count > end) await takeBlock()
@@ -25,7 +25,7 @@ export async function freePorts(count: number): Promise<number> {
   }
 }
 
-/** Begins at a random one, so that those who come at once rarely try the same. */
+/** Starts at a random block, so that concurrent processes rarely try the same one. */
 async function takeBlock(): Promise<void> {
   const blocks = (HIGHEST - LOWEST) / BLOCK
   const start = Math.floor(Math.random() * blocks)
@@ -48,7 +48,7 @@ async function isFree(port: number): Promise<boolean> {
   return true
 }
 
-/** Null when something else has the port. */
+/** Resolves to null if the port is in use. */
 function listen(port: number): Promise<Server | null> {
   return new Promise((resolve) => {
     const server = createServer()

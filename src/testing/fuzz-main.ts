@@ -1,13 +1,13 @@
 /**
- * `npm run fuzz -- [--minutes N] [--seed N]`: fuzzes the RESP and inline parsers and a whole door until the time is up.
- * Prints what it did; ends with status 1 and the input when something was found.
+ * Fuzz runner (`npm run fuzz -- [--minutes N] [--seed N]`): fuzzes the RESP and inline parsers and a whole listener for
+ * the given time. It prints its progress. On a failure it prints the input and exits with status 1.
  */
 import { parseArgs } from 'node:util'
 import { openFixture } from './frontends/door-fixture.ts'
 import { DoorFuzz } from './fuzz/door-fuzz.ts'
 import { ParserFuzz } from './fuzz/parser-fuzz.ts'
 
-/** Parser cases for each case with sockets. */
+/** Parser cases per socket case. */
 const BATCH = 200
 const REPORT_MS = 60_000
 

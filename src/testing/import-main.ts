@@ -1,6 +1,7 @@
 /**
- * npm run bench:import -- [--lines N] [--table] [--kill]: lines of CSV into three nodes by the real command, as keys or
- * as rows, then counted and looked at. Prints the rate and the importer's peak memory. --kill: the leader dies halfway.
+ * Import benchmark (npm run bench:import -- [--lines N] [--table] [--kill]): imports CSV into three nodes with the real
+ * command, as keys or as rows, then counts and samples the result. It prints the rate and the importer's peak memory.
+ * --kill kills the leader halfway.
  */
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
@@ -20,7 +21,7 @@ const SAMPLES = 1_000
 const WRITTEN_LINES = 10_000
 const TABLE = 'bench.people'
 const PROGRAM = new URL('../program/main.js', import.meta.url).href
-/** The command line, which tells at its end the most memory that it has had, in KiB. */
+/** Runs the CLI and then prints its peak memory in KiB. */
 const ENTRY = `import { runCli } from '${PROGRAM}'; await runCli(process.argv)
   console.log(process.resourceUsage().maxRSS)`
 
@@ -35,7 +36,7 @@ const lines = Number(flags.lines)
 assert.ok(Number.isSafeInteger(lines) && lines > 0, '--lines wants a number')
 const isTable = flags.table === true
 
-/** Keys have 16 bytes and come in no order; rows come by their ids, as from another database. */
+/** Keys have 16 bytes and are unordered. Rows are in id order, as in an export from another database. */
 function cellsOf(line: number): readonly string[] {
   const mixed = (Math.imul(line, 0x9e3779b1) >>> 0).toString(16).padStart(8, '0')
   if (!isTable) return [`user:${mixed}:${mixed.slice(0, 2)}`, `value ${line} of ${mixed}`.padEnd(32, '.')]

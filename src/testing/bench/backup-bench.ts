@@ -1,7 +1,7 @@
 /**
- * `npm run bench -- --backup`: what a backup costs clients. 64 of them write through the leader of three nodes as fast
- * as they are answered, while `kvorum backup` copies half a gigabyte again and again from nobody, a follower or the
- * leader. The three take turns, so that what else the machine does falls on all of them.
+ * Backup benchmark (`npm run bench -- --backup`): the effect of a backup on clients. 64 clients write to the leader of
+ * three nodes in a closed loop while `kvorum backup` repeatedly copies half a gigabyte from a follower, from the
+ * leader, or not at all. The three cases are interleaved, so that noise on the machine affects them equally.
  */
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
@@ -17,12 +17,12 @@ const ROUNDS = 3
 
 export interface BackupRow extends BenchmarkFigures {
   readonly from: 'nobody' | 'follower' | 'leader'
-  /** Megabytes a second that the backups copied. */
+  /** Throughput of the backups, in MB/s. */
   readonly copiedMb: number
   readonly load1: number
 }
 
-/** Over `keys` values of a kilobyte, `count` writes in each round. */
+/** Loads `keys` values of one kilobyte, then runs `count` writes per round. */
 export async function backupBench(
   keys: number,
   count: number,
@@ -53,7 +53,7 @@ export async function backupBench(
   })
 }
 
-/** Backups from one node, one after the other, each a full one. */
+/** Takes full backups from one node, back to back. */
 class Copying {
   readonly #sinceMs = performance.now()
   readonly #done: Promise<number>
@@ -63,7 +63,7 @@ class Copying {
     this.#done = this.#run(join(folder, 'backups'), `redis://${options.host}:${options.redisPort}`)
   }
 
-  /** Ends with the backup under way; gives how much was copied, in megabytes a second. */
+  /** Waits for the current backup to finish and returns the throughput in MB/s. */
   async stop(): Promise<number> {
     this.#isStopped = true
     const bytes = await this.#done

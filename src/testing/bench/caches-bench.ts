@@ -1,8 +1,8 @@
 /**
- * `npm run bench -- --caches`: what it costs that data does not fit into the caches. Two clusters with the same small
- * caches take turns under the same load: one has ten times as much data as they hold, the other a third of it. Before
- * each turn all tables are read, for a system may forget files although it has room for them: what is measured are
- * misses that the system's memory serves.
+ * Cache benchmark (`npm run bench -- --caches`): the cost of data that does not fit in the caches. Two clusters with
+ * the same small caches run the same load, interleaved. One holds ten times the cache size, the other a third of it.
+ * All SSTables are read before each run, because the OS may evict files even when it has room: the benchmark measures
+ * block cache misses that the page cache serves.
  */
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -17,12 +17,12 @@ import { printTable, withSpaces } from './table.ts'
 const MiB = 1024 * 1024
 const FLAGS = { 'block-cache-bytes': 16 * MiB, 'memtable-bytes': 8 * MiB }
 const CACHES_BYTES = FLAGS['block-cache-bytes'] + FLAGS['memtable-bytes']
-/** What a key takes in a table. */
+/** Size of one key in an SSTable. */
 const KEY_BYTES = 200
-/** Data by caches; the first one is what the other is compared with. */
+/** Ratios of data size to cache size. The first is the baseline. */
 const SHARES = [1 / 3, 10]
 const CONNECTIONS = 64
-/** Rounds before anything is counted. */
+/** Warm-up rounds, which are not counted. */
 const WARM_UPS = 2
 
 type Operation = 'set' | 'get'
@@ -31,7 +31,7 @@ type Operation = 'set' | 'get'
 export interface CachesRow extends MeasuredFigures {
   readonly operation: Operation
   readonly keys: number
-  /** By that of the data that fits, in the same round. */
+  /** Relative to the baseline in the same round. */
   readonly rateRatio: number
 }
 
@@ -40,7 +40,7 @@ interface Filled {
   readonly keys: number
 }
 
-/** `ms`: of one turn of writes; long enough for several flushes, which are part of what writes cost. */
+/** `ms` is the length of one write run. It must span several flushes, which are part of the write cost. */
 export async function cachesBench(
   rounds: number,
   ms: number,
@@ -92,7 +92,7 @@ async function inTurns(
       const load = { operation, port: leader.options.redisPort, connections: CONNECTIONS, ms, keys }
       const found = await measuredLoad(membersOf([leader, ...cluster.others(leader)]), load)
       if (round > 0) figures.push(found)
-      // Or its merges would fall into the turn of the other.
+      // Otherwise its compactions would overlap the other cluster's run.
       if (operation === 'set') await merged(cluster)
     }
   }
@@ -110,7 +110,7 @@ function readTables({ nodes }: TestCluster): void {
       try {
         if (entry.isFile()) readFileSync(join(folder, entry.name))
       } catch (error) {
-        // It was merged away meanwhile.
+        // A compaction has removed the file in the meantime.
         if (errorCode(error) !== 'ENOENT') throw error
       }
     }

@@ -1,6 +1,4 @@
-/**
- * `npm run bench -- --client`: calls of the client in this process, and how long they pause when their node is lost.
- */
+/** Client benchmark (`npm run bench -- --client`): call rates, and the pause when the client's node fails. */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { type Client, connect } from '../../client/web.ts'
 import { RULE_TIMES, type TestCluster, withCluster } from '../processes/cluster.ts'
@@ -74,7 +72,7 @@ async function loop(client: Client, call: Call, callers: number, ms: number): Pr
   return loopFigures(latencies.length, latencies, sinceMs)
 }
 
-/** How long the first write takes behind the signal. */
+/** The latency of the first write after the signal. */
 async function pauseMs(cluster: TestCluster, signal: 'SIGKILL' | 'SIGSTOP'): Promise<number> {
   const [client, leader] = [await atLeader(cluster), await cluster.leader()]
   await loop(client, CALLS.set as Call, 1, WARM_MS)

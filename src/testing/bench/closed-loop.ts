@@ -1,4 +1,4 @@
-/** What closed loops over plain sockets have in common: how they connect, and the figures of their latencies. */
+/** Helpers for closed-loop load generators on plain sockets: connecting, and latency statistics. */
 import { connect, type Socket } from 'node:net'
 
 export interface LoopFigures {
@@ -20,7 +20,7 @@ function openSocket(port: number): Promise<Socket> {
   })
 }
 
-/** Of `operations` that were all answered since `sinceMs`; sorts the latencies. */
+/** Statistics for `operations` completed since `sinceMs`. Sorts `latencies` in place. */
 export function loopFigures(operations: number, latencies: number[], sinceMs: number): LoopFigures {
   const seconds = (performance.now() - sinceMs) / 1_000
   latencies.sort((a, b) => a - b)

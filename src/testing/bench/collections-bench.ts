@@ -1,7 +1,7 @@
 /**
- * `npm run bench -- --collections`: commands on lists, sets, hashes and sorted sets that have so many members, on
- * three nodes and on redis-server (one node, `appendfsync always`) in turns, 64 connections each. Small ones are
- * many, so that what is added meanwhile makes none much larger.
+ * Collections benchmark (`npm run bench -- --collections`): commands on lists, sets, hashes and sorted sets of given
+ * sizes. It interleaves runs on three nodes and on redis-server (one node, `appendfsync always`), with 64 connections
+ * each. Small collections are numerous, so that the run itself does not grow any of them much.
  */
 import assert from 'node:assert/strict'
 import { mkdtempSync, rmSync } from 'node:fs'
@@ -17,30 +17,30 @@ import { RespLoad, type RespWork, times, within } from './resp-load.ts'
 import { printTable, withSpaces } from './table.ts'
 
 const CONNECTIONS = 64
-/** Of all collections of one type together, at least. */
+/** Minimum total number of members over all collections of one type. */
 const ALL_MEMBERS = 100_000
 const RANGE = 100
-/** Loading: connections, and members in one command. */
+/** The initial load: number of connections, and members per command. */
 const LOADERS = 8
 const EACH = 500
 const ROUNDS = 3
 
 interface Operation {
   readonly name: string
-  /** To a collection of `members` members, of which any may be named. */
+  /** Builds a request for a collection of `members` members. It may name any of them. */
   request(key: string, members: number): Buffer
   readonly replies?: number
 }
 
 interface Type {
-  /** What fills it: its command, and the words of one member. */
+  /** The command that fills the collection, and the arguments for one member. */
   readonly load: string
   words(n: number): readonly string[]
   readonly operations: readonly Operation[]
 }
 
 const random = new SeededRandom(1)
-/** A number that no member has. */
+/** A number that no member uses yet. */
 let further = 1e11
 
 /** Members, fields, elements and values have 16 bytes. */
@@ -101,11 +101,11 @@ export interface CollectionsRow extends MeasuredFigures {
 }
 
 export interface CollectionsOptions {
-  /** Of one collection, at least 100. */
+  /** Members per collection, at least 100. */
   readonly sizes: readonly number[]
-  /** Names of TYPES; all of them when there is none. */
+  /** Keys of TYPES. An empty list means all types. */
   readonly types: readonly string[]
-  /** Of one load. */
+  /** Duration of one run. */
   readonly ms: number
 }
 
@@ -154,7 +154,7 @@ async function withServers<T>(use: (servers: readonly Server[]) => Promise<T>): 
   }
 }
 
-/** How many collections there are, so that they have ALL_MEMBERS together. */
+/** The number of collections needed to reach ALL_MEMBERS in total. */
 function countOf(members: number): number {
   return Math.max(1, Math.ceil(ALL_MEMBERS / members))
 }
@@ -180,7 +180,7 @@ interface Measured {
   readonly ms: number
 }
 
-/** In turns, and once before anything counts. */
+/** Interleaves the servers, after one warm-up round. */
 async function measure(
   servers: readonly Server[],
   { type, name, members, ms }: Measured,
@@ -188,7 +188,7 @@ async function measure(
   const figures = new Map<string, MeasuredFigures[]>()
   for (let round = 0; round <= ROUNDS; round++) {
     for (const server of servers) {
-      // What one operation adds the next may take away, no more.
+      // An operation may remove at most as many members as the previous one added.
       let added = Number.POSITIVE_INFINITY
       for (const { name: operation, replies = 1, request } of type.operations) {
         const next = (): Buffer => request(`${name}:${random.below(countOf(members))}`, members)

@@ -1,8 +1,9 @@
 /**
- * `npm run bench`: a three-node cluster on this machine under redis-benchmark (Debian's redis-tools), every write
- * synced on a majority. Closed loop, 16-byte keys of 100 000, 128-byte values; writes and linearizable reads from 1, 64
- * and 256 connections through the leader and through a follower. With redis-server installed, the same load on it
- * (appendfsync always, one node) in the same run. Costs are those of all members together, per operation.
+ * Default benchmark (`npm run bench`): redis-benchmark (Debian's redis-tools) against a local three-node cluster, with
+ * every write synced on a majority. The load is a closed loop over 100 000 keys of 16 bytes with 128-byte values:
+ * writes and linearizable reads from 1, 64 and 256 connections, through the leader and through a follower. If
+ * redis-server is installed, it gets the same load (one node, appendfsync always). Costs are per operation, summed over
+ * all members.
  */
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -36,10 +37,10 @@ const SHAPES = [
   { connections: 256, pipeline: 1, operations: 100_000 },
   { connections: 50, pipeline: 16, operations: 300_000 },
 ]
-/** Before anything is measured: a program that has just started runs code that is not compiled yet. */
+/** A process that has just started runs code that the JIT has not compiled yet. */
 const WARM_UP = { connections: 64, pipeline: 1, count: 20_000 }
 
-/** `share` of the operations of each shape are done. */
+/** `share` scales the number of operations of each shape. */
 export async function commandsBench(share: number, print: Print): Promise<CommandsRow[]> {
   const ours = await withCluster({}, async (cluster) => {
     const leader = await cluster.leader()
@@ -82,7 +83,7 @@ function line(row: CommandsRow): string {
   return `${name.padEnd(24)} ${rate}  ${latency}, ${costsLine(row)} (load ${row.load1})`
 }
 
-/** One line for each load, with all servers beside each other. */
+/** Prints one row per load, with the servers side by side. */
 function tell(rows: readonly CommandsRow[], print: Print): void {
   const targets = [...new Set(rows.map(({ target }) => target))]
   const head = targets.flatMap((target) => [target, 'p50, p99 ms', 'CPU us'])

@@ -1,6 +1,6 @@
 /**
- * What an operation costs the processes that serve it: processor time, wake-ups and system calls as the kernel counts
- * them, entries as the nodes do. Unlike rates, most of it says the same on a busy machine.
+ * Per-operation costs of server processes: CPU time, wake-ups and system calls from the kernel, and log entries from
+ * the nodes' metrics. Unlike throughput, most of these are stable on a busy machine.
  */
 import { readdirSync, readFileSync } from 'node:fs'
 import { httpRequest } from '../clients/http-client.ts'
@@ -8,35 +8,35 @@ import { parseMetrics } from '../clients/metrics-text.ts'
 import { cpuUs } from '../processes/figures.ts'
 import type { NodeProcess } from '../processes/node-process.ts'
 
-/** Linux counts processor time in these. */
+/** The clock tick in which Linux counts CPU time. */
 const TICK_US = 10_000
 
 export interface Members {
-  /** All of them; the first one leads. */
+  /** All server processes, leader first. */
   readonly pids: readonly number[]
-  /** Where nodes of ours tell their metrics; none for other servers. */
+  /** The ports on which Kvorum nodes serve metrics. Empty for other servers. */
   readonly httpPorts: readonly number[]
 }
 
-/** The first of `nodes` leads. */
+/** The first of `nodes` must be the leader. */
 export function membersOf(nodes: readonly NodeProcess[]): Members {
   return { pids: nodes.map(({ pid }) => pid), httpPorts: nodes.map(({ options }) => options.httpPort) }
 }
 
-/** For each operation, of all members together where nothing else is said. */
+/** Per operation, summed over all members unless stated otherwise. */
 export interface Costs {
   readonly cpuUs: number
-  /** Of the leader's main thread. */
+  /** CPU time of the leader's main thread. */
   readonly mainUs: number
-  /** Threads that had nothing to do, and then had. */
+  /** Voluntary context switches. */
   readonly wakeUps: number
-  /** Those that read or write, files and sockets alike. */
+  /** Read and write system calls, on both files and sockets. */
   readonly systemCalls: number
-  /** Commands in one entry of the log; 0 when none was written. */
+  /** Commands per log entry, or 0 if no entry was written. */
   readonly entryCommands: number
-  /** Lookups of blocks that were not in the cache: one by who needs it, one by who reads it. */
+  /** Block cache misses. A block counts twice: once when it is needed and once when it is read. */
   readonly cacheMisses: number
-  /** Commands that waited for a record before they could be applied. */
+  /** Commands that had to wait for a record to be read before they could be applied. */
   readonly applyMisses: number
 }
 
@@ -55,12 +55,12 @@ const COUNTERS = {
 } as const
 type NodeCounts = Readonly<Record<keyof typeof COUNTERS, number>>
 
-/** The result of `run`, which tells how many operations the members executed, and what each of these cost. */
+/** Returns the result of `run`, which includes the number of operations, along with their costs. */
 export async function withCosts<T extends { readonly operations: number }>(
   { pids, httpPorts }: Members,
   run: () => Promise<T>,
 ): Promise<T & Costs> {
-  // The kernel's counts are the inner ones: asking a node for its own costs it something.
+  // Sample the kernel's counters inside the nodes' counters, because scraping metrics has a cost too.
   const nodesBefore = await nodeCounts(httpPorts)
   const before = kernelCounts(pids)
   const result = await run()
@@ -81,7 +81,7 @@ export async function withCosts<T extends { readonly operations: number }>(
   }
 }
 
-/** The part of a line that tells costs. */
+/** Formats costs as part of an output line. */
 export function costsLine(costs: Costs): string {
   const { wakeUps, systemCalls, entryCommands } = costs
   const entry = entryCommands === 0 ? '' : `, ${entryCommands} commands an entry`
@@ -89,7 +89,7 @@ export function costsLine(costs: Costs): string {
   return `${time}, ${wakeUps} wake-ups, ${systemCalls} system calls${entry}`
 }
 
-/** Reads and writes of a process so far, as system calls; asynchronous ones of its other threads, too. */
+/** The read and write system calls of a process so far, including those of its other threads. */
 export function systemCalls(pid: number): number {
   return sumOfLines(`/proc/${pid}/io`, /^sysc[rw]: (\d+)$/gm)
 }
@@ -104,7 +104,7 @@ function kernelCounts(pids: readonly number[]): KernelCounts {
   }
 }
 
-/** User and system time; the first thread of a process has its id. */
+/** User plus system time. The main thread has the same id as the process. */
 function mainThreadUs(pid: number): number {
   const stat = readFileSync(`/proc/${pid}/task/${pid}/stat`, 'latin1')
   const [, user, system] = /\) (?:\S+ ){11}(\d+) (\d+) /.exec(stat) ?? []
@@ -119,7 +119,7 @@ function wakeUps(pid: number): number {
   )
 }
 
-/** 0 for a thread that has just ended. */
+/** Returns 0 for a thread that has just exited. */
 function sumOfLines(path: string, pattern: RegExp): number {
   let text: string
   try {
@@ -132,7 +132,7 @@ function sumOfLines(path: string, pattern: RegExp): number {
   return sumOf([...text.matchAll(pattern)], ([, digits]) => Number(digits))
 }
 
-/** Of all these nodes together, so far. */
+/** The current counters, summed over these nodes. */
 export async function nodeCounts(httpPorts: readonly number[]): Promise<NodeCounts> {
   const answers = await Promise.all(httpPorts.map((port) => httpRequest(port, '/metrics')))
   const nodes = answers.map(({ text }) => parseMetrics(text).samples)

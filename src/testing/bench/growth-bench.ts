@@ -1,7 +1,7 @@
 /**
- * `npm run bench -- --growth`: what becomes of three nodes while their data grows beyond their caches: how fast it is
- * loaded, writes and reads of any of its keys, the start of a node, its memory and its disk. What may not fit on the
- * disk is refused. With a folder the nodes' data stays there, and with a limit of minutes the next call goes on.
+ * Growth benchmark (`npm run bench -- --growth`): three nodes whose data outgrows their caches. It measures the load
+ * rate, random writes and reads, startup time, memory and disk usage. A step that might not fit on the disk is refused.
+ * Given a directory, it keeps the nodes' data there, so a run that hits its time limit can be resumed.
  */
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
@@ -17,7 +17,7 @@ import { printTable, withSpaces } from './table.ts'
 
 const MB = 1_000_000
 const CONNECTIONS = 64
-/** Who is interrupted has lost no more than this many keys. */
+/** An interrupted run loses at most this many keys. */
 const PART = 500_000
 const WARM_UP_MS = 3_000
 const START_MS = 600_000
@@ -27,9 +27,9 @@ export interface GrowthRow {
   readonly loadedPerSecond: number
   readonly set: MeasuredFigures
   readonly get: MeasuredFigures
-  /** Of a follower that was killed, until it is ready. */
+  /** Time until a killed follower is ready again. */
   readonly startSeconds: number
-  /** Of the node that has most. */
+  /** The maximum over all nodes. */
   readonly memoryMb: number
   readonly diskMb: number
 }
@@ -37,11 +37,11 @@ export interface GrowthRow {
 export interface GrowthOptions {
   /** Numbers of keys, ascending. */
   readonly steps: readonly number[]
-  /** For the writes at each step, and as much for the reads. */
+  /** Duration of the writes at each step, and also of the reads. */
   readonly ms: number
-  /** Where the data stays; '' = in a folder that is removed at the end. */
+  /** Where the data is kept. '' means a temporary directory. */
   readonly folder: string
-  /** Nothing that takes long begins later. */
+  /** No long step starts after this time. */
   readonly minutes: number
 }
 
@@ -74,7 +74,7 @@ export async function growthBench(options: GrowthOptions, print: Print): Promise
   }
 }
 
-/** False: the time was over first. */
+/** Returns false if time ran out first. */
 async function load(
   folder: GrowthFolder,
   cluster: TestCluster,

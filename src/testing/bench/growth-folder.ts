@@ -1,6 +1,6 @@
 /**
- * The folder in which three nodes of `npm run bench -- --growth` have their data, with what was measured of them so
- * far, so that one call can go on where another stopped.
+ * Working directory of the growth benchmark: the data of its three nodes and the results so far, so that a run can
+ * resume where the previous one stopped.
  */
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statfsSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -14,13 +14,13 @@ import { withSpaces } from './table.ts'
 const MB = 1_000_000
 const HOST = '127.0.0.1'
 const NAMES = ['n1', 'n2', 'n3']
-/** A key on the disk of one node; as much again is needed while its tables are merged. */
+/** Disk usage of one key on one node. Compaction temporarily needs the same amount again. */
 const KEY_BYTES = 200
-/** What a node's log takes, whatever it holds, and some room. */
+/** The fixed disk usage of a node's log, plus headroom. */
 const NODE_BYTES = 1_000 * MB
 
 interface State {
-  /** Nodes keep their ports: their members know them by these. */
+  /** Nodes keep their ports, because the membership records their addresses. */
   readonly nodes: readonly NodeOptions[]
   loaded: number
   /** Since the last row. */
@@ -29,7 +29,7 @@ interface State {
   readonly rows: GrowthRow[]
 }
 
-/** `path` may be there from another call; '' = a new one, which close() removes. */
+/** `path` may be left from an earlier run. '' creates a temporary directory, which close() removes. */
 export async function openGrowthFolder(path: string): Promise<GrowthFolder> {
   const folder = path === '' ? mkdtempSync(join(tmpdir(), 'kvorum-growth-')) : resolve(path)
   const place = join(folder, 'growth.json')
@@ -69,13 +69,13 @@ export class GrowthFolder {
     return this.#state.loaded
   }
 
-  /** For the step that is under way. */
+  /** The load rate of the current step. */
   get loadedPerSecond(): number {
     const { loadedSince, loadMs } = this.#state
     return (1_000 * loadedSince) / loadMs
   }
 
-  /** Why there is no room for so many keys, or null. */
+  /** Explains why `keys` keys would not fit on the disk, or returns null. */
   refusal(keys: number): string | null {
     const { bavail, bsize } = statfsSync(this.#folder)
     const free = bavail * bsize
@@ -85,7 +85,7 @@ export class GrowthFolder {
     return `${withSpaces(keys)} keys are refused: they may want ${wanted} in ${this.#folder}, and ${there} are free`
   }
 
-  /** All nodes, ready; the same ones until close(). */
+  /** Starts all nodes and waits until they are ready. Returns the same cluster until close(). */
   async start(): Promise<TestCluster> {
     if (this.#cluster !== null) return this.#cluster
     const nodes = this.#state.nodes.map((options) => new NodeProcess(options))
@@ -96,7 +96,7 @@ export class GrowthFolder {
     return cluster
   }
 
-  /** All keys below `loaded` are there; that took `ms`. */
+  /** Records that all keys below `loaded` are written, and that the last batch took `ms`. */
   tellLoaded(loaded: number, ms: number): void {
     const state = this.#state
     state.loadedSince += loaded - state.loaded

@@ -1,7 +1,7 @@
 /**
- * `npm run bench -- --http`: PUT and GET of the HTTP API at 64 connections, 16-byte keys of 100 000, 128-byte values,
- * through the leader and through a follower; beside it etcd's JSON gateway (where etcd is installed) on the same
- * machine, with the same load. Every write is synced on a majority, every read is linearizable.
+ * HTTP benchmark (`npm run bench -- --http`): PUT and GET from 64 connections, over 100 000 keys of 16 bytes with
+ * 128-byte values, through the leader and through a follower. If etcd is installed, its JSON gateway gets the same load
+ * on the same machine. Every write is synced on a majority and every read is linearizable.
  */
 
 import { withCluster } from '../processes/cluster.ts'
@@ -19,7 +19,7 @@ export interface HttpRow {
   readonly perSecond: number
   readonly p50Ms: number
   readonly p99Ms: number
-  /** Of all members together, in microseconds. */
+  /** Summed over all members, in microseconds. */
   readonly serverCpuUs: number
   readonly load1: number
 }
@@ -33,7 +33,7 @@ interface Target {
 
 type Requests = Readonly<Record<HttpRow['operation'], (n: number) => Buffer>>
 
-/** `print` gets one line per figure. */
+/** `print` receives one line per result. */
 export async function httpBench(requests: number, print: (text: string) => void): Promise<HttpRow[]> {
   const rows = await withCluster({}, async (cluster) => {
     const leader = await cluster.leader()

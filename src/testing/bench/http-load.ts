@@ -1,7 +1,6 @@
 /**
- * A closed loop of HTTP/1.1 requests over plain sockets, one request at a time on each: as little work as possible
- * beside the server that is measured. Answers have a length, or chunks that arrive with their end, or neither and no
- * body.
+ * HTTP/1.1 load generator: a closed loop on plain sockets with one request in flight on each, so that it takes little
+ * CPU from the server. A response must have a length, or chunks that arrive with their terminator, or no body.
  */
 import type { Socket } from 'node:net'
 import { type LoopFigures, loopFigures, openSockets } from './closed-loop.ts'
@@ -33,7 +32,7 @@ export async function httpLoad(options: HttpLoadOptions): Promise<LoopFigures> {
   return loopFigures(latencies.length, latencies, start)
 }
 
-/** Sends one request after another until there is none; fails on an answer that is no success. */
+/** Sends requests one at a time until `next` returns null. Fails on a response that is not 2xx. */
 function loop(socket: Socket, next: () => Buffer | null, latencies: number[]): Promise<void> {
   return new Promise((resolve, reject) => {
     let sentAt = 0

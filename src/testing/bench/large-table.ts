@@ -1,6 +1,6 @@
 /**
- * Point updates of a table ten times as large as the memory for its blocks: of rows anywhere in it, and of few rows
- * that fit into that. PostgreSQL gets as much memory for its pages.
+ * Large-table benchmark: point updates of a table ten times the size of the block cache, first on a few rows that fit
+ * in the cache and then on all rows. PostgreSQL gets the same amount of memory for its buffers.
  */
 
 import { withCluster } from '../processes/cluster.ts'
@@ -11,10 +11,10 @@ import { type Print, runner, type SqlRow, statement, tell } from './sql-figures.
 
 const CONNECTIONS = 64
 const TEXT = 'v'.repeat(160)
-/** Of a row with its key and its frame, at least. */
+/** Minimum size of a row, including its key and framing. */
 const ROW_BYTES = 180
 const ROWS_EACH = 2_500
-/** Prime to the number of rows: its multiples are spread over all of them. */
+/** Coprime to the number of rows, so that its multiples cover all of them. */
 const STEP = 7_919
 const TABLE = 'CREATE TABLE large (id BIGINT PRIMARY KEY, t TEXT, n INT)'
 const UPDATE = 'UPDATE large SET n = n + 1 WHERE id = '

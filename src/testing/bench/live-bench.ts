@@ -1,7 +1,7 @@
 /**
- * `npm run bench -- --live`: rows that are inserted one by one at a node of its own, and how long it takes until
- * clients of live queries have them, over WebSockets: from the moment in which the INSERT is sent. There are 1, 100 or
- * 10 000 live queries, of which a row concerns one, or all. Beside it stands the node's processor time for each INSERT.
+ * Live query benchmark (`npm run bench -- --live`): inserts rows one by one on a single node and measures the time from
+ * sending the INSERT until WebSocket clients receive the row. There are 1, 100 or 10 000 live queries, and a row
+ * matches one or all of them. It also reports the node's CPU time per INSERT.
  */
 
 import { WebSocket } from 'undici'
@@ -13,19 +13,19 @@ import type { Print } from './sql-figures.ts'
 
 export interface LiveRow {
   readonly queries: number
-  /** Of them, for each row. */
+  /** How many of the queries each row matches. */
   readonly concerned: 'one' | 'all'
   readonly p50Ms: number
   readonly p99Ms: number
-  /** Of the node, in microseconds, for each row. */
+  /** The node's CPU time per row, in microseconds. */
   readonly serverCpuUs: number
   readonly load1: number
 }
 
 const QUERIES = [1, 100, 10_000]
-/** Live queries of one WebSocket: so many may be begun at once. */
+/** Live queries per WebSocket: this many may be started at once. */
 const EACH = 150
-/** Rows where every one of 10 000 clients gets each. */
+/** The fraction of the rows to insert when every query matches each row. */
 const SHARE_OF_ALL = 0.1
 
 export function liveBench(rows: number, print: Print): Promise<LiveRow[]> {
@@ -85,7 +85,7 @@ class Clients {
   #wanted = Number.POSITIVE_INFINITY
   #told: (ms: number) => void = () => {}
 
-  /** All live queries have begun. */
+  /** Resolves once all live queries have started. */
   static async open(port: number, queries: number, sqlOf: (number: number) => string): Promise<Clients> {
     const clients = new Clients()
     for (let from = 0; from < queries; from += EACH) {
@@ -103,7 +103,7 @@ class Clients {
     return clients
   }
 
-  /** Resolves to the time at which so many more changes have come. */
+  /** Resolves to the time at which `count` more changes have arrived. */
   next(count: number): Promise<number> {
     this.#changes = 0
     this.#wanted = count

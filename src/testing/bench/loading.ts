@@ -1,14 +1,14 @@
-/** Fills a cluster with keys for measuredLoad(), and waits until it has digested them. */
+/** Data loader: fills a cluster with keys for measuredLoad() and waits for compaction to finish. */
 import type { TestCluster } from '../processes/cluster.ts'
 import { cpuUs } from '../processes/figures.ts'
 import { pause } from '../processes/wait.ts'
 import { msetRequest, scatteredKeyOf, Values } from './requests.ts'
 import { respLoad } from './resp-load.ts'
 
-/** So many connections send commands of so many keys. */
+/** The number of connections, and of keys per command. */
 const LOADERS = 16
 const KEYS_EACH = 100
-/** Nodes that only keep in touch take less than this share of one core, all together. */
+/** Idle nodes that only exchange heartbeats together use less than this fraction of one core. */
 const QUIET = 0.3
 const LOOK_MS = 2_000
 
@@ -28,7 +28,7 @@ export async function loadKeys(cluster: TestCluster, from: number, to: number): 
   })
 }
 
-/** Waits until tables are merged as far as they will be; false: `endMs` came first. */
+/** Waits until compaction has settled. Returns false if `endMs` is reached first. */
 export async function merged(cluster: TestCluster, endMs = Number.POSITIVE_INFINITY): Promise<boolean> {
   const pids = cluster.nodes.map(({ pid }) => pid)
   while (performance.now() < endMs) {

@@ -1,4 +1,4 @@
-/** Writes and reads of any of so many keys, with what they cost, for benchmarks that do the same again and again. */
+/** Measured load: random writes or reads over a key range, with their costs, for benchmarks that repeat runs. */
 import { SeededRandom } from '../../lib/random.ts'
 import { summarize } from '../processes/figures.ts'
 import type { LoopFigures } from './closed-loop.ts'
@@ -11,9 +11,9 @@ export interface MeasuredLoad {
   readonly port: number
   readonly connections: number
   readonly ms: number
-  /** Any of them is written or read. */
+  /** The number of keys to choose from at random. */
   readonly keys: number
-  /** One command that goes behind each write and is answered by a reply of its own; none when not said. */
+  /** An optional command that is sent after each write and has its own reply. */
   readonly behind?: string
 }
 
@@ -30,7 +30,7 @@ export async function measuredLoad(members: Members, load: MeasuredLoad): Promis
     return isSet ? setRequest(scatteredKeyOf(n), values.of(n), behind) : getRequest(scatteredKeyOf(n))
   }
   const replies = isSet && behind !== '' ? 2 : 1
-  // Opening connections is no part of what a command costs.
+  // Opening the connections does not count toward the cost of a command.
   const sockets = await RespLoad.open(port, connections)
   try {
     return await withCosts(members, () => sockets.run({ next: within(ms, request), replies }))
@@ -39,7 +39,7 @@ export async function measuredLoad(members: Members, load: MeasuredLoad): Promis
   }
 }
 
-/** Of each figure by itself. */
+/** Takes the median of each statistic separately. */
 export function medians(all: readonly MeasuredFigures[]): MeasuredFigures {
   const names = Object.keys(all[0] ?? {}) as (keyof MeasuredFigures)[]
   const median = (name: keyof MeasuredFigures): number => summarize(all.map((one) => one[name])).median

@@ -1,6 +1,7 @@
 /**
- * A PostgreSQL server of Debian's packages for benchmarks: one node, its defaults (every commit synced), a folder and a
- * port of its own, on loopback. It refuses to run as root, so root gives it the account that the package made.
+ * PostgreSQL server for benchmarks, from Debian's packages: one node on loopback with default settings (every commit
+ * synced) and its own directory and port. PostgreSQL refuses to run as root, so root runs it under the package's
+ * account.
  */
 
 import { spawnSync } from 'node:child_process'
@@ -15,16 +16,16 @@ const TICK_US = 10_000
 export interface PostgresServer {
   readonly port: number
   readonly version: string
-  /** Runs statements; throws what psql says of an error. */
+  /** Runs statements. On an error it throws psql's message. */
   sql(text: string): string
-  /** `script` of pgbench: its rate, and the mean time of a statement in ms. */
+  /** Runs a pgbench script and returns its rate and the mean latency of a statement in ms. */
   load(script: string, connections: number, statements: number): { perSecond: number; meanMs: number }
-  /** Processor time of all its processes so far, those that have ended included, in microseconds. */
+  /** CPU time of all its processes so far, including those that have exited, in microseconds. */
   cpuUs(): number
   stop(): void
 }
 
-/** What `measure` finds at a server of its own, with `settings` as `name=value`; nothing where it is not installed. */
+/** Runs `measure` on a new server with `settings` (`name=value`). Returns [] if PostgreSQL is not installed. */
 export async function withPostgres<T>(
   print: (text: string) => void,
   measure: (server: PostgresServer) => T[],
@@ -93,7 +94,7 @@ function figure(text: string, pattern: RegExp): number {
   return Number(pattern.exec(text)?.[1])
 }
 
-/** Of the first process, its children that have ended, and those that run. */
+/** CPU time of the postmaster and of its children, both exited and running. */
 function cpuOf(first: number): number {
   const children = readFileSync(`/proc/${first}/task/${first}/children`, 'utf8')
     .trim()

@@ -1,4 +1,4 @@
-/** redis-benchmark (Debian's redis-tools) against one port: keys of 16 bytes out of many, a closed loop. */
+/** Wrapper for redis-benchmark (Debian's redis-tools): a closed loop over random 16-byte keys on one port. */
 import { execFile } from 'node:child_process'
 import { promisify } from 'node:util'
 
@@ -30,7 +30,7 @@ export async function redisBenchmark(port: number, shape: BenchmarkShape): Promi
     'redis-benchmark',
     [...load, '-d', valueBytes, '-r', keys].map(String).concat('--csv'),
   )
-  // "test","rps","avg","min","p50","p95","p99","max" in quotes, one line per test behind the head.
+  // After the header, one line per test: "test","rps","avg","min","p50","p95","p99","max", all quoted.
   const cells = stdout.trim().split('\n').at(-1)?.replaceAll('"', '').split(',').map(Number) ?? []
   return {
     operations: count,

@@ -1,6 +1,6 @@
 /**
- * Redis with two replicas, every write synced on all three, for figures beside ours: who sends WAIT 1 behind a write
- * knows then that two of three have it.
+ * Replicated Redis for comparisons: a primary and two replicas, all syncing every write. A client that sends WAIT 1
+ * after a write knows that two of the three have it.
  */
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -9,7 +9,7 @@ import { until } from '../processes/wait.ts'
 import { findRedisServer, type RedisServer, startRedisServer } from '../redis-server.ts'
 
 const REPLICAS = 2
-/** Sent behind each write: it is on a replica, or a second has passed. */
+/** Sent after each write. It returns once a replica has the write, or after one second. */
 export const WAIT_REQUEST = '*3\r\n$4\r\nWAIT\r\n$1\r\n1\r\n$4\r\n1000\r\n'
 
 export interface RedisReplicas {

@@ -1,4 +1,4 @@
-/** The commands that loads of keys and values send: keys of 16 bytes, values of 128 random ones. */
+/** Request builders for key-value loads: 16-byte keys and values of 128 random bytes. */
 import { SeededRandom } from '../../lib/random.ts'
 
 const VALUE_BYTES = 128
@@ -7,7 +7,7 @@ const POOL_BYTES = 16 * 1024 * 1024
 export class Values {
   readonly #pool = new SeededRandom(1).bytes(POOL_BYTES)
 
-  /** Another one for each key: tables cannot make them smaller. */
+  /** Each key gets a different value, so SSTables cannot compress them. */
   of(key: number): Buffer {
     const at = (key * 7_919) % (POOL_BYTES - VALUE_BYTES)
     return this.#pool.subarray(at, at + VALUE_BYTES)
@@ -18,12 +18,12 @@ export function keyOf(key: number): string {
   return `key:${String(key).padStart(12, '0')}`
 }
 
-/** Numbers in their order lie anywhere among all keys, each at a place of its own. */
+/** Maps consecutive numbers to distinct keys that are scattered over the key space. */
 export function scatteredKeyOf(n: number): string {
   return keyOf(Math.imul(n, 0x9e3779b1) >>> 0)
 }
 
-/** `behind` is sent with it: whole commands. */
+/** `suffix` holds complete commands to send after the SET. */
 export function setRequest(key: string, value: Buffer, behind = ''): Buffer {
   const head = `*3\r\n$3\r\nSET\r\n$${key.length}\r\n${key}\r\n$${value.length}\r\n`
   const bytes = Buffer.allocUnsafe(head.length + value.length + 2 + behind.length)
@@ -47,7 +47,7 @@ export function msetRequest(entries: readonly (readonly [string, Buffer])[]): Bu
   return Buffer.concat(parts)
 }
 
-/** Any command with words of ASCII. */
+/** Encodes any command with ASCII arguments. */
 export function command(...words: readonly string[]): Buffer {
   const parts = words.map((word) => `$${word.length}\r\n${word}\r\n`)
   return Buffer.from(`*${words.length}\r\n${parts.join('')}`, 'latin1')

@@ -1,18 +1,18 @@
 /**
- * A closed loop of Redis commands over plain sockets: a connection sends one request, or several in one piece, and goes
- * on when all of it is answered. It drives every server that is compared, so that what it costs itself is the same.
+ * RESP load generator: a closed loop on plain sockets. A connection sends one request or one pipelined batch, and
+ * continues when all replies have arrived. It drives every server in a comparison, so its own cost is the same for all.
  */
 import { connect, type Socket } from 'node:net'
 import { type LoopFigures, loopFigures } from './closed-loop.ts'
 
 export interface RespWork {
-  /** The next request; null: no more are sent. */
+  /** Returns the next request, or null to stop. */
   readonly next: () => Buffer | null
-  /** Requests that are under way together on one connection; 1 when not said. */
+  /** Requests in flight per connection. Default 1. */
   readonly pipeline?: number
-  /** Replies to one request: a write that is followed by WAIT has two. 1 when not said. */
+  /** Replies per request: a write followed by WAIT has two. Default 1. */
   readonly replies?: number
-  /** An answer of 0 is one like others; else it is a WAIT that found the write on no replica, and fails. */
+  /** Accepts a reply of 0. Otherwise 0 is a failure: a WAIT that found the write on no replica. */
   readonly mayBeZero?: boolean
 }
 
@@ -22,7 +22,7 @@ const DOLLAR = 0x24
 const MINUS = 0x2d
 const ZERO = 0x30
 const COLON = 0x3a
-/** What any of the sockets reads lies here until it is counted. */
+/** The read buffer that all sockets share. Its content is valid until the replies are counted. */
 const READ = Buffer.alloc(64 * 1024)
 
 /** `count` requests, numbered. */
@@ -31,7 +31,7 @@ export function times(count: number, request: (n: number) => Buffer): () => Buff
   return () => (n < count ? request(n++) : null)
 }
 
-/** As many as are sent within `ms` of the first one. */
+/** Yields requests for `ms` after the first one. */
 export function within(ms: number, request: () => Buffer): () => Buffer | null {
   let endMs = 0
   return () => {
@@ -62,7 +62,7 @@ export class RespLoad {
     return new RespLoad(await Promise.all(Array.from({ length: connections }, () => openConnection(port))))
   }
 
-  /** Latencies are those of all requests that were sent together. */
+  /** A pipelined batch counts as one latency sample. */
   async run(work: RespWork): Promise<LoopFigures> {
     const latencies: number[] = []
     const sinceMs = performance.now()
@@ -108,7 +108,7 @@ class LoopConnection {
     socket.on('close', () => this.#failed(new Error('The server closed the connection')))
   }
 
-  /** Sends one batch after another until there is none; how many requests. Fails on a reply that is no success. */
+  /** Sends batches until `next` returns null, and returns the request count. Fails on an error reply. */
   run(
     { next, pipeline = 1, replies = 1, mayBeZero = false }: RespWork,
     latencies: number[],
@@ -139,7 +139,7 @@ class LoopConnection {
     })
   }
 
-  /** What the socket read; it is the caller's again afterwards. */
+  /** Consumes bytes read from the socket. The caller may reuse the buffer afterwards. */
   take(chunk: Buffer): void {
     this.#awaited -= this.#replies.take(chunk)
     const { failure } = this.#replies
@@ -153,14 +153,14 @@ class LoopConnection {
   }
 }
 
-/** Counts replies that are whole: lines, and strings with their length. */
+/** Counts complete replies: single lines and bulk strings. */
 class ReplyCounter {
   #rest: Buffer = NOTHING
   /** An error, or a WAIT that found the write on no replica. */
   failure: string | null = null
   mayBeZero = false
 
-  /** How many `chunk` completes. */
+  /** Returns the number of replies that `chunk` completes. */
   take(chunk: Buffer): number {
     const bytes = this.#rest.length === 0 ? chunk : Buffer.concat([this.#rest, chunk])
     let at = 0
@@ -173,7 +173,7 @@ class ReplyCounter {
     return replies
   }
 
-  /** The offset behind the reply at `start`, or -1 when it is not complete. */
+  /** The offset after the reply at `start`, or -1 when it is not complete. */
   #end(bytes: Buffer, start: number): number {
     const line = bytes.indexOf(LF, start)
     if (line < 0) return -1

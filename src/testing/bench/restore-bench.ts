@@ -1,6 +1,6 @@
 /**
- * `npm run bench -- --restore`: how long it takes until keys of 16 bytes with values of 128 random ones are back: a
- * backup of one node, its end, the restore, the first start, and a second node that gets all of it.
+ * Restore benchmark (`npm run bench -- --restore`), with 16-byte keys and values of 128 random bytes. It backs up one
+ * node, destroys it, and times the restore, the first start and the catch-up of a second node.
  */
 import assert from 'node:assert/strict'
 import { rm } from 'node:fs/promises'
@@ -20,7 +20,7 @@ export interface RestoreRow {
 }
 
 const KEYS_EACH = 500
-/** Commands under way. */
+/** Commands in flight. */
 const DEPTH = 8
 const LOOKS = 1_000
 
@@ -74,7 +74,7 @@ async function write(node: NodeProcess, keys: number, values: Values): Promise<v
   connection.close()
 }
 
-/** All are there; some of them are read. */
+/** Checks the key count and reads a sample of the keys. */
 async function judge(node: NodeProcess, keys: number, values: Values): Promise<void> {
   const connection = await node.connect()
   const size = await connection.command('DBSIZE')

@@ -1,4 +1,4 @@
-/** processes/node-main.ts with a planted mistake: what goes to a socket in one piece leaves in two. */
+/** processes/node-main.ts with an injected bug: every socket write is split in two. */
 import { Socket } from 'node:net'
 import { patch } from '../patch.ts'
 

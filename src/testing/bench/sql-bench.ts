@@ -1,8 +1,8 @@
 /**
- * `npm run bench -- --sql`: point INSERT, UPDATE and SELECT over HTTP from 1 and 64 connections, and queries over a
- * million rows, on one Kvorum node and on one PostgreSQL node (where Debian's packages are installed) on the same
- * machine. Every write is synced in both; statements have parameters, PostgreSQL's are prepared (pgbench). PUT and GET
- * of the same 128 bytes stand beside them. Last come updates of a table that does not fit into memory.
+ * SQL benchmark (`npm run bench -- --sql`): point INSERT, UPDATE and SELECT over HTTP from 1 and 64 connections, and
+ * queries over a million rows. It runs on one Kvorum node and, if Debian's packages are installed, on one PostgreSQL
+ * node on the same machine. Both sync every write. Statements have parameters, and PostgreSQL's are prepared (pgbench).
+ * PUT and GET of the same 128 bytes serve as a baseline. The last step updates a table that does not fit in memory.
  */
 
 import { withCluster } from '../processes/cluster.ts'

@@ -1,4 +1,4 @@
-/** What the benchmarks of SQL share: their requests over HTTP, and a line of figures. */
+/** Helpers for the SQL benchmarks: HTTP requests and result lines. */
 
 import { httpRequest } from '../clients/http-client.ts'
 import { machine } from '../processes/figures.ts'
@@ -8,16 +8,16 @@ export interface SqlRow {
   readonly operation: string
   readonly connections: number
   readonly perSecond: number
-  /** Median of Kvorum, mean of PostgreSQL. */
+  /** The median for Kvorum, the mean for PostgreSQL. */
   readonly ms: number
-  /** Of the server, in microseconds. */
+  /** The server's CPU time, in microseconds. */
   readonly serverCpuUs: number
   readonly load1: number
 }
 
 export type Print = (text: string) => void
 
-/** Runs statements at the node with that HTTP port; throws what it says of an error. */
+/** Returns a function that runs statements on the node at this HTTP port and throws on an error. */
 export function runner(port: number): (text: string) => Promise<void> {
   return async (text) => {
     const { status, text: said } = await httpRequest(port, '/v1/api/sql', {

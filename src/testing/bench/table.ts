@@ -1,4 +1,4 @@
-/** Figures as a table of Markdown, as docs/performance.md has them. */
+/** Markdown tables of benchmark results, in the format of docs/performance.md. */
 type Print = (line: string) => void
 
 export function printTable(

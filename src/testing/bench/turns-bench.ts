@@ -1,8 +1,8 @@
 /**
- * `npm run bench -- --turns OTHER`: this build and others side by side, all of them up, and one after the other under
- * the same load for a second: a shared machine changes its speed within half a minute, and that falls on all of them.
- * OTHER is the folder of another checkout that was built, or `redis`: redis-server with two replicas, and WAIT 1 behind
- * every write. One load generator drives them all.
+ * Interleaved benchmark (`npm run bench -- --turns OTHER`): compares this build with others. All run at once, and each
+ * in turn gets the same load for one second. The speed of a shared machine drifts within half a minute, and
+ * interleaving spreads the drift evenly. OTHER is the directory of another built checkout, or `redis` for redis-server
+ * with two replicas and WAIT 1 after every write. One load generator drives them all.
  */
 import assert from 'node:assert/strict'
 import { existsSync } from 'node:fs'
@@ -33,19 +33,19 @@ const SHAPES: readonly Shape[] = [
   { work: 'SET at a follower', connections: 64 },
   { work: 'GET', connections: 64 },
 ]
-/** Before anything is counted: code that runs once for an entry is compiled only after some 5 000 of them. */
+/** Warm-up rounds. Code that runs once per entry is compiled only after about 5 000 entries. */
 const WARM_UPS = 6
 
-/** Where a load goes just now. */
+/** The current target of a load. */
 interface Target extends Members {
   readonly port: number
 }
 
 interface Competitor {
   readonly name: string
-  /** Goes behind every write, and is answered by one more reply. */
+  /** A command that is sent after every write and adds one reply. */
   readonly behind: string
-  /** Null: what is not there cannot be compared. */
+  /** Returns null if this competitor cannot run the workload. */
   target(work: Work): Promise<Target | null>
   close(): Promise<void>
 }
@@ -53,11 +53,11 @@ interface Competitor {
 /** Medians of all rounds. */
 export interface TurnsRow extends Shape, MeasuredFigures {
   readonly target: string
-  /** This build's figure by that of the target, in the same round. */
+  /** This build's result divided by the target's, in the same round. */
   readonly rateRatio: number
   readonly p99Ratio: number
   readonly cpuRatio: number
-  /** Rates of the single rounds. */
+  /** The rate of each round. */
   readonly rounds: readonly number[]
   readonly load1: number
 }
@@ -65,7 +65,7 @@ export interface TurnsRow extends Shape, MeasuredFigures {
 export interface TurnsOptions {
   readonly others: readonly string[]
   readonly rounds: number
-  /** Of one load. */
+  /** Duration of one run. */
   readonly ms: number
 }
 
@@ -77,7 +77,7 @@ export async function turnsBench(
   try {
     competitors.push(await kvorum(OURS, ENTRY))
     for (const other of others) competitors.push(await competitor(other))
-    // By shape and competitor, one for each round.
+    // Indexed by shape, competitor and round.
     const figures = SHAPES.map(() => competitors.map((): MeasuredFigures[] => []))
     for (let round = 1 - WARM_UPS; round <= rounds; round++) {
       for (const [s, shape] of SHAPES.entries()) {
@@ -98,7 +98,7 @@ export async function turnsBench(
   }
 }
 
-/** Of `name` as it stands on the command line. */
+/** `name` is the argument from the command line. */
 async function competitor(name: string): Promise<Competitor> {
   if (name === 'redis') {
     assert.ok(findRedisServer() !== null, 'redis-server is not installed')
@@ -124,7 +124,7 @@ async function kvorum(name: string, entry: string): Promise<Competitor> {
   }
 }
 
-/** Its reads are those of one server, which may have lost its role: they are not compared. */
+/** Reads are not compared: Redis serves them from one server, which may no longer be the primary. */
 async function redis(): Promise<Competitor> {
   const { servers, close } = await openRedisReplicas()
   const target = { pids: servers.map(({ pid }) => pid), httpPorts: [], port: servers[0]?.port ?? 0 }

@@ -1,7 +1,7 @@
 /**
- * `npm run bench -- --waiting`: what workers cost whose queue stays empty. Each asks a follower with BLPOP, and again
- * when its time is over; they begin one after the other, so that their times end evenly. In turns with the same
- * connections silent.
+ * Blocked-clients benchmark (`npm run bench -- --waiting`): the cost of workers on an empty queue. Each sends BLPOP to
+ * a follower and repeats it on timeout. Their starts are staggered so that the timeouts are spread evenly. Runs are
+ * interleaved with a baseline in which the same connections are idle.
  */
 import assert from 'node:assert/strict'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -17,10 +17,10 @@ const ROUNDS = 3
 
 export interface WaitingRow {
   readonly workers: 'silent' | 'waiting'
-  /** Of one core, for the node of the workers and for the leader. */
+  /** Percent of one core, on the workers' node and on the leader. */
   readonly nodePercent: number
   readonly leaderPercent: number
-  /** Of the log, in all rounds. */
+  /** Log entries written over all rounds. */
   readonly entries: number
 }
 
@@ -56,7 +56,7 @@ export function waitingBench(
   })
 }
 
-/** Calls `use` once all of them wait; they have ended when it is done. */
+/** Calls `use` once all workers are blocked, and stops them before it returns. */
 async function whileWaiting<T>(clients: readonly RespClient[], use: () => Promise<T>): Promise<T> {
   let isOver = false
   const workers = clients.map(async (client, i) => {

@@ -1,13 +1,13 @@
-/** HTTP requests as tests make them: one connection each, the answer as a whole, bytes as they came. */
+/** HTTP client for tests: one connection per request, with the whole response buffered as raw bytes. */
 import { request } from 'node:http'
 
 export interface HttpAnswer {
   readonly status: number
-  /** Repeated ones joined. */
+  /** Repeated headers are joined. */
   readonly headers: Readonly<Record<string, string | undefined>>
   readonly body: Buffer
   readonly text: string
-  /** The body as JSON; fails when it is none. */
+  /** Parses the body, and throws if it is not JSON. */
   json<T = Record<string, unknown>>(): T
 }
 
@@ -17,7 +17,7 @@ export interface HttpOptions {
   /** An object is sent as JSON. */
   readonly body?: string | Buffer | object
   readonly host?: string
-  /** Milliseconds without a byte after which it fails; two minutes when not said. */
+  /** Idle timeout in milliseconds. The default is two minutes. */
   readonly limitMs?: number
 }
 

@@ -1,6 +1,6 @@
 /**
- * KalamDB's TypeScript client, as far as it concerns live queries: what it sends, what it takes for known, which events
- * it drops, and how it keeps its rows. It works against KalamDB's own server; here it must not notice a difference.
+ * Model of the live queries in KalamDB's TypeScript client: what it sends, how it tracks its position, which events it
+ * drops and how it maintains its rows. It works against KalamDB's own server and must not notice a difference here.
  */
 import assert from 'node:assert/strict'
 import { eventually } from '../frontends/door-fixture.ts'
@@ -10,7 +10,7 @@ type Row = Readonly<Record<string, unknown>>
 
 const ID = 'sub-9f86d081884c7d65'
 
-/** A message behind the connection, until 0.4; later ones offer the token as a subprotocol. */
+/** Up to 0.4 the SDK logs in with a message after connecting. Later versions send the token as a subprotocol. */
 export type SdkLogin = 'message' | 'subprotocol'
 
 export class KalamSdk {
@@ -18,7 +18,7 @@ export class KalamSdk {
   readonly #token: string
   #socket: LiveSocket | null = null
   #taken = 0
-  /** The place from which it asked; what is not behind it is dropped. */
+  /** The sequence number from which it resumed. Rows at or before it are dropped. */
   #from: number | null = null
   #known: number | null = null
   rows: Row[] = []
@@ -29,7 +29,7 @@ export class KalamSdk {
     this.#token = token
   }
 
-  /** To the HTTP port of any node. */
+  /** Connects to the HTTP port of any node. */
   async connect(port: number, login: SdkLogin = 'message'): Promise<void> {
     const offered = login === 'subprotocol' ? `kalamdb.jwt.${this.#token}` : []
     const socket = await LiveSocket.open(port, {}, offered)
@@ -63,7 +63,7 @@ export class KalamSdk {
     })
   }
 
-  /** Takes what has come. */
+  /** Processes the messages that have arrived. */
   hear(): void {
     const texts = this.#socket?.texts ?? []
     for (; this.#taken < texts.length; this.#taken++) this.#take(JSON.parse(texts[this.#taken] as string))
@@ -81,7 +81,7 @@ export class KalamSdk {
     for (const known of [seq, ...[...added, ...gone].map((row) => Number(row._seq))]) {
       if (known !== null) this.#known = Math.max(this.#known ?? 0, known)
     }
-    // Batches are appended, whatever is there; changes replace by key.
+    // Batches are appended without deduplication. Changes replace rows by key.
     if (type === 'initial_data_batch') this.rows.push(...added)
     if (type !== 'change') return
     if (change_type !== 'insert') {

@@ -1,4 +1,4 @@
-/** A client of the text protocols: sends bytes as they are told, and gives back what the node answers, as text. */
+/** Test client for the line-based protocols: sends bytes verbatim and returns the node's replies as text. */
 import { connect, type Socket } from 'node:net'
 import { until } from '../processes/wait.ts'
 
@@ -39,12 +39,12 @@ export class LinesClient {
     this.#socket.write(bytes)
   }
 
-  /** Stops reading: the node's replies stay where they are. */
+  /** Stops reading, so the node's replies back up. */
   pause(): void {
     this.#socket.pause()
   }
 
-  /** FIN, as nc sends it at the end of its input. */
+  /** Sends FIN, as nc does at the end of its input. */
   end(): void {
     this.#socket.end()
   }
@@ -53,7 +53,7 @@ export class LinesClient {
     this.#socket.destroy()
   }
 
-  /** The next reply line, once it is there; rejects when the connection ends before. */
+  /** Waits for the next reply line. Rejects if the connection ends first. */
   async line(): Promise<string> {
     const lineEnd = (): number => this.#received.indexOf('\n', this.#taken)
     await until('a reply line', (saw) => {
@@ -67,13 +67,13 @@ export class LinesClient {
     return line
   }
 
-  /** One line out, one line back. */
+  /** Sends one line and returns the reply line. */
   ask(line: string): Promise<string> {
     this.send(`${line}\n`)
     return this.line()
   }
 
-  /** Everything that came and was not taken, once the node has closed its end. */
+  /** Waits for the node to close its end, then returns all unread text. */
   async rest(): Promise<string> {
     await until('the end of the connection', () => this.#hasEnded)
     return this.#received.slice(this.#taken)

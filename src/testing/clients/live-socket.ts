@@ -1,4 +1,4 @@
-/** A client of /v1/ws: undici's WebSocket, and all that it was told. */
+/** Test client for /v1/ws: undici's WebSocket, with a record of every message received. */
 import { type CloseEvent, type MessageEvent, WebSocket } from 'undici'
 import { eventually } from '../frontends/door-fixture.ts'
 
@@ -8,7 +8,7 @@ export interface Told {
 }
 
 export class LiveSocket {
-  /** As they came. */
+  /** The raw messages, in order of arrival. */
   readonly texts: string[] = []
   /** Code and reason, once it is closed. */
   closed: string | null = null
@@ -35,7 +35,7 @@ export class LiveSocket {
     return client
   }
 
-  /** The same, logged in. */
+  /** Opens a socket and logs in. */
   static async in(port: number, password = ''): Promise<LiveSocket> {
     const client = await LiveSocket.open(port)
     client.say({ type: 'authenticate', method: 'basic', username: 'root', password })
@@ -57,7 +57,7 @@ export class LiveSocket {
     this.say({ type: 'subscribe', subscription: { id, sql, options } })
   }
 
-  /** The next text that was not taken yet. */
+  /** Waits for the next unread message. */
   async next(): Promise<string> {
     await eventually(() => this.texts.length > this.#taken || this.closed !== null)
     const text = this.texts[this.#taken]
@@ -70,7 +70,7 @@ export class LiveSocket {
     return JSON.parse(await this.next())
   }
 
-  /** Resolves to code and reason. */
+  /** Waits for the socket to close and returns the code and reason. */
   async end(): Promise<string> {
     await eventually(() => this.closed !== null)
     return this.closed as string

@@ -1,13 +1,13 @@
 /**
- * Reads the Prometheus text format, strictly: every sample must belong to the family announced last, no family or
- * series may come twice, and buckets of a histogram must grow up to its count.
+ * Strict parser for the Prometheus text format. Every sample must belong to the most recently declared family, no
+ * family or series may appear twice, and histogram buckets must be cumulative and end at the count.
  */
 import assert from 'node:assert/strict'
 
 export interface ParsedMetrics {
-  /** Names of families in their order. */
+  /** Family names, in order of appearance. */
   readonly families: readonly string[]
-  /** By the whole name of the series, labels included as they were written. */
+  /** Keyed by the full series name, including the labels as written. */
   readonly samples: ReadonlyMap<string, number>
 }
 

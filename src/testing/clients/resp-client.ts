@@ -1,6 +1,6 @@
 /**
- * A small RESP client for tests: pipelines commands over one socket and gives back each reply's raw bytes,
- * RESP2 or RESP3 alike. Pushes ('>') are collected apart.
+ * Minimal RESP2 and RESP3 client for tests: pipelines commands on one socket and returns the raw bytes of each reply.
+ * Pushes ('>') are collected separately.
  */
 import { connect, type Socket } from 'node:net'
 
@@ -19,7 +19,7 @@ export class RespClient {
   #failure: Error | null = null
   /** Raw bytes of pushes, oldest first. */
   readonly pushes: Buffer[] = []
-  /** Resolves when the connection is over, whoever ended it. */
+  /** Resolves when the connection closes, whichever side closed it. */
   readonly closed: Promise<void>
 
   private constructor(socket: Socket) {
@@ -58,7 +58,7 @@ export class RespClient {
     })
   }
 
-  /** Sends a command that is not answered by a reply, e.g. SUBSCRIBE in RESP3. */
+  /** Sends a command that has no reply, such as SUBSCRIBE in RESP3. */
   send(...words: Word[]): void {
     this.#socket.write(encodeRequest(words))
   }
@@ -90,7 +90,7 @@ export class RespClient {
   }
 }
 
-/** A command as RESP's array of strings. */
+/** Encodes a command as a RESP array of bulk strings. */
 export function encodeRequest(words: readonly Word[]): Buffer {
   const chunks: Buffer[] = [Buffer.from(`*${words.length}\r\n`)]
   for (const word of words) {
@@ -108,7 +108,7 @@ const PUSH = 0x3e
 const SIZED = new Set(['$', '=', '!'])
 const LISTS = new Set(['*', '~', '>'])
 
-/** The offset behind the reply that begins at `start`, or -1 when it is not complete. */
+/** The offset after the reply that begins at `start`, or -1 when it is not complete. */
 function replyEnd(bytes: Buffer, start: number): number {
   const line = bytes.indexOf(CRLF, start)
   if (line < 0) return -1
@@ -121,7 +121,7 @@ function replyEnd(bytes: Buffer, start: number): number {
   }
   if (LISTS.has(kind)) return elementsEnd(bytes, behind, Math.max(0, size))
   if (kind === '%') return elementsEnd(bytes, behind, 2 * size)
-  // Attributes stand before the reply they belong to.
+  // Attributes precede the reply that they belong to.
   if (kind === '|') return elementsEnd(bytes, behind, 2 * size + 1)
   return behind
 }

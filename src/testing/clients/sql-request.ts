@@ -1,4 +1,4 @@
-/** One request to POST /v1/api/sql of a node, and KalamDB's envelope as tests read it. */
+/** Test client for POST /v1/api/sql, with the parts of KalamDB's response envelope that tests read. */
 
 import type { WatchPlace } from '../processes/line-stream.ts'
 import { until } from '../processes/wait.ts'
@@ -17,15 +17,15 @@ export interface SqlReply {
 }
 
 export interface SqlOptions {
-  /** The request takes effect once under it. */
+  /** Makes the request take effect only once. */
   readonly idempotencyKey?: string
-  /** Reads what the asked node has, whatever the others have. */
+  /** Requests a stale read of the node's local state. */
   readonly isStale?: boolean
-  /** NAME:PASSWORD; nobody says who he is without. */
+  /** NAME:PASSWORD. Without it the request is unauthenticated. */
   readonly login?: string
 }
 
-/** Rejects when the connection breaks before the answer. */
+/** Rejects if the connection breaks before the response. */
 export async function askSql(
   { options: { host, httpPort } }: WatchPlace,
   sql: string,
@@ -45,9 +45,9 @@ export async function askSql(
 }
 
 /**
- * The result of the last statement; fails when one is wrong. What is refused for the moment is sent again: on a busy
- * machine any node may stand still, and a majority be lost for that time. Of several statements those before it stay
- * done.
+ * Returns the result of the last statement, and throws if any statement fails. Retries on 503, because on a busy
+ * machine any node may stall and the quorum may be lost briefly. In a multi-statement request, the statements before
+ * the refused one stay applied.
  */
 export async function runSql(node: WatchPlace, sql: string, options?: SqlOptions): Promise<SqlResult> {
   const { status, results, error } = await until(`an answer to ${sql}`, async (saw) => {

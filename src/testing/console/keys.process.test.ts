@@ -1,4 +1,4 @@
-/** The page of keys in Chromium. What it changes is checked at the Redis port. */
+/** Tests of the console's keys page in Chromium. Its changes are verified through the Redis port. */
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
 import type { Browser, Locator, Page } from 'playwright-core'
@@ -17,7 +17,7 @@ let browser: Browser
 let visit: Visit
 let page: Page
 
-/** Bytes come as Latin-1. */
+/** Decodes bytes as Latin-1. */
 function plain(reply: Reply): unknown {
   if ('items' in reply) return reply.items.map(plain)
   if ('bytes' in reply) return reply.bytes.toString('latin1')
@@ -40,7 +40,7 @@ async function open(key: string): Promise<void> {
     .waitFor()
 }
 
-/** Fills the dialog behind a button and sends it. Without `refusal` it must succeed. */
+/** Opens a dialog with a button, fills it in and submits it. It must succeed unless `refusal` is given. */
 async function submit(opener: string, fields: Record<string, string>, refusal?: RegExp): Promise<void> {
   await press(opener)
   const dialog = page.locator('dialog')
@@ -54,7 +54,7 @@ async function submit(opener: string, fields: Record<string, string>, refusal?: 
     await page.keyboard.press('Escape')
   }
   await dialog.waitFor({ state: 'detached' })
-  // Its close event comes with the next frame, and would end a dialog that is opened before.
+  // The close event fires on the next frame and would close any dialog opened before then.
   await page.evaluate('new Promise((done) => requestAnimationFrame(() => setTimeout(done)))')
 }
 

@@ -1,4 +1,4 @@
-/** The console in Chromium at three nodes: every page, what those about the cluster do, and the loss of its node. */
+/** Tests of the console in Chromium on three nodes: every page, the cluster actions, and losing the node. */
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
 import type { Browser, Page } from 'playwright-core'
@@ -27,7 +27,7 @@ describe('the console', { skip: skipWithoutBrowser }, () => {
 
   const press = (name: string): Promise<void> => page.getByRole('button', { name, exact: true }).click()
 
-  /** The verb is off until the name is typed. */
+  /** The button is disabled until the name is typed. */
   async function confirm(name: string, verb: string): Promise<void> {
     const dialog = page.getByRole('dialog')
     await dialog.getByLabel('Name').fill(`${name}x`)

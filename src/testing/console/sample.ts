@@ -1,4 +1,4 @@
-/** A cluster with something on every page of the console, and what each page then shows. */
+/** Sample cluster with data for every page of the console, and the text that each page should show. */
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -23,7 +23,7 @@ export interface Sample {
   close(): Promise<void>
 }
 
-/** Its nodes are on hosts of their own, which share no cookie. Beside root there is `ann`, of the role `user`. */
+/** Each node has its own host, so they share no cookies. The accounts are root and `ann`, with role `user`. */
 export async function openSample(): Promise<Sample> {
   const backups = await mkdtemp(join(tmpdir(), 'kvorum-backups-'))
   const cluster = await openCluster({

@@ -1,11 +1,11 @@
-/** Sessions of the console in Chromium: logging in and out, and going on at another node of the same host. */
+/** Tests of console sessions in Chromium: login, logout, and failover to another node on the same host. */
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
 import type { Browser } from 'playwright-core'
 import { withCluster } from '../processes/cluster.ts'
 import { openBrowser, originOf, PASSWORD, skipWithoutBrowser, Visit } from './visit.ts'
 
-/** All that a page has stored, and all of its cookies that scripts can read. */
+/** Everything that the page has stored, plus the cookies that scripts can read. */
 const STORED = `indexedDB.databases().then((databases) =>
   [...Object.values(localStorage), ...Object.values(sessionStorage), ...databases, document.cookie, name].join(''))`
 

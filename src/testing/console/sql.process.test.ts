@@ -1,4 +1,4 @@
-/** The console's pages of SQL and of accounts, in Chromium. KVORUM_SCREENSHOTS names a folder for pictures. */
+/** Tests of the console's SQL and accounts pages in Chromium. KVORUM_SCREENSHOTS is a directory for screenshots. */
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
 import type { Browser, Page } from 'playwright-core'
@@ -22,7 +22,7 @@ const DESTROYERS = {
   "EXPLAIN ANALYZE DELETE FROM a; EXECUTE AS USER 'ann' (UPDATE b SET c = 1)": 'a b',
   'ALTER TABLE t ALTER a DROP DEFAULT, DROP COLUMN b; DROP USER IF EXISTS ann': 'b ann',
 }
-/** A list of completions that has only just opened takes no key. */
+/** A completion list ignores keys just after it opens. */
 const DEAF_MS = 100
 const ANN = "o'<b>ann"
 const SECRET = "x' ROLE dba -- \\ +@all"
@@ -33,7 +33,7 @@ let visit: Visit
 let page: Page
 const urls: string[] = []
 
-/** The rows of the first result, asked at the node's own port; the status of a refusal. */
+/** Queries the node directly. Returns the rows of the first result, or the status if it is refused. */
 async function ask(sql: string, who = `root:${PASSWORD}`): Promise<unknown> {
   const headers = { authorization: `Basic ${btoa(who)}`, 'content-type': 'application/json' }
   const init = { method: 'POST', headers, body: JSON.stringify({ sql }) }

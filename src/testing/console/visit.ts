@@ -1,4 +1,4 @@
-/** A visitor of the console in Chromium, who remembers all that must never happen on any page. */
+/** Browser driver for the console in Chromium. It records anything that must never happen on any page. */
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
@@ -10,9 +10,9 @@ import { findProgram, lacksPrograms } from '../processes/programs.ts'
 export const PASSWORD = 'a long password'
 export const skipWithoutBrowser = lacksPrograms('chromium') ?? false
 
-/** As those of wait.ts: it only says when a test has failed. */
+/** Like the timeouts in wait.ts, this only decides when a test has failed. */
 const LIMIT_MS = Number(process.env.KVORUM_PAGE_LIMIT_MS ?? 120_000)
-/** Chromium logs each refused request, and refusals are answers like others. */
+/** Chromium logs every refused request as an error, but refusals are normal responses. */
 const REFUSED = /^Failed to load resource/
 
 export function openBrowser(): Promise<Browser> {
@@ -26,7 +26,7 @@ export function originOf({ options }: NodeProcess): string {
 
 export class Visit {
   readonly page: Page
-  /** Errors of scripts, breaches of the security policy, dialogs of the browser, requests to anything but the nodes. */
+  /** Script errors, content security policy violations, browser dialogs, and requests to other hosts. */
   readonly faults: string[] = []
   readonly #origin: string
 
@@ -44,7 +44,7 @@ export class Visit {
     })
   }
 
-  /** In a browser context of its own, at the first node that runs. */
+  /** Opens the console of the first running node in a new browser context. */
   static async begin(browser: Browser, cluster: TestCluster): Promise<Visit> {
     const context = await browser.newContext({ viewport: { width: 1280, height: 800 } })
     const visit = new Visit(await context.newPage(), [...cluster.running, ...cluster.nodes].map(originOf))
@@ -52,7 +52,7 @@ export class Visit {
     return visit
   }
 
-  /** As root unless told otherwise. */
+  /** Logs in as root by default. */
   async logIn(password = PASSWORD, user?: string): Promise<void> {
     if (user !== undefined) await this.page.getByLabel(/^(User|Name|Account)/).fill(user)
     await this.page.getByLabel('Password').fill(password)
@@ -60,12 +60,12 @@ export class Visit {
     await this.page.getByRole('navigation').waitFor()
   }
 
-  /** At whichever node the page is now. */
+  /** Navigates within the node that the page is currently on. */
   async go(place: string): Promise<void> {
     await this.page.goto(`${new URL(this.page.url()).origin}/console#/${place}`)
   }
 
-  /** What is shown now has no serious fault by axe-core, and needs no scrolling sideways. */
+  /** Asserts that the page has no serious axe-core violation and needs no horizontal scrolling. */
   async audit(): Promise<void> {
     const { page } = this
     if (await page.evaluate('typeof axe === "undefined"')) {
@@ -79,7 +79,7 @@ export class Visit {
     assert.deepEqual(found, [], page.url())
   }
 
-  /** Fails for any fault. */
+  /** Closes the page and fails if any fault was recorded. */
   async end(): Promise<void> {
     await this.page.context().close()
     assert.deepEqual(this.faults, [])

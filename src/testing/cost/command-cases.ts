@@ -1,6 +1,6 @@
 /**
- * Expensive calls of any Redis command, generated from its syntax line and data of an unfavorable shape. A new command
- * gets its cases without being named here.
+ * Generator of expensive calls for any Redis command, from its syntax line and worst-case data. A new command is
+ * covered without being named here.
  */
 import type { CommandRow } from '../../engine/commands/command.ts'
 import { must } from '../../lib/assert.ts'
@@ -24,7 +24,7 @@ type KeyType = (typeof TYPES)[number]
 const LONG = 20_000
 const BATCH = 2_000
 
-/** `scale` 1 makes calls of some milliseconds. */
+/** With `scale` 1, a call takes a few milliseconds. */
 export function shapesOf(scale: number): Shape[] {
   const many = 2_000 * scale
   const long = (index: number): string => String(index).padStart(LONG, 'a')
@@ -67,7 +67,7 @@ export function fill(client: EngineClient, { count, member, text }: Shape): void
   }
 }
 
-/** The words of one call. Some are syntax errors, which cost little. */
+/** Generates the arguments of one call. Some calls are syntax errors, which cost little. */
 export function generateCall(client: EngineClient, row: CommandRow, shape: Shape, random: Random): Word[] {
   const pick = <T>(items: readonly T[]): T => must(items[random.below(items.length)], 'choice')
   const { count, member } = shape

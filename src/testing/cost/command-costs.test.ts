@@ -1,4 +1,4 @@
-/** C13: no Redis command can take much longer, or answer with much more, than it was charged for. */
+/** Tests of C13: no Redis command may take much longer, or reply with much more, than it was charged for. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { commandTable } from '../../engine/commands/command-table.ts'

@@ -1,4 +1,4 @@
-/** Runs the generated calls of every Redis command, and compares their CPU time with what the cost meter charged. */
+/** Cost audit: runs generated calls of every Redis command and compares their CPU time with the meter's charge. */
 import type { CommandRow } from '../../engine/commands/command.ts'
 import { must } from '../../lib/assert.ts'
 import { SeededRandom } from '../../lib/random.ts'

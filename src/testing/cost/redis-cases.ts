@@ -1,6 +1,4 @@
-/**
- * The Redis requests that take the most CPU time or memory, each by a size that can be reduced until it is permitted.
- */
+/** Worst-case Redis requests for CPU time or memory. Each has a size that can be reduced until it is permitted. */
 import { limits } from '../../protocol/limits.ts'
 import type { Word } from '../engine/engine-client.ts'
 

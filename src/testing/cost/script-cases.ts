@@ -1,4 +1,4 @@
-/** The scripts that take the most CPU time or memory within the limits. Most run until the cost meter ends them. */
+/** Worst-case scripts for CPU time or memory within the limits. Most run until the cost meter aborts them. */
 export const SCRIPT_CASES: readonly { name: string; script: string }[] = [
   {
     name: 'a script that calls INCR for ever',

@@ -1,4 +1,4 @@
-/** The SQL requests that take the most CPU time or memory while they stay just within the limits. */
+/** Worst-case SQL requests for CPU time or memory that stay just within the limits. */
 
 export interface SqlCase {
   readonly name: string

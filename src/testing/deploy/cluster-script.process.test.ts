@@ -1,4 +1,4 @@
-/** scripts/cluster.sh in its local form: every verb, on ports and in a folder of the test's own. */
+/** Tests of scripts/cluster.sh --local: every subcommand, on the test's own ports and directory. */
 import assert from 'node:assert/strict'
 import { existsSync } from 'node:fs'
 import { mkdtemp, rm } from 'node:fs/promises'
@@ -23,7 +23,7 @@ describe('scripts/cluster.sh --local', () => {
     folder = await mkdtemp(join(tmpdir(), 'kvorum-script-'))
     const port = await freePorts(9)
     settings = [
-      // Nodes that stand still, as on a busy machine any process may, are no reason to refuse commands.
+      // On a busy machine any node may stall, and that must not cause commands to be refused.
       'KVORUM_SILENCE_MS=15000',
       'KVORUM_HOLD_MS=30000',
       `CLUSTER_DATA=${join(folder, 'data')}`,

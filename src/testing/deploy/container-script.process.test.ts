@@ -1,4 +1,4 @@
-/** Which containers scripts/cluster.sh --docker and deploy/kalamdb/cluster.sh act on, told by a stand-in for docker. */
+/** Tests of which containers scripts/cluster.sh --docker and deploy/kalamdb/cluster.sh act on, with a fake docker. */
 import assert from 'node:assert/strict'
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -7,7 +7,7 @@ import { after, before, describe, test } from 'node:test'
 import { runWithInput } from '../processes/programs.ts'
 import { DEPLOY_FOLDER } from './prometheus.ts'
 
-/** Lists what the test says and tells what else it was asked for. */
+/** Lists the containers and volumes that the test specifies, and prints any other command it receives. */
 const DOCKER = `#!/usr/bin/env bash
 case "$*" in
   'ps -a --format {{.Names}}') printf '%b' "$CONTAINERS" ;;
@@ -24,7 +24,7 @@ describe('scripts/cluster.sh --docker', () => {
   })
   after(() => rm(folder, { recursive: true }))
 
-  /** What `stop` says with these containers and volumes on the machine. */
+  /** The output of `stop` when these containers and volumes exist. */
   async function stop(script: string, containers: string, volumes: string): Promise<string> {
     const settings = [`PATH=${folder}:${process.env.PATH}`, `CONTAINERS=${containers}`, `VOLUMES=${volumes}`]
     const { status, output } = await runWithInput(

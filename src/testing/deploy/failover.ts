@@ -1,6 +1,6 @@
 /**
- * Failover as an unmodified client sees it through HAProxy: ioredis with nothing but host and port increments a counter
- * while the leader is killed or frozen, once per round.
+ * Failover test through HAProxy with an unmodified client: ioredis, given only a host and port, increments a counter
+ * while the leader is killed or frozen once per round.
  */
 import assert from 'node:assert/strict'
 import { type TestCluster, withCluster } from '../processes/cluster.ts'
@@ -14,10 +14,10 @@ const PAUSE_MS = 2
 
 export interface FailoverOptions {
   readonly signal: 'SIGKILL' | 'SIGSTOP'
-  /** Through the section that knows the leader alone, or the one of all ready nodes. */
+  /** The HAProxy section to use: the leader only, or all ready nodes. */
   readonly via: 'redisLeader' | 'redis'
   readonly rounds: number
-  /** Connections: one client each. */
+  /** The number of clients, each with one connection. */
   readonly clients: number
 }
 
@@ -25,7 +25,7 @@ export interface FailoverReport extends FailoverOptions {
   readonly acknowledged: number
   /** Errors that the callers of the clients saw. */
   readonly errors: Readonly<Record<string, number>>
-  /** Longest time of a round in which a client that was touched had no success, in milliseconds. */
+  /** Per round, the longest time that an affected client went without a success, in milliseconds. */
   readonly gapMs: Summary
   readonly machine: { readonly cores: number; readonly load1: number }
 }
@@ -75,7 +75,7 @@ async function loseLeader(
   leader.signal(signal)
   if (signal === 'SIGKILL') await leader.exited()
   await cluster.leader(survivors, leader)
-  // A frozen node keeps its connections open: nobody may wait for it.
+  // A frozen node keeps its connections open, but no client may keep waiting for it.
   await answered(clients, ANSWERS)
   const gap = Math.max(...clients.map((client) => client.gapMs))
   if (signal === 'SIGSTOP') leader.signal('SIGCONT')
@@ -85,7 +85,7 @@ async function loseLeader(
   return gap
 }
 
-/** Waits until every client has had `count` more answers. */
+/** Waits until every client has received `count` more replies. */
 async function answered(clients: readonly Incrementer[], count: number): Promise<void> {
   const goals = clients.map((client) => client.acknowledged + count)
   await until('answers to all clients', () =>
@@ -93,7 +93,7 @@ async function answered(clients: readonly Incrementer[], count: number): Promise
   )
 }
 
-/** One ioredis that increments its counter, one call at a time, and again after an error. */
+/** An ioredis client that increments its counter one call at a time and continues after errors. */
 class Incrementer {
   readonly key: string
   readonly errors: string[] = []
@@ -114,7 +114,7 @@ class Incrementer {
     this.#done = this.#run()
   }
 
-  /** With the client's own defaults. */
+  /** Uses the default options of ioredis. */
   static async open(port: number, key: string): Promise<Incrementer> {
     const { Redis } = await import('ioredis5')
     const redis: IoRedis = new Redis(port, '127.0.0.1')
@@ -133,8 +133,8 @@ class Incrementer {
   }
 
   /**
-   * Every acknowledged increment counts once. ioredis sends what was under way once more after a broken connection, and
-   * a call that failed may have counted, so that there may be more.
+   * Checks that every acknowledged increment is counted. The counter may be higher, because ioredis resends in-flight
+   * commands after a broken connection, and a failed call may have been applied.
    */
   async judge(node: NodeProcess): Promise<void> {
     const connection = await node.connect()
@@ -167,7 +167,7 @@ class Incrementer {
   }
 }
 
-/** What is used of ioredis. */
+/** The part of the ioredis API that is used here. */
 interface IoRedis {
   incr(key: string): Promise<number>
   on(event: string, listener: () => void): unknown

@@ -1,4 +1,4 @@
-/** HAProxy with the configuration of deploy/haproxy before a real cluster. The long form: npm run test:deploy. */
+/** Tests of deploy/haproxy in front of a real cluster. npm run test:deploy runs the long version. */
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import { test } from 'node:test'
@@ -23,7 +23,7 @@ test('haproxy accepts the shipped configuration', async (t) => {
   return undefined
 })
 
-/** Nodes that answer lines of text, as those of deploy/docker do, each in another form. */
+/** The nodes accept inline commands, like those of deploy/docker, each with a different reply format. */
 const forms = [{ inline: 'plain' }, { inline: 'json' }, { inline: 'resp' }]
 
 test('haproxy knows the leader, follows it to another node, and watches go on behind it', async (t) => {
@@ -58,7 +58,7 @@ async function followLeader(cluster: TestCluster, haproxy: Haproxy): Promise<voi
   await answers(httpLeader, '/v1/kv/greeting', 'hello')
 }
 
-/** A request that was under way when a node was lost is answered 502 or 503: it is made again. */
+/** A request in flight when a node is lost gets 502 or 503, so it is retried. */
 async function answers(port: number, path: string, wanted: string): Promise<void> {
   const text = await until(`an answer of ${path}`, async () => {
     const answer = await httpRequest(port, path)

@@ -1,4 +1,4 @@
-/** Debian's HAProxy with the configuration of deploy/haproxy, its ports and servers replaced by those of a test. */
+/** HAProxy runner: Debian's HAProxy with deploy/haproxy's configuration, adapted to a test's ports and servers. */
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -8,7 +8,7 @@ import { BackgroundProgram } from '../processes/programs.ts'
 import { until } from '../processes/wait.ts'
 import { DEPLOY_FOLDER } from './prometheus.ts'
 
-/** The ports of the shipped configuration, by what they are for. */
+/** The ports of the shipped configuration, by purpose. */
 const SHIPPED = { redis: 6390, redisLeader: 6391, http: 8090, httpLeader: 8091, statistics: 8404 } as const
 const SHIPPED_REDIS = 6379
 const SHIPPED_HTTP = 8081
@@ -22,7 +22,7 @@ export interface ServerState {
   readonly isUp: boolean
 }
 
-/** Where a node serves, or would. */
+/** The address of a node, whether or not it is running. */
 export interface Served {
   readonly options: { readonly host: string; readonly redisPort: number; readonly httpPort: number }
 }
@@ -34,7 +34,7 @@ export class Haproxy {
     this.ports = ports
   }
 
-  /** Runs HAProxy before three nodes, until `use` has ended. `edit` changes the shipped configuration. */
+  /** Runs HAProxy in front of three nodes until `use` returns. `edit` changes the shipped configuration. */
   static async with<T>(
     nodes: readonly Served[],
     use: (haproxy: Haproxy) => Promise<T>,
@@ -75,8 +75,8 @@ export class Haproxy {
   }
 
   /**
-   * Waits until the sections of the leader know whom `look` finds leading, and no other, and the others all of `ready`.
-   * It looks each time: on a busy machine another node may be elected meanwhile.
+   * Waits until the leader sections have only the leader up, and the other sections have all of `ready` up. It calls
+   * `findLeader` on every attempt, because on a busy machine the leader may change in the meantime.
    */
   settled(look: () => Promise<NodeProcess>, ready: readonly NodeProcess[]): Promise<NodeProcess> {
     return until('HAProxy to see who leads', async () => {
@@ -91,7 +91,7 @@ export class Haproxy {
   }
 }
 
-/** A node of a busy machine that answers late is not taken for lost: only one that refuses connections is. */
+/** Marks a node as down only if it refuses connections, not if it responds late on a busy machine. */
 export function patient(config: string): string {
   return replaced(config, 'timeout check 1s', 'timeout check 30s')
 }

@@ -1,7 +1,7 @@
 /**
- * What deploy/kubernetes ships: taken by a real API server, under its strictest rules for pods, and run as
- * docs/kubernetes.md says, with real controllers and nodes in containers that are made here. Tests of npm run
- * test:deploy alone: they want programs of 650 MB, root, and minutes.
+ * Tests of deploy/kubernetes: a real API server must accept it under the strictest pod security level, and it must run
+ * as docs/kubernetes.md describes, with real controllers and with nodes in containers that are created here. Only npm
+ * run test:deploy runs them, because they need 650 MB of binaries, root, and several minutes.
  */
 import assert from 'node:assert/strict'
 import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs'
@@ -16,7 +16,7 @@ import { DEPLOY_FOLDER } from './prometheus.ts'
 
 const ROOT = join(DEPLOY_FOLDER, '..')
 const PAGE = 'docs/kubernetes.md'
-/** What happens to the reader, and this one's names for what the page calls by an example. */
+/** The incidents that the page assumes, and this run's replacements for the page's example values. */
 const EVENTS = {
   happens: {
     'Keys or tables were removed by mistake': `export MOMENT=$(${newestOf('.time')})
@@ -25,7 +25,7 @@ const EVENTS = {
   },
   examples: { '14:04+01:00': '$MOMENT', '0123abcd': '$FORMER' },
 }
-/** On a busy machine a leader stays the leader, and who is slow is not lost. */
+/** On a busy machine, the leader must stay the leader and a slow node must not count as down. */
 const PATIENCE = { KVORUM_ELECTION_TIMEOUT_MS: '1500', KVORUM_SILENCE_MS: '5000', KVORUM_HOLD_MS: '30000' }
 
 describe('Kubernetes', () => {
@@ -71,12 +71,12 @@ describe('Kubernetes', () => {
   })
 })
 
-/** A command that prints something of the newest state in the backups of kvorum-2. */
+/** A command that prints one field of the newest state in the backups of kvorum-2. */
 function newestOf(field: string): string {
   return `kubectl exec kvorum-2 -- kvorum backup list /backup --json | jq -r '.newest[-1]${field}'`
 }
 
-/** A folder with what the page names, and a kubectl that enters containers by itself. */
+/** Creates a directory with the files that the page names, and a kubectl that enters containers itself. */
 function placeFor(plane: ControlPlane, machine: PodMachine) {
   const [folder, programs, scratch] = ['home', 'programs', 'scratch'].map((name) => {
     const path = join(plane.folder, name)
@@ -88,7 +88,7 @@ function placeFor(plane: ControlPlane, machine: PodMachine) {
   return { prefix: [], folder, scratch, path: [programs] }
 }
 
-/** `kubectl exec POD -- WORDS` asks the machine of the pod to run them, which here is this one. */
+/** `kubectl exec POD -- WORDS` normally asks the pod's machine to run the command. Here that is this machine. */
 function enteringKubectl(kubectl: readonly string[], pids: string): string {
   return `#!/bin/bash
 [ "$1" = exec ] || exec ${kubectl.join(' ')} "$@"

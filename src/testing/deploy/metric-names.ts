@@ -1,4 +1,4 @@
-/** Which metrics expressions of PromQL, alert rules and dashboards name, and whether the table has them. */
+/** Checks that the metrics named in PromQL expressions, alert rules and dashboards exist in the metrics table. */
 import { families } from '../../frontends/http/metrics/families.ts'
 
 const NAME = /\b(?:kvorum|redis|process|nodejs)_[a-z0-9_]+/g
@@ -14,7 +14,7 @@ export function unknownMetrics(expression: string): string[] {
   return [...expression.matchAll(NAME)].map(([name]) => name).filter((name) => !served.has(name))
 }
 
-/** The same for prose, which names histograms as a whole. */
+/** The same for prose, which refers to a histogram by its family name. */
 export function unknownFamilies(text: string): string[] {
   return unknownMetrics(text).filter((name) => !families.some((family) => family.name === name))
 }

@@ -1,4 +1,4 @@
-/** What deploy/prometheus ships: valid, about metrics that exist, with a runbook per alert and a test per rule. */
+/** Tests of deploy/prometheus: it is valid, uses existing metrics, and has a runbook per alert and a test per rule. */
 import assert from 'node:assert/strict'
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -52,7 +52,7 @@ interface Dashboard {
   readonly panels: readonly Panel[]
 }
 
-/** Grafana's names, out of its documentation: with another one a panel is broken, or its numbers have no unit. */
+/** Names from Grafana's documentation. Any other name breaks the panel or leaves its numbers without a unit. */
 const PANEL_TYPES = ['row', 'stat', 'timeseries', 'gauge', 'bargauge', 'table', 'heatmap', 'text']
 const UNITS = ['none', 'short', 'ops', 'reqps', 's', 'bytes', 'Bps', 'percentunit']
 const COLUMNS = 24
@@ -202,7 +202,7 @@ describe('the Grafana dashboard', () => {
   })
 })
 
-/** What a page calls a line of the log, as it stands in a source; a word that the node puts in stands for any. */
+/** Patterns that find a page's quoted log lines in the source. An interpolated word matches anything. */
 function loggedLines(page: string): RegExp[] {
   const named = page.replaceAll('\n  ', ' ').match(/log lines? .*|node's log: .*/gi) ?? []
   return named
@@ -210,7 +210,7 @@ function loggedLines(page: string): RegExp[] {
     .map(([, line = '']) => new RegExp(line.replace(/^A (?:flush|compaction) /, 'A \\$\\{kind\\} ')))
 }
 
-/** As Grafana sends it for one job and all nodes. */
+/** Substitutes the variables as Grafana does for one job and all nodes. */
 function withValues(expression: string): string {
   return expression
     .replaceAll('$job', 'kvorum')
@@ -218,7 +218,7 @@ function withValues(expression: string): string {
     .replaceAll('$__rate_interval', '1m')
 }
 
-/** promtool reads YAML, of which JSON is a part. */
+/** promtool reads YAML, and JSON is a subset of it. */
 async function checkRules(rules: object): Promise<ProgramResult> {
   const place = mkdtempSync(join(tmpdir(), 'kvorum-rules-'))
   try {

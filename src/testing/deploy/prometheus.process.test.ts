@@ -1,4 +1,4 @@
-/** Debian's Prometheus scrapes a real cluster: every target, every rule and every panel of what deploy/ ships. */
+/** Test of Debian's Prometheus scraping a real cluster: every target, rule and panel shipped in deploy/. */
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'

@@ -1,6 +1,6 @@
 /**
- * Debian's Prometheus with the configuration of deploy/prometheus, its targets and intervals replaced, in a folder of
- * the test's own.
+ * Prometheus runner: Debian's Prometheus with the configuration of deploy/prometheus, its targets and intervals
+ * replaced, in a temporary directory.
  */
 import { copyFile, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -63,13 +63,13 @@ export class Prometheus {
     }
   }
 
-  /** What went wrong with the last scrape of each target; '' = it went well. */
+  /** The error of the last scrape of each target, or '' if it succeeded. */
   async scrapeErrors(): Promise<string[]> {
     const { activeTargets } = await this.#get<{ activeTargets: Target[] }>('targets')
     return activeTargets.map(({ health, lastError }) => (health === 'up' ? '' : lastError || health))
   }
 
-  /** Waits until every target was scraped well. */
+  /** Waits until every target has been scraped successfully. */
   async scraped(): Promise<void> {
     await until('Prometheus to have scraped all targets', async () => {
       const errors = await this.scrapeErrors()

@@ -1,6 +1,6 @@
 /**
- * What deploy/systemd ships: judged by systemd itself, and started as docs/deploy.md says, by a systemctl that does as
- * the unit says but for the sandbox.
+ * Tests of deploy/systemd. systemd itself analyzes the unit. The service is then started as docs/deploy.md describes,
+ * by a fake systemctl that follows the unit except for its sandbox.
  */
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
@@ -16,7 +16,7 @@ import { DEPLOY_FOLDER } from './prometheus.ts'
 
 const ROOT = join(DEPLOY_FOLDER, '..')
 const UNIT = join(DEPLOY_FOLDER, 'systemd', 'kvorum.service')
-/** Of 100; a service without any sandbox has 96. */
+/** On a scale of 100. A service without any sandbox scores 96. */
 const EXPOSURE = 20
 
 const skip = lacksPrograms('systemd-analyze') ?? false
@@ -47,7 +47,7 @@ function isConfiguration(language: string, text: string): boolean {
   return language === 'toml' && text.startsWith('# /etc/kvorum/')
 }
 
-/** What the service knows of a bucket, whoever looks at backups there knows, too: here a part of what it takes. */
+/** kvorum-admin must see the same bucket settings as the service. Here only some of them are set. */
 const BUCKET = `\`\`\`console systemd
 $ echo AWS_REGION=here > /etc/kvorum/environment; kvorum-admin backup list s3://bucket
 error: ...AWS_ACCESS_KEY_ID is not set

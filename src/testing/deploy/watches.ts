@@ -1,6 +1,6 @@
 /**
- * Watches through HAProxy, as server-sent events and as lines: they live as long as somebody speaks before HAProxy's
- * timeouts, and go on behind the last event when their node is lost.
+ * Watches through HAProxy, as server-sent events and as lines. They must stay open as long as data arrives within
+ * HAProxy's timeouts, and resume after the last event when their node is lost.
  */
 import assert from 'node:assert/strict'
 import { EventSource } from 'undici'
@@ -11,20 +11,20 @@ import { WatchReader } from '../processes/watch-reader.ts'
 import { Haproxy, patient } from './haproxy.ts'
 
 const HOST = '127.0.0.1'
-/** Of each form: HAProxy spreads them, so that every node has some. */
+/** Readers per format. HAProxy spreads them so that every node has some. */
 const READERS = 3
 
 export class ProxiedWatches {
   readonly #port: number
   readonly #sources: readonly EventSource[]
   readonly #readers: readonly WatchReader[]
-  /** By source, the keys it saw. */
+  /** The keys that each source has seen. */
   readonly #seen: readonly string[][]
   readonly #written: string[] = []
   #opened = 0
   #revision = 0
 
-  /** Watches of `prefix`, through the HTTP port `port` of HAProxy; all of them are open. */
+  /** Opens watches of `prefix` through HAProxy's HTTP port and waits until all are open. */
   static async open(port: number, prefix: string): Promise<ProxiedWatches> {
     const revision = await until('the revision to begin behind', async () => {
       const { status, json } = await httpRequest(port, '/v1/cluster')
@@ -50,24 +50,24 @@ export class ProxiedWatches {
     this.#readers = this.#seen.map(() => new WatchReader([place], 0, `prefix=${prefix}`, String(revision)))
   }
 
-  /** How often server-sent events were opened: once each, and once more for each loss. */
+  /** How often an EventSource was opened: once each, plus once per lost connection. */
   get opened(): number {
     return this.#opened
   }
 
-  /** Writes a new key, once, until that is certain. */
+  /** Writes a new key exactly once, retrying until the outcome is known. */
   async write(key: string): Promise<void> {
     const options = { method: 'PUT', body: key, headers: { 'if-none-match': '*' } }
     this.#revision = await until(`${key} to be written`, async () => {
       const { status, headers, json } = await httpRequest(this.#port, `/v1/kv/${key}`, options)
       if (status === 201) return Number(headers['x-kvorum-revision'])
-      // An attempt before this one, whose outcome was not known, took effect.
+      // An earlier attempt with an unknown outcome took effect.
       return status === 412 ? json<{ revision: number }>().revision : null
     })
     this.#written.push(key)
   }
 
-  /** Every watch comes to see every key that was written, in order, and once. */
+  /** Checks that every watch eventually sees every written key, in order and exactly once. */
   async judge(): Promise<void> {
     const gaveUp = (): number => this.#sources.filter((source) => source.readyState === source.CLOSED).length
     const isComplete = (): boolean => this.#seen.every((keys) => keys.length >= this.#written.length)
@@ -98,7 +98,7 @@ export interface QuietWatchesReport {
   readonly opened: number
 }
 
-/** Nothing happens for longer than HAProxy waits: heartbeats alone keep the watches. */
+/** Stays idle for longer than HAProxy's timeout, so that only heartbeats keep the watches open. */
 export function quietWatches(timeoutSeconds: number, quietSeconds: number): Promise<QuietWatchesReport> {
   const impatient = (config: string): string =>
     patient(config)

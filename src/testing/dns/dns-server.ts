@@ -1,6 +1,6 @@
 /**
- * A DNS server for tests, on a port of loopback that the system gives if nothing else is said: answers A, AAAA and SRV
- * from a table that may change at any time, to whoever asks, over UDP.
+ * DNS server for tests: answers A, AAAA and SRV queries over UDP from a table that may change at any time. By default
+ * it listens on an ephemeral loopback port.
  */
 import { createSocket, type RemoteInfo, type Socket } from 'node:dgram'
 import { once } from 'node:events'
@@ -10,17 +10,17 @@ import type { SimRecords } from '../sim/names.ts'
 const TYPE = { a: 1, aaaa: 28, srv: 33 } as const
 const CODE = { noError: 0, serverFailure: 2, noSuchName: 3 } as const
 const HEADER = 12
-/** The name of the question, by its place in the message. */
+/** A compression pointer to the name in the question. */
 const SAME_NAME = Buffer.from([0xc0, HEADER])
 
 export class DnsServer {
   readonly #socket: Socket
   readonly #records = new Map<string, SimRecords>()
-  /** Says SERVFAIL to every question. */
+  /** Answers every query with SERVFAIL. */
   isFailing = false
   /** Answers nothing. */
   isSilent = false
-  /** Names that were asked for, with the type's number. */
+  /** The names that were queried, each with its type number. */
   readonly questions: string[] = []
 
   private constructor(socket: Socket) {
@@ -35,7 +35,7 @@ export class DnsServer {
     return new DnsServer(socket)
   }
 
-  /** As for --dns-servers. */
+  /** In the format of --dns-servers. */
   get address(): string {
     const { address, port } = this.#socket.address()
     return `${address}:${port}`
@@ -58,7 +58,7 @@ export class DnsServer {
     const answers = records === undefined || this.isFailing ? [] : answersOf(records, type)
     const code = this.isFailing ? CODE.serverFailure : records === undefined ? CODE.noSuchName : CODE.noError
     const header = Buffer.from(message.subarray(0, HEADER))
-    // An answer, authoritative, to one question, without further sections.
+    // Flags and counts: an authoritative response to one question, with no further sections.
     header.writeUInt16BE(0x8580 | code, 2)
     header.writeUInt16BE(answers.length, 6)
     header.writeUInt32BE(0, 8)
@@ -88,7 +88,7 @@ function answersOf({ hosts = [], services = [] }: SimRecords, type: number): Buf
     .map((host) => record(type, isIPv6(host) ? bytesOfIPv6(host) : bytesOfIPv4(host)))
 }
 
-/** Of the name that was asked for, not to be kept. */
+/** A record for the queried name, with a TTL of 0. */
 function record(type: number, data: Buffer): Buffer {
   return Buffer.concat([SAME_NAME, numbers(type, 1, 0, 0, data.length), data])
 }

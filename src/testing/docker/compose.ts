@@ -1,6 +1,6 @@
 /**
- * The cluster of deploy/docker/compose.yaml, exactly as a user starts it: its containers, ports, volumes and networks
- * have the names that the file gives them, so one at a time can run on a machine.
+ * Driver for the cluster of deploy/docker/compose.yaml, started exactly as a user would. Its containers, ports, volumes
+ * and networks have the fixed names from that file, so only one can run on a machine at a time.
  */
 import { join } from 'node:path'
 import { Connection } from '../../client/connection.ts'
@@ -37,7 +37,7 @@ export class Container implements Reachable {
     return Connection.open(url, { commandTimeoutMs })
   }
 
-  /** The reply of one command as text; an error reply is thrown. */
+  /** Runs one command and returns the reply as text. Throws on an error reply. */
   async command(name: string, ...args: string[]): Promise<string> {
     const connection = await this.connect()
     try {
@@ -57,7 +57,7 @@ export class Container implements Reachable {
     return (await this.inspect('{{.State.Health.Status}}')) === 'healthy'
   }
 
-  /** What GET of a path on the published HTTP port gives; fails while nobody listens behind it. */
+  /** Sends a GET to the published HTTP port. Fails while nothing listens in the container. */
   http(path: string): Promise<HttpAnswer> {
     return httpRequest(this.httpPort, path, { limitMs: ANSWER_MS })
   }
@@ -79,12 +79,12 @@ export function compose(...args: string[]): Promise<string> {
   return composeWith({}, ...args)
 }
 
-/** Compose with variables that the file reads. */
+/** Runs Compose with environment variables that the file reads. */
 export function composeWith(env: Readonly<Record<string, string>>, ...args: string[]): Promise<string> {
   return run('docker', ['compose', ...args], { cwd: FOLDER, env })
 }
 
-/** `docker compose up -d`; resolves to the milliseconds until Docker called all three healthy. */
+/** Runs `docker compose up -d` and returns the milliseconds until Docker reports all three healthy. */
 export async function up(env: Readonly<Record<string, string>> = {}): Promise<number> {
   const start = performance.now()
   await composeWith(env, 'up', '-d')
@@ -97,7 +97,7 @@ async function allHealthy(): Promise<boolean> {
   return states.every(Boolean)
 }
 
-/** The node that every container of `nodes` calls leader, once they agree; `other` is not accepted. */
+/** Waits until exactly one of `nodes` reports that it is the leader, and that node is not `other`. */
 export function leader(
   nodes: readonly Container[] = containers,
   other: Container | null = null,

@@ -1,4 +1,4 @@
-/** The Docker engine as the container tests use it: commands with a limit, their failures with what they printed. */
+/** Docker CLI wrapper for the container tests: commands have a timeout, and failures include their output. */
 import { execFile } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
 
@@ -9,13 +9,13 @@ const OUTPUT_BYTES = 16 * 1024 * 1024
 export const ROOT = fileURLToPath(new URL('../../../', import.meta.url))
 
 export interface RunOptions {
-  /** Milliseconds after which the program is ended. */
+  /** Milliseconds after which the process is killed. */
   readonly limitMs?: number
   readonly cwd?: string
   readonly env?: Readonly<Record<string, string>>
 }
 
-/** Any program; its standard output. Throws with everything it printed when its status is not 0. */
+/** Runs any executable and returns its stdout. On a nonzero exit status it throws with all of the output. */
 export function run(program: string, args: readonly string[], options: RunOptions = {}): Promise<string> {
   return new Promise((resolve, reject) => {
     const settings = {

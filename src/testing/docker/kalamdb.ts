@@ -1,6 +1,6 @@
 /**
- * The document of KalamDB's three-node cluster, command by command as its users type them, against the containers of
- * deploy/kalamdb.
+ * KalamDB scenario: follows the guide to KalamDB's three-node cluster, command by command as its users type them,
+ * against the containers of deploy/kalamdb.
  */
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
@@ -13,7 +13,7 @@ import { runDockerBlocks } from './upkeep.ts'
 const FOLDER = join(ROOT, 'deploy', 'kalamdb')
 const CONTAINERS = ['kalamdb-node1', 'kalamdb-node2', 'kalamdb-node3']
 
-/** A line as it stands in the document, in the root of the repository or in the folder of the Compose file. */
+/** Runs a line exactly as the guide has it, in the repository root or in the directory of the Compose file. */
 const typed = (line: string, cwd = FOLDER): Promise<string> => run('bash', ['-c', line], { cwd })
 const fromRoot = (line: string): Promise<string> => typed(line, ROOT)
 
@@ -25,7 +25,7 @@ const curl = (node: number, sql: string): Promise<string> =>
 const healthy = (status: string): number => status.match(/● Healthy/g)?.length ?? 0
 
 export async function kalamdb(): Promise<Figures> {
-  // Both clusters have the same ports, and cluster.sh goes on with the other one while that has data.
+  // Both clusters use the same ports, and cluster.sh picks the other one as long as that one has data.
   await compose('down', '-v')
   const start = performance.now()
   assert.match(await fromRoot('./scripts/cluster.sh --docker start'), /✓ Cluster Ready!/)
@@ -52,11 +52,11 @@ async function managed(): Promise<void> {
   for (const node of [1, 2, 3]) assert.match(await typed(`./cluster.sh logs ${node}`), /Node is up/)
   assert.equal(await fromRoot('echo "id -u" | ./scripts/cluster.sh --docker shell 1'), '1000\n')
   assert.equal(await typed('echo hostname | ./cluster.sh shell 1 | wc -l'), '1\n')
-  // With ./cluster.sh test.
+  // This block includes ./cluster.sh test.
   assert.equal(await runDockerBlocks('docs/migrate/kalamdb.md'), 1)
 }
 
-/** The lines with curl carry no credentials. */
+/** The guide's curl commands carry no credentials. */
 async function asked(): Promise<void> {
   const isDone = /^\{"status":"success"/
   assert.match(await curl(1, 'CREATE NAMESPACE test_cluster'), isDone)

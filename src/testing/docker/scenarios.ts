@@ -1,6 +1,6 @@
 /**
- * What the container cluster must survive, run against the real engine: each scenario begins and ends with three
- * healthy nodes (those that take the cluster down start it again) and gives the figures it saw.
+ * Fault scenarios for the container cluster, run against a real Docker engine. Each starts and ends with three healthy
+ * nodes (a scenario that takes the cluster down restarts it) and returns its measurements.
  */
 import assert from 'node:assert/strict'
 import { until } from '../processes/wait.ts'
@@ -11,11 +11,11 @@ import { docker } from './engine.ts'
 export type Figures = Readonly<Record<string, number | string>>
 
 const VALUE_BYTES = 100
-/** Acknowledged writes before a fault is made. */
+/** Acknowledged writes to wait for before injecting a fault. */
 const WARM = 500
 const HEALTHY_LIMIT_MS = 30_000
 
-/** From nothing to healthy; every node serves text, HTTP and Redis clients. */
+/** The cluster becomes healthy from scratch, and every node serves text, HTTP and Redis clients. */
 export async function starts(): Promise<Figures> {
   await compose('down', '-v')
   const healthyMs = await up()
@@ -28,7 +28,7 @@ export async function starts(): Promise<Figures> {
   return { healthyMs }
 }
 
-/** A node is stopped, the others go on, and it has what it missed when it is back. */
+/** One node is stopped, the others continue, and it catches up when it returns. */
 export async function nodeFailure(): Promise<Figures> {
   await compose('stop', 'kv-node2')
   assert.equal(
@@ -45,7 +45,7 @@ export async function nodeFailure(): Promise<Figures> {
   return {}
 }
 
-/** A container cut off refuses writes and says why on its published port; the majority serves; both agree later. */
+/** An isolated container refuses writes and reports why, the majority keeps serving, and both agree later. */
 export async function partition(): Promise<Figures> {
   const old = await leader()
   const rest = containers.filter((node) => node !== old)
@@ -67,7 +67,7 @@ export async function partition(): Promise<Figures> {
   return { electedMs, rejoinedMs }
 }
 
-/** SIGKILL to the leader's process, as an out-of-memory killer sends it; Docker starts it again. */
+/** The leader's process gets SIGKILL, as from the OOM killer, and Docker restarts it. */
 export async function leaderKilled(): Promise<Figures> {
   let pid = 0
   const lose = async (old: Container): Promise<void> => {
@@ -83,19 +83,19 @@ export async function leaderKilled(): Promise<Figures> {
   })
 }
 
-/** The leader stands still, its connections open, and goes on later: it must not believe that it still leads. */
+/** The leader is paused with its connections open. When it resumes, it must not believe that it still leads. */
 export async function leaderPaused(): Promise<Figures> {
-  // On a busy machine the kernel may fail to freeze a container at the first attempt, and lets it run.
+  // On a busy machine the kernel may fail to freeze a container at the first attempt and leave it running.
   const lose = (old: Container): Promise<unknown> =>
     until('the leader to stand still', async () => (await docker('pause', old.container)) !== '')
   const bringBack = async (old: Container): Promise<void> => {
     await docker('unpause', old.container)
   }
-  // A container that stands still cannot be removed.
+  // A paused container cannot be removed.
   return leaderLost(lose, bringBack).finally(() => compose('unpause').catch(() => ''))
 }
 
-/** The leader is lost and comes back while two clients write through the others: no error, and no write is lost. */
+/** The leader fails and returns while two clients write through the others, with no error and no lost write. */
 async function leaderLost(
   lose: (old: Container) => Promise<unknown>,
   bringBack: (old: Container) => Promise<void>,
@@ -117,13 +117,13 @@ async function leaderLost(
   return { electedMs, acknowledged: writers.reduce((sum, writer) => sum + writer.acknowledged, 0) }
 }
 
-/** One that writes until it is stopped, keys that no other run has. */
+/** Creates a writer that runs until stopped, with keys that are unique to this run. */
 export function newWriter(prefix: string): Writer {
   const run = Math.round(performance.timeOrigin + performance.now())
   return new Writer({ prefix: `${prefix}-${run}`, count: Infinity, valueBytes: VALUE_BYTES })
 }
 
-/** Every writer is acknowledged further writes. */
+/** Waits until every writer has had more writes acknowledged. */
 export async function goOn(writers: readonly Writer[]): Promise<void> {
   const goals = writers.map((writer) => writer.acknowledged + WARM)
   await until('writes to go on', () =>
@@ -131,7 +131,7 @@ export async function goOn(writers: readonly Writer[]): Promise<void> {
   )
 }
 
-/** No writer saw an error, and every node has what was acknowledged. */
+/** Checks that no writer saw an error and that every node has all acknowledged writes. */
 export async function verify(writers: readonly Writer[]): Promise<void> {
   for (const writer of writers) assert.equal(writer.failure, null)
   for (const writer of writers) for (const node of containers) await writer.verify(node)
@@ -151,7 +151,7 @@ export async function volumes(): Promise<Figures> {
   return { downAndUpMs }
 }
 
-/** The image alone, with nothing but its volume to write to. */
+/** The image runs by itself with a read-only filesystem, writing only to its volume. */
 export async function locked(): Promise<Figures> {
   const flags = ['--read-only', '--tmpfs', '/tmp', '--cap-drop', 'ALL', '--security-opt', 'no-new-privileges']
   const id = (await docker('run', '-d', '--rm', ...flags, '-e', 'KVORUM_INSECURE=true', image())).trim()

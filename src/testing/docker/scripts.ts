@@ -1,4 +1,4 @@
-/** The container cluster through the tools of its users: lines of text and HTTP on one port, and the two scripts. */
+/** Container scenarios with the users' tools: the line protocol and HTTP on one port, and the two shell scripts. */
 import assert from 'node:assert/strict'
 import { connect } from 'node:net'
 import { join } from 'node:path'
@@ -6,10 +6,10 @@ import { container, containers, up } from './compose.ts'
 import { docker, ROOT, run } from './engine.ts'
 import type { Figures } from './scenarios.ts'
 
-/** One published port takes the line protocol and HTTP alike. */
+/** One published port serves both the line protocol and HTTP. */
 export async function textAndHttp(): Promise<Figures> {
   assert.equal(await lines(8081, 'SET greeting hello\nGET greeting\n'), 'OK\nhello\n')
-  // As typed inside the containers of the earlier store: it must come back without being told to.
+  // As users type it inside the containers of the earlier store. The command must return by itself.
   const typed = ['sh', '-c', 'echo "GET greeting" | nc localhost 8080 && nc -z localhost 6379']
   assert.equal(await docker('exec', container(3).container, ...typed), 'hello\n')
   assert.equal(
@@ -53,7 +53,7 @@ export async function kvCli(): Promise<Figures> {
   return {}
 }
 
-/** scripts/cluster.sh in its Docker form: its own test, and the verbs that a user calls around it. */
+/** Runs scripts/cluster.sh --docker: its self-test and the other subcommands that users call. */
 export async function clusterScript(): Promise<Figures> {
   const path = join(ROOT, 'scripts', 'cluster.sh')
   const script = (...args: string[]) => run('bash', [path, '--docker', ...args])

@@ -1,6 +1,6 @@
 /**
- * What the operators of a container cluster do to it: restart it, bring it to another image one node after the other,
- * give it secrets of its own, and everything that docs/docker.md shows.
+ * Operational scenarios for the container cluster: a restart, a rolling upgrade to another image, custom secrets, and
+ * everything that docs/docker.md shows.
  */
 import assert from 'node:assert/strict'
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
@@ -13,7 +13,7 @@ import { compose, composeWith, container, containers, up } from './compose.ts'
 import { docker, ROOT, run } from './engine.ts'
 import { type Figures, goOn, image, newWriter, verify } from './scenarios.ts'
 
-/** All three at once: what was acknowledged is there, and each of them ended by itself. */
+/** Restarts all three nodes at once. Each exits by itself, and all acknowledged writes survive. */
 export async function restart(): Promise<Figures> {
   const writer = newWriter('restart')
   writer.start(await container(1).connect())
@@ -26,7 +26,7 @@ export async function restart(): Promise<Figures> {
   return { acknowledged: writer.acknowledged, readyMs: Math.round(performance.now() - start) }
 }
 
-/** Another image, node by node, as the documents say: who writes through a node that is not at it sees no error. */
+/** A rolling upgrade as documented. A client of a node that is not being replaced sees no error. */
 export async function upgrade(): Promise<Figures> {
   const env = { KVORUM_IMAGE: 'kvorum:test-docker-upgrade' }
   await docker('tag', image(), 'kvorum:test-docker-base')
@@ -50,7 +50,7 @@ export async function upgrade(): Promise<Figures> {
   return {}
 }
 
-/** The same program under another name, so that Compose sees another image. */
+/** Builds the same binary under another name, so that Compose sees a different image. */
 async function relabel(name: string): Promise<void> {
   const folder = await mkdtemp(join(tmpdir(), 'kvorum-docker-'))
   try {
@@ -61,7 +61,7 @@ async function relabel(name: string): Promise<void> {
   }
 }
 
-/** A password and a cluster secret of one's own, on data that was there before, and back. */
+/** Sets a custom password and cluster secret on existing data, then removes them again. */
 export async function secrets(): Promise<Figures> {
   const folder = await mkdtemp(join(tmpdir(), 'kvorum-docker-'))
   const file = join(folder, 'cluster-secret')
@@ -87,7 +87,7 @@ export async function secrets(): Promise<Figures> {
   return {}
 }
 
-/** What docs/docker.md shows. */
+/** Runs the examples of docs/docker.md. */
 export async function documents(): Promise<Figures> {
   const blocks = await runDockerBlocks('docs/docker.md').finally(async () => {
     await docker('rm', '-f', '-v', 'kvorum').catch(() => '')
@@ -101,7 +101,7 @@ export async function documents(): Promise<Figures> {
   return { blocks }
 }
 
-/** The blocks of a page that need an engine, in their order and as they are written; the others are run elsewhere. */
+/** Runs the blocks of a page that need Docker, in order and verbatim. The other blocks are run elsewhere. */
 export async function runDockerBlocks(page: string): Promise<number> {
   const scratch = await mkdtemp(join(tmpdir(), 'kvorum-docker-'))
   const blocks = blocksOfPage(ROOT, page).filter(({ marks }) => marks.includes('docker'))

@@ -1,4 +1,4 @@
-/** Blocks are found, cut and compared as the tables in blocks.ts say. */
+/** Tests of finding, splitting and comparing code blocks as the tables in blocks.ts describe. */
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { blocksOf, indentedBlocks, patternOf, problemOf, stepsOf } from './blocks.ts'

@@ -1,12 +1,12 @@
 /**
- * The fenced blocks of the documents. Each has a language, and maybe marks behind it (```sh terminal) that say how it
- * is run or why it is not. The two tables here are all there is: a block in another form fails a test.
+ * Parser for the fenced code blocks in the docs. Each block has a language, optionally followed by marks (```sh
+ * terminal) that say how it is run or why it is not. The two tables here are exhaustive: any other block fails a test.
  */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { filesBelow } from '../source-tree.ts'
 
-/** What a block may be written in, and what is done with it. */
+/** The permitted languages, and what is done with a block of each. */
 const LANGUAGES: Readonly<Record<string, string>> = {
   console: 'commands behind $, each run, its output compared with what is shown; ... stands for anything',
   sh: 'a script, run as a whole; every command of it must succeed',
@@ -19,7 +19,7 @@ const LANGUAGES: Readonly<Record<string, string>> = {
   text: 'a drawing, or lines of a protocol: not run',
 }
 
-/** What blocks of console and sh may be marked with. */
+/** The permitted marks of console and sh blocks. */
 export const MARKS: Readonly<Record<string, string>> = {
   terminal: 'goes on in a terminal of its own: one for the script, or one for each $',
   deploy: 'takes longer: run by npm run test:deploy',
@@ -36,13 +36,13 @@ export const MARKS: Readonly<Record<string, string>> = {
 export interface Block {
   /** The document, as a path in the project. */
   readonly page: string
-  /** Of the opening fence. */
+  /** The line of the opening fence. */
   readonly line: number
-  /** The heading above it; '' before the first one. */
+  /** The heading above the block, or '' before the first heading. */
   readonly chapter: string
   readonly language: string
   readonly marks: readonly string[]
-  /** With a line end behind each line. */
+  /** Every line ends with a newline. */
   readonly text: string
 }
 
@@ -51,14 +51,14 @@ export function pagePaths(root: string): string[] {
   return ['README.md', ...filesBelow(root, 'docs').filter((path) => path.endsWith('.md'))]
 }
 
-/** Every fenced block of a document. Throws for one without an end. */
+/** Returns every fenced block of a document. Throws if one is not closed. */
 export function blocksOfPage(root: string, page: string): Block[] {
   return blocksOf(page, readFileSync(join(root, page), 'utf8'))
 }
 
 const OPENING = /^( *)```(.*)$/
 
-/** Every fenced block; its text without the indentation of the fence. Throws for one without an end. */
+/** Returns every fenced block, with the fence's indentation removed. Throws if one is not closed. */
 export function blocksOf(page: string, markdown: string): Block[] {
   const blocks: Block[] = []
   const lines = markdown.split('\n')
@@ -82,7 +82,7 @@ export function blocksOf(page: string, markdown: string): Block[] {
   return blocks
 }
 
-/** Why nobody would know what to do with this block; null when all is well. */
+/** Explains why this block is invalid, or returns null. */
 export function problemOf({ language, marks, text }: Block): string | null {
   if (!Object.hasOwn(LANGUAGES, language)) return `'${language}' is no language of a block`
   const unknown = marks.find((mark) => !Object.hasOwn(MARKS, mark))
@@ -92,7 +92,7 @@ export function problemOf({ language, marks, text }: Block): string | null {
   return isRun || marks.length === 0 ? null : `a block of ${language} has no marks`
 }
 
-/** Blocks without a fence, which nothing here would see: 'page:line' of each. */
+/** Finds indented code blocks, which the tests would miss. Returns 'page:line' for each. */
 export function indentedBlocks(page: string, markdown: string): string[] {
   const prose = markdown.replace(/^( *)```[\s\S]*?^\1```/gm, (block) => block.replace(/[^\n]/g, ''))
   const lines = prose.split('\n')
@@ -101,11 +101,11 @@ export function indentedBlocks(page: string, markdown: string): string[] {
 
 export interface Step {
   readonly command: string
-  /** The output that is shown below it; '' = none. */
+  /** The output shown below the command, or '' if there is none. */
   readonly wanted: string
 }
 
-/** The commands of a console: lines behind `$ `; one that ends with a backslash goes on in the next line. */
+/** Splits a console block into commands, which follow `$ `. A trailing backslash continues the line. */
 export function stepsOf(text: string): Step[] {
   return text
     .split(/^\$ /m)
@@ -116,7 +116,7 @@ export function stepsOf(text: string): Step[] {
     })
 }
 
-/** The output that is shown, as a pattern; `...` stands for anything, on a line of its own for any number of lines. */
+/** Turns shown output into a pattern. `...` matches anything; on its own line it matches any number of lines. */
 export function patternOf(wanted: string): RegExp {
   const parts = wanted.split(/(^\.{3}\n|\.{3})/m).map((part) => {
     if (part === '...\n') return '(?:[\\s\\S]*\\n)?'

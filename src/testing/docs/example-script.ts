@@ -1,10 +1,10 @@
-/** Programs in documents: checked by the compiler against the package's own types, run, and their comments compared. */
+/** TypeScript examples in the docs: type-checked against the package, run, and compared with their comments. */
 
 const SETTINGS = '--module nodenext --target es2023 --strict --skipLibCheck --types node --noEmitOnError'
 
 /**
- * A script that checks and runs the program in a checkout, where it finds the package by its name. Of a statement with
- * a value in a comment behind it, `await get('a') // { ok: true }`, the value must be what the statement gives.
+ * Returns a shell script that checks and runs the example in a checkout, where the package resolves by name. A
+ * statement followed by a value in a comment, such as `await get('a') // { ok: true }`, must yield that value.
  */
 export function exampleScript(text: string): string {
   const checked = text.replace(

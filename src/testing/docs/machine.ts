@@ -1,8 +1,9 @@
 /**
- * A machine of the test's own, made of Linux namespaces: every port is free, the addresses 10.0.0.1 to 10.0.0.3 are its
- * own, /etc is a copy, /run and /var/lib are empty, and its home is a built checkout. So documents are run as they are
- * written. What is large is mounted read-only, everything else is in memory; all of it, and everything that runs there,
- * ends with its first process, which ends with this one. Linux, iproute2 and the right to make namespaces only.
+ * Sandbox: a private machine built from Linux namespaces, in which the docs can be run verbatim. Every port is free, it
+ * owns the addresses 10.0.0.1 to 10.0.0.3, /etc is a copy, /run and /var/lib are empty, and its home is a built
+ * checkout. Large directories are mounted read-only and everything else is in memory. All of it, including its
+ * processes, ends with its init process, which ends with this process. It requires Linux, iproute2 and permission to
+ * create namespaces.
  */
 import { type ChildProcessByStdio, spawn } from 'node:child_process'
 import { mkdtempSync, rmdirSync } from 'node:fs'
@@ -11,7 +12,7 @@ import { join } from 'node:path'
 import type { Readable, Writable } from 'node:stream'
 import type { Place } from './shell.ts'
 
-/** $1 = an empty folder, which becomes the machine's disk; $2 = the checkout, $3 = its compiled code; $4 = node. */
+/** $1 = an empty directory that becomes the sandbox's disk, $2 = the checkout, $3 = its compiled code, $4 = node. */
 const SETUP = `set -e
 mount -t tmpfs tmpfs "$1"
 mkdir -p "$1/home/dist" "$1/home/node_modules" "$1/programs" "$1/scratch"
@@ -33,19 +34,19 @@ echo ready
 while read -r _; do :; done`
 
 interface Way {
-  /** Options of unshare, and those of nsenter that belong to them. */
+  /** Options for unshare, and the matching options for nsenter. */
   readonly own: readonly string[]
   readonly enter: readonly string[]
 }
 
-/** Anyone may make a machine with users of its own, unless that is forbidden; then root may make one without. */
+/** First try a user namespace, which needs no privileges. Where that is forbidden, root can do without one. */
 const WAYS: readonly Way[] = [
   { own: ['--map-root-user'], enter: ['--user', '--preserve-credentials'] },
   { own: [], enter: [] },
 ]
 const OWN = ['--net', '--mount', '--pid', '--fork', '--mount-proc', '--kill-child']
 
-/** Folders of which the machine has its own. */
+/** Directories that the sandbox replaces with its own. */
 const HIDDEN = /^\/(run|var\/lib|etc)\//
 
 type Init = ChildProcessByStdio<Writable, Readable, Readable>
@@ -53,9 +54,9 @@ type Init = ChildProcessByStdio<Writable, Readable, Readable>
 export interface MachineOptions {
   /** The checkout. */
   readonly root: string
-  /** The folder of its compiled code. */
+  /** The directory of its compiled code. */
   readonly dist: string
-  /** Files can be given to users. Wants root. */
+  /** Allows files to be owned by different users. Requires root. */
   readonly hasUsers?: boolean
 }
 
@@ -73,12 +74,12 @@ export class Machine implements Place {
     this.folder = join(disk, 'home')
     this.scratch = join(disk, 'scratch')
     this.path = [join(disk, 'programs')]
-    // unshare itself stays outside of the new process ids; only its children are in.
+    // unshare itself stays outside the new PID namespace. Only its children are inside.
     const processes = `--pid=/proc/${init.pid}/ns/pid_for_children`
     this.prefix = ['nsenter', `--target=${init.pid}`, ...enter, '--net', '--mount', processes, '--']
   }
 
-  /** Throws when this machine does not let us. */
+  /** Throws if the host does not permit it. */
   static async start(options: MachineOptions): Promise<Machine> {
     const { root, dist, hasUsers = false } = options
     if (HIDDEN.test(`${dist}/`)) throw new Error(`${dist} is in a folder that the machine has of its own`)
@@ -96,7 +97,7 @@ export class Machine implements Place {
     throw new Error(`Cannot have a machine of the test's own: ${problems.join('; ')}`)
   }
 
-  /** Ends everything that runs there. */
+  /** Kills everything that runs in the sandbox. */
   async close(): Promise<void> {
     if (this.#init.exitCode === null && this.#init.signalCode === null && this.#init.pid !== undefined) {
       const closed = new Promise((resolve) => this.#init.once('close', resolve))
@@ -107,7 +108,7 @@ export class Machine implements Place {
   }
 }
 
-/** Waits until the machine is set up; the result is null, or why it is not. */
+/** Waits until the sandbox is set up. Resolves to null, or to the reason why setup failed. */
 function ready(init: Init): Promise<string | null> {
   return new Promise((resolve) => {
     let said = ''
@@ -122,7 +123,7 @@ function ready(init: Init): Promise<string | null> {
   })
 }
 
-/** Why no machine of its own can be had here; null when it can. In CI this is never a reason to skip. */
+/** Explains why no sandbox is available here, or returns null. In CI this is never a reason to skip. */
 export async function lacksMachine(options: MachineOptions): Promise<string | null> {
   if (process.env.CI !== undefined) return null
   try {

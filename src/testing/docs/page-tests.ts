@@ -1,6 +1,6 @@
 /**
- * Tests that run every command of the documents as it stands there, on machines of their own where ports and addresses
- * are free. What a reader has already is in readers.ts; all else is on the page.
+ * Documentation tests: run every command in the docs verbatim, in sandboxes where ports and addresses are free.
+ * readers.ts sets up what a reader already has. Everything else must be on the page.
  */
 import { join } from 'node:path'
 import { test } from 'node:test'
@@ -12,7 +12,7 @@ import { lacksMachine, Machine } from './machine.ts'
 import { disastersWithBucket, LOCAL_CLUSTER, READERS } from './readers.ts'
 import { isRunnable, runPage } from './run-page.ts'
 
-/** Each has a test file of its own, so that they run side by side. */
+/** Each part has its own test file, so that they run in parallel. */
 export type Part = 'manual' | 'migration' | 'disasters'
 
 const DISASTERS = 'docs/backup.md'
@@ -29,7 +29,7 @@ const PROGRAMS = [
   'unshare',
   'nsenter',
 ]
-/** Pages that are read one after the other on one machine, so that its cluster is started once. */
+/** Pages that run one after another in the same sandbox, so that its cluster is started only once. */
 export const TOGETHER: readonly (readonly string[])[] = [
   [
     'docs/http.md',

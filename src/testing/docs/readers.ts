@@ -1,18 +1,18 @@
-/** What readers of the documents have before they begin, and on their other machines: all that a page does not say. */
+/** Setups for the documentation tests: what a page assumes that its reader already has, on every machine. */
 import { bucketScript, bucketVariables } from '../s3-server.ts'
 import { isRunnable, type PageOptions } from './run-page.ts'
 import { backupsIn, destroyed, program, serviceMachines } from './service-machines.ts'
 
-/** Three nodes on this machine: what most pages are about. */
+/** Three local nodes, which most pages assume. */
 export const LOCAL_CLUSTER = 'kvorum cluster start'
 
-/** A node that stands for an earlier system whose API it has; http://old:8080 from here. */
+/** A node that stands in for an earlier system with the same API, reachable as http://old:8080. */
 const OLD_NODE = `echo '10.0.0.2 old' >> /etc/hosts
   settings='KVORUM_INSECURE=true KVORUM_ALLOWED_HOSTS=old KVORUM_HOST=10.0.0.2 KVORUM_DATA=/var/lib/old'
   env $settings kvorum start > /run/old.log 2>&1 &
   until curl -sSf http://old:8080/readyz; do sleep 0.1; done > /run/curl.log 2>&1`
 
-/** By page. One without a row says that its commands are for the nodes of `kvorum cluster start`, and has those. */
+/** Keyed by page. A page without an entry gets the nodes of `kvorum cluster start`, and says that it assumes them. */
 export const READERS: Readonly<Record<string, PageOptions>> = {
   'docs/backup.md': disasters('/var/backups/kvorum', serviceMachines()),
   'README.md': { before: secrets('/run/secrets', 'password', 'cluster'), elsewhere: otherFlags },
@@ -36,7 +36,7 @@ export const READERS: Readonly<Record<string, PageOptions>> = {
   'docs/migrate/kv-store.md': { before: djangoStore() },
 }
 
-/** The page of disasters for who writes a bucket wherever it has a folder. */
+/** The disaster recovery page, for a reader who uses a bucket wherever the page has a directory. */
 export function disastersWithBucket(): PageOptions {
   const [place, address] = ['s3://backups/kvorum', '10.0.0.1:9000']
   const options = disasters(
@@ -95,7 +95,7 @@ INSERT INTO app.items VALUES (1, 'a'), (2, 'b');
 END`
 }
 
-/** A Redis server with two keys, which lie in two databases; one of them expires. */
+/** A Redis server with two keys in two databases. One of the keys has a TTL. */
 function oldRedis(): string {
   return `echo '10.0.0.2 old' >> /etc/hosts
 mkdir -p /var/lib/redis
@@ -104,7 +104,7 @@ until redis-cli -h old set greeting hello ex 3600; do sleep 0.1; done > /run/red
 redis-cli -h old -n 1 set other 1`
 }
 
-/** What etcdctl 3.4 prints of an etcd with two keys, one of them without a value. */
+/** The output of etcdctl 3.4 for an etcd with two keys, one of which has no value. */
 function etcdctl(): string {
   const places = '"create_revision":3,"mod_revision":3,"version":1'
   const keys = `{"key":"L2VtcHR5",${places}},{"key":"bW92ZWQ=",${places},"value":"YSB2YWx1ZQ=="}`
@@ -115,7 +115,7 @@ function etcdctl(): string {
   )
 }
 
-/** A program that is not installed here, as far as a page uses it: called with `words` it prints `output`. */
+/** A fake for an executable that is not installed here: when called with `words`, it prints `output`. */
 function printing(name: string, words: string, output: string): string {
   return `mkdir -p /run/programs
 cat > /run/programs/${name}.txt <<'END'
@@ -125,7 +125,7 @@ ${program(name, `#!/bin/sh\n[ "$*" = '${words}' ] && cat /run/programs/${name}.t
 export PATH=/run/programs:$PATH`
 }
 
-/** The project of the Django kv-store, as far as its `manage.py` writes out the table: one row. */
+/** A fake of the Django kv-store project, whose `manage.py` dumps a table of one row. */
 function djangoStore(): string {
   const times = '"created_at": "2026-01-01T00:00:00Z","updated_at": "2026-01-01T00:00:00Z"'
   const fields = `{"key": "moved","value": "a \\"1\\"","version": 1,${times}}`
@@ -133,7 +133,7 @@ function djangoStore(): string {
   return printing('python', 'manage.py dumpdata storage.keyvalueentry --format jsonl', row)
 }
 
-/** The same node on the machines at 10.0.0.2 and 10.0.0.3. */
+/** Adapts a node's start command to the machines at 10.0.0.2 and 10.0.0.3. */
 function otherFlags(script: string): string[] {
   return [2, 3].map((n) =>
     script
@@ -143,7 +143,7 @@ function otherFlags(script: string): string[] {
   )
 }
 
-/** The same with the settings in a file, and the node's certificates beside it if there are any. */
+/** The same for a node with a configuration file, and with certificates next to it if there are any. */
 function otherConfig(script: string): string[] {
   const own = /--config (\S+)/.exec(script)?.[1] ?? ''
   return [2, 3].map((n) => {

@@ -1,4 +1,4 @@
-/** A page is run as a reader would, and fails at the first thing that is not as it says. All on this machine. */
+/** Tests of the page runner, without a sandbox: it follows a page as a reader would and fails at the first mismatch. */
 import assert from 'node:assert/strict'
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'

@@ -1,6 +1,7 @@
 /**
- * Runs the blocks of a document in the order in which a reader would: commands in one shell, what goes on in terminals,
- * files where the document puts them. The first thing that is not as the document says is thrown, with its place.
+ * Page runner: runs the blocks of a document in reading order. Commands share one shell, long-running commands get
+ * their own terminals, and files are written where the document puts them. It throws at the first mismatch, with its
+ * source position.
  */
 import assert from 'node:assert/strict'
 import { until } from '../processes/wait.ts'
@@ -9,27 +10,27 @@ import { exampleScript } from './example-script.ts'
 import { type Place, Shell, type Terminal } from './shell.ts'
 
 export interface PageOptions {
-  /** Its commands are for several users: on a machine that has some, where that can be had. */
+  /** The page's commands involve several users, so the sandbox should have them if possible. */
   readonly hasUsers?: boolean
-  /** Run by the test before the document begins: what its reader has already. */
+  /** A script that runs before the page and sets up what the reader already has. */
   readonly before?: string
-  /** What happens to the reader before a chapter of that heading, if a block of it is run. */
+  /** Scripts keyed by heading. Each simulates an incident before that chapter, if any of its blocks is run. */
   readonly happens?: Readonly<Record<string, string>>
-  /** Times and names on the page that are others for each reader, and the shell's words for this one's. */
+  /** Maps example times and names, which differ for each reader, to shell expressions for this run. */
   readonly examples?: Readonly<Record<string, string>>
-  /** What a script in a terminal is on the other machines of the reader's cluster. */
+  /** Adapts a terminal script to the other machines of the reader's cluster. */
   readonly elsewhere?: (script: string) => readonly string[]
-  /** Which blocks are run; when not said, those of which the function of this name says so. */
+  /** Selects the blocks to run. The default is the function of the same name. */
   readonly isRunnable?: (block: Block) => boolean
 }
 
-/** On a busy machine a leader stays the leader, unless the page ends it. */
+/** Keeps the leader stable on a busy machine, unless the page stops it. */
 const STEADY = 'export KVORUM_ELECTION_TIMEOUT_MS=1500'
 
-/** A command may fail where the page shows how. */
+/** A command may fail if the page shows the error. */
 const SHOWN_ERROR = /^\(?error\b/im
 
-/** Whether running the page does something with this block; the long ones are for npm run test:deploy. */
+/** Whether the page runner executes this block. Long ones run only under npm run test:deploy. */
 export function isRunnable({ language, marks }: Block): boolean {
   const isLeftOut = marks.some((mark) =>
     ['checkout', 'install', 'docker', 'kubernetes', 'systemd'].includes(mark),
@@ -38,7 +39,7 @@ export function isRunnable({ language, marks }: Block): boolean {
   return ['console', 'sh', 'ts', 'toml', 'yaml', 'lua'].includes(language)
 }
 
-/** Runs all of `blocks`, which are of one page. */
+/** Runs all of `blocks`, which belong to one page. */
 export async function runPage(place: Place, blocks: readonly Block[], options: PageOptions): Promise<void> {
   const run = new PageRun(new Shell(place), options)
   try {
@@ -53,7 +54,7 @@ export async function runPage(place: Place, blocks: readonly Block[], options: P
 
 interface Shown {
   readonly terminal: Terminal
-  /** '' = it shows nothing in the document, and must go on. */
+  /** '' means that the document shows no output and that the terminal must keep running. */
   readonly wanted: string
   readonly where: string
 }
@@ -91,7 +92,7 @@ class PageRun {
     return examples.reduce((words, [example, own]) => words.replaceAll(example, own), text)
   }
 
-  /** A script whose every command must succeed. */
+  /** Runs a script in which every command must succeed. */
   async script(text: string, where: string): Promise<void> {
     const { status, stdout, stderr } = await this.#shell.run(`set -e\n${text}`)
     const isRefused = /^\(error\)/m.test(stdout)
@@ -101,7 +102,7 @@ class PageRun {
     )
   }
 
-  /** What the terminals show in the end must be what the document shows. */
+  /** Checks that the final output of the terminals matches the document. */
   async finish(): Promise<void> {
     for (const { terminal, wanted, where } of this.#shown) {
       if (wanted === '') assert.ok(!terminal.hasEnded, `${where} has ended:\n${terminal.output}`)
@@ -117,7 +118,7 @@ class PageRun {
     for (const { command, wanted } of stepsOf(text)) {
       const { status, stdout, stderr } = await this.#shell.run(command)
       const all = `${stdout}\n${stderr}`.trim()
-      // What goes to stderr may be no more than that something takes its time.
+      // The page may omit stderr, which may hold nothing more than progress messages.
       const isShown = [stdout, all].some((output) => patternOf(wanted).test(output))
       assert.ok(isShown, `${where} shows something else:\n$ ${command}\n${all}\n--- wanted:\n${wanted}`)
       assert.ok(
@@ -140,13 +141,13 @@ class PageRun {
     for (const { terminal } of this.#shown.slice(first)) await this.#ready(terminal, where)
   }
 
-  /** Before the next command it must show what the document shows up to a line of dots, and the rest in the end. */
+  /** Output up to a line of dots must appear before the next command, and the rest by the end of the page. */
   async #shows({ terminal, wanted, where }: Shown): Promise<void> {
     const pattern = patternOf(wanted)
     await ofTerminal(terminal, `${where} to show\n${wanted}`, () => pattern.test(terminal.stdout))
   }
 
-  /** A node has started when it is ready, another server when it listens. */
+  /** Waits until a node is ready, or until any other server listens. */
   async #ready(terminal: Terminal, where: string): Promise<void> {
     const [, server] = /^(haproxy|prometheus) /m.exec(terminal.script) ?? []
     if (server !== undefined) {
@@ -164,7 +165,7 @@ class PageRun {
   }
 }
 
-/** Where a node tells whether it is ready, from its log; null while its doors are closed. */
+/** Reads a node's readiness URL from its log. Returns null until the node is listening. */
 function readyUrl(terminal: Terminal): string | null {
   const [, line] = /^(\{.*"message":"Doors are open".*\})$/m.exec(terminal.output) ?? []
   if (line === undefined) return null
@@ -173,7 +174,7 @@ function readyUrl(terminal: Terminal): string | null {
   return `${scheme}://${host}:${httpPort}/readyz`
 }
 
-/** Waits until `look` finds something; a terminal that has ended before fails the page at once. */
+/** Waits until `look` returns true. If the terminal exits first, the page fails immediately. */
 async function ofTerminal(
   terminal: Terminal,
   what: string,

@@ -1,11 +1,11 @@
 /**
- * Three machines of a reader inside the test's own one, n1 to n3, each with its /etc/kvorum, its /var/lib and /var/tmp,
- * and the service `kvorum`, set up as docs/deploy.md says. They alone have /var/backups, the same for all. ssh is as
- * much of it as pages use: it passes nothing of the environment on.
+ * Three simulated machines, n1 to n3, inside the test's sandbox. Each has its own /etc/kvorum, /var/lib and /var/tmp,
+ * and the `kvorum` service set up as docs/deploy.md describes. They share a /var/backups that only they can see. The
+ * fake ssh does only what the pages need, and passes on no environment variables.
  */
 import { SYSTEMCTL } from './systemctl.ts'
 
-/** Known to ssh alone. */
+/** Only the fake ssh knows these names. */
 const MACHINES = ['n1', 'n2', 'n3']
 
 const SSH = `#!/bin/sh
@@ -13,7 +13,7 @@ machine=$1; shift
 exec nsenter --mount=/proc/$(cat /run/$machine/pid)/ns/mnt \\
   env -i PATH=$PATH HOME=/root MACHINE=$machine sh -c "cd /; $*"`
 
-/** Where only one user can be had, whoever is wanted is that one. */
+/** If the sandbox has only one user, that user stands in for any other. */
 const SETPRIV = `#!/bin/bash
 while [[ $1 = --* ]]; do shift; done
 exec "$@"`
@@ -26,7 +26,7 @@ if [ $id = 0 ]; then
 ${program('setpriv', SETPRIV)}
 fi`
 
-/** A script that makes the machines and starts the service on all of them, with these variables. */
+/** Returns a script that creates the machines and starts the service on each, with these variables. */
 export function serviceMachines(variables: Readonly<Record<string, string>> = {}): string {
   const environment = Object.entries({ KVORUM_ELECTION_TIMEOUT_MS: '1500', ...variables })
   const members = MACHINES.map((name, i) => `${name} = "10.0.0.${i + 1}:9090"`).join('\n')
@@ -69,7 +69,7 @@ for machine in ${MACHINES.join(' ')}; do ssh $machine systemctl enable --now kvo
 until kvorum -u redis://10.0.0.1 set greeting hello; do sleep 0.1; done > /run/first.log 2>&1`
 }
 
-/** Process and disk of a machine are gone. */
+/** Returns a script that kills the process and wipes the disk of these machines. */
 export function destroyed(...machines: readonly string[]): string {
   return machines
     .map(
@@ -80,15 +80,15 @@ rm -r /run/${name}/lib/kvorum`,
     .join('\n')
 }
 
-/** What happens to who has backups in `place`, for this shell. */
+/** Shell scripts that stage incidents for a reader with backups at `destination`. */
 export interface Backups {
-  /** Keeps the time of the newest one's state in /run/moment: a restore can go to it before any log is kept. */
+  /** Saves the time of the newest backup in /run/moment. A restore can reach it before any log is archived. */
   readonly moment: string
-  /** Keeps the first digits of the oldest cluster's id in /run/former, once there are backups of another one. */
+  /** Saves the first digits of the oldest cluster's id in /run/former, once another cluster has backups. */
   readonly former: string
-  /** As the chapter about them says. */
+  /** Removes the former cluster's backups, as their chapter describes. */
   readonly formerRemoved: string
-  /** A service on each machine, together an empty cluster, which has a backup at once. */
+  /** Starts the service on each machine, forming an empty cluster that takes a backup immediately. */
   readonly setUpAnew: string
 }
 
@@ -109,7 +109,7 @@ until [ $(${clusters} | wc -l) -gt 1 ]; do sleep 0.1; done`,
   }
 }
 
-/** It is found before others of its name once /run/programs is in the path. */
+/** Installs a script that shadows others of its name once /run/programs is in the path. */
 export function program(name: string, text: string): string {
   return `cat > /run/programs/${name} <<'END-OF-PROGRAM'
 ${text}

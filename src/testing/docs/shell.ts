@@ -1,4 +1,4 @@
-/** A shell as one reader has it: commands one after the other, with what was exported and where one went kept. */
+/** A reader's shell: runs commands one after another, keeping exported variables and the working directory. */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { join } from 'node:path'
 import type { Readable } from 'node:stream'
@@ -10,20 +10,20 @@ let shells = 0
 
 /** Where commands run. */
 export interface Place {
-  /** Program and arguments that run `bash` there. */
+  /** The executable and arguments that run `bash` in this environment. */
   readonly prefix: readonly string[]
-  /** Where a shell begins. */
+  /** The initial working directory. */
   readonly folder: string
-  /** For a shell's own files; must exist there, and lie outside `folder`. */
+  /** A directory for the shell's own files. It must exist in the environment and lie outside `folder`. */
   readonly scratch: string
-  /** Folders searched for programs before all others. */
+  /** Directories to prepend to PATH. */
   readonly path: readonly string[]
 }
 
 export interface ShellResult {
-  /** 1 when a signal ended it. */
+  /** 1 if a signal ended it. */
   readonly status: number
-  /** Without the last line end and the CRs of HTTP's headers. */
+  /** Without the final newline, and without the CRs of HTTP headers. */
   readonly stdout: string
   readonly stderr: string
 }
@@ -37,7 +37,7 @@ export class Shell {
     this.#state = join(place.scratch, `shell-${++shells}`)
   }
 
-  /** Runs a script to its end; what it exports, and where it goes, holds for the next one. */
+  /** Runs a script to completion. Its exports and working directory carry over to the next one. */
   run(script: string): Promise<ShellResult> {
     const child = this.#spawn(
       `trap '{ export -p; printf "cd %q\\n" "$PWD"; } > ${this.#state}' EXIT\n${script}`,
@@ -54,7 +54,7 @@ export class Shell {
     })
   }
 
-  /** Runs a script that goes on, as it is in this shell now, in a terminal of its own. */
+  /** Starts a long-running script in its own terminal, with this shell's current state. */
   open(script: string): Terminal {
     return new Terminal(script, this.#spawn(script))
   }
@@ -69,7 +69,7 @@ export class Shell {
   }
 }
 
-/** It ends with the machine that it runs on. */
+/** A long-running script. It ends with the sandbox that it runs in. */
 export class Terminal {
   readonly script: string
   #hasEnded = false
@@ -85,7 +85,7 @@ export class Terminal {
     this.#stderr = collect(child.stderr)
   }
 
-  /** Nothing more is to be expected of it, and all that it printed is here. */
+  /** The script has exited and all of its output has been collected. */
   get hasEnded(): boolean {
     return this.#hasEnded
   }
@@ -94,13 +94,13 @@ export class Terminal {
     return this.#stdout()
   }
 
-  /** Of both streams, one behind the other. */
+  /** stdout followed by stderr. */
   get output(): string {
     return `${this.#stdout()}\n${this.#stderr()}`
   }
 }
 
-/** Keeps what a child prints to a stream; the result reads it. */
+/** Collects a child's output from a stream and returns a function that reads it. */
 function collect(stream: Readable | null): () => string {
   let output = ''
   stream?.on('data', (chunk: Buffer) => {

@@ -1,6 +1,6 @@
 /**
- * A systemctl for machines of a test, where no systemd runs: it does what the unit that is shipped says of users,
- * folders, variables and the program, but has no sandbox. $MACHINE, if there are several, has its own service.
+ * Fake systemctl for test machines without systemd. It follows the shipped unit's users, directories, variables and
+ * executable, but not its sandboxing. If there are several machines, each $MACHINE has its own service.
  */
 export const SYSTEMCTL = `#!/bin/bash
 set -e

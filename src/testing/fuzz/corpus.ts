@@ -1,6 +1,6 @@
 /**
- * What fuzzing begins with: requests of every form, and those that were of interest before. One character is one byte.
- * An input that found a bug is added here with a line that says what it was.
+ * Seed corpus for fuzzing: requests of every form, and inputs that were interesting before. One character is one byte.
+ * Add any input that finds a bug, with a line that describes the bug.
  */
 export const corpus: readonly string[] = [
   '*1\r\n$4\r\nPING\r\n',

@@ -1,6 +1,6 @@
 /**
- * Fuzzing of a whole door: mutated requests over real sockets, cut off or not, while another client must be served as
- * ever. After all of them nothing may be left: no connection, nothing in execution.
+ * Listener fuzzer: sends mutated and sometimes truncated requests over real sockets, while another client must be
+ * served normally. Afterwards no connection and no in-flight command may remain.
  */
 import assert from 'node:assert/strict'
 import { SeededRandom } from '../../lib/random.ts'
@@ -8,7 +8,7 @@ import { type DoorFixture, eventually, RawClient } from '../frontends/door-fixtu
 import { corpus } from './corpus.ts'
 import { chunks, mutate } from './mutate.ts'
 
-/** Bytes that would do what they say to the whole door. */
+/** Inputs that would legitimately affect the whole listener. */
 const MEANT = /shutdown|pause|sleep|maxclients|config|kill|monitor/i
 
 export class DoorFuzz {
@@ -23,7 +23,7 @@ export class DoorFuzz {
     this.#random = new SeededRandom(seed)
   }
 
-  /** One hostile connection, and a look whether others are served. */
+  /** Runs one hostile connection and checks that another client is still served. */
   async step(): Promise<void> {
     this.cases++
     const random = this.#random
@@ -38,7 +38,7 @@ export class DoorFuzz {
     client.destroy()
   }
 
-  /** Everything is gone. */
+  /** Checks that nothing has leaked. */
   async finish(): Promise<void> {
     this.#witness?.destroy()
     const { door } = this.#fixture.doors

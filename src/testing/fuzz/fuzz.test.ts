@@ -1,4 +1,4 @@
-/** The short form of fuzzing; the long one is `npm run fuzz`. */
+/** Short fuzz tests. `npm run fuzz` runs the long version. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { openFixture } from '../frontends/door-fixture.ts'

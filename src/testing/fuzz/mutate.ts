@@ -1,4 +1,4 @@
-/** Random changes of byte sequences, biased to what protocols stumble over: lengths, line ends, type bytes, cuts. */
+/** Mutator for fuzz inputs, biased toward what trips up parsers: lengths, line endings, type bytes and truncation. */
 import type { SeededRandom } from '../../lib/random.ts'
 
 const MARKS = [
@@ -35,20 +35,20 @@ const NUMBERS = [
   '2147483648',
   '9007199254740993',
 ]
-/** Larger inputs only make the same faults slower. */
+/** Larger inputs only find the same bugs more slowly. */
 const BYTES_MAX = 100_000
 
-/** About as many cuts of one input at most. */
+/** The approximate maximum number of chunks per input. */
 const CHUNKS_MAX = 400
 
-/** Some changes in a row. */
+/** Applies a few mutations in a row. */
 export function mutate(random: SeededRandom, input: Buffer, other: Buffer): Buffer {
   let bytes = input
   for (let i = random.below(4); i >= 0; i--) bytes = change(random, bytes, other)
   return bytes.subarray(0, BYTES_MAX)
 }
 
-/** Cuts of `bytes` in order, as a network might. */
+/** Splits `bytes` into chunks, as a network might. */
 export function chunks(random: SeededRandom, bytes: Buffer): Buffer[] {
   const found: Buffer[] = []
   const least = Math.ceil((2 * bytes.length) / CHUNKS_MAX)
@@ -85,7 +85,7 @@ function change(random: SeededRandom, bytes: Buffer, other: Buffer): Buffer {
   }
 }
 
-/** One number of the text becomes another one. */
+/** Replaces one number in the text with another. */
 function otherNumber(random: SeededRandom, bytes: Buffer): Buffer {
   const text = bytes.toString('latin1')
   const numbers = [...text.matchAll(/[0-9]+/g)]

@@ -1,7 +1,10 @@
 /**
- * Fuzzing of the RESP and inline parsers. What must hold for any bytes: nothing is thrown, parsing ends, the result
- * does not depend on how the bytes were cut, except that commands before a line of HTTP are given only when they came
- * earlier; what is kept is no more than what came; what was encoded comes out again.
+ * Fuzzer for the RESP and inline parsers. These properties must hold for any input:
+ * - Parsing terminates and never throws.
+ * - The result does not depend on chunking, except that commands before an HTTP line are returned only if they arrived
+ *   in an earlier chunk.
+ * - The parser retains no more bytes than it received.
+ * - Encoded commands round-trip.
  */
 import assert from 'node:assert/strict'
 import { NameTable } from '../../frontends/resp/names.ts'
@@ -17,7 +20,7 @@ const NAMES = new NameTable([
   ['ping', 'ping'],
 ])
 
-/** What a stream of bytes came to. */
+/** The result of parsing a byte stream. */
 interface Outcome {
   /** Name and arguments of each command, one character per byte. */
   readonly commands: readonly string[][]
@@ -38,7 +41,7 @@ export class ParserFuzz {
     this.#random = new SeededRandom(seed)
   }
 
-  /** One case; throws with the bytes that did it. */
+  /** Runs one case. On a failure it throws with the input. */
   step(): void {
     this.cases++
     const bytes =
@@ -46,7 +49,7 @@ export class ParserFuzz {
     this.judge(bytes)
   }
 
-  /** Judges one input, e.g. of the corpus. */
+  /** Checks one input, such as one from the corpus. */
   judge(bytes: Buffer): void {
     try {
       const whole = parse([bytes], bytes.length)
@@ -63,7 +66,7 @@ export class ParserFuzz {
     }
   }
 
-  /** A stream of commands that must come out as they went in. */
+  /** Generates a valid stream of commands and checks that it round-trips. */
   #sound(): Buffer {
     const random = this.#random
     const count = 1 + random.below(5)
@@ -87,7 +90,7 @@ export class ParserFuzz {
   }
 }
 
-/** `size` is that of all chunks together. Of several each is lent in the same buffer, as connections do. */
+/** `size` is the total of all chunks. Several chunks are lent through one reused buffer, as connections do. */
 function parse(parts: readonly Buffer[], size: number): Outcome {
   const parser = new RespParser(NAMES)
   const shared = Buffer.alloc(parts.length > 1 ? size : 0)
@@ -96,7 +99,7 @@ function parse(parts: readonly Buffer[], size: number): Outcome {
   for (const part of parts) {
     if (parts.length > 1) parser.lend(shared, part.copy(shared))
     else parser.push(part)
-    // Every command takes at least one byte: a parser that goes on without taking any does not end.
+    // Every command consumes at least one byte, so more commands than bytes means an infinite loop.
     for (let left = size + 1; ; left--) {
       assert.ok(left > 0, 'parsing does not end')
       const parsed = parser.next()
