@@ -1,4 +1,4 @@
-/** What the checker takes for possible of hashes and sets, and what not. */
+/** Tests of the model of hashes and sets: which histories it accepts and which it rejects. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { type CollectionsReply, collectionsModel } from './collections-model.ts'

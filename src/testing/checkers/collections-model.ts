@@ -1,13 +1,13 @@
 /**
- * Hashes and sets for the checker of histories: some keys together, for commands rename and move between them. The
- * state is all contents that are possible: SPOP takes a member by chance and a field that expires may go at any time,
- * so only answers tell what there is.
+ * Linearizability model of hashes and sets. It covers a group of keys, because commands rename and move between them.
+ * Its state is the set of all possible contents: SPOP picks a random member and a field with a TTL may expire at any
+ * time, so only the replies reveal the actual contents.
  */
 import { ILLEGAL, type Model } from './linearizability-models.ts'
 
 export type CollectionsReply = string | number | null | readonly CollectionsReply[]
 
-/** Commands that take effect in one step, by their words; names in small letters. */
+/** Commands that take effect atomically, as argument lists with lowercase command names. */
 export interface CollectionsInput {
   readonly kind: 'collections'
   readonly commands: readonly (readonly string[])[]
@@ -18,7 +18,7 @@ export interface CollectionsOutput {
   readonly replies: readonly CollectionsReply[]
 }
 
-/** `expired`: nobody sees the field any more, but it counts until it is removed. Members of sets have no value. */
+/** An `expired` field is invisible but still counted until it is removed. Set members have no value. */
 interface Field {
   readonly value: string
   readonly life: 'stays' | 'expires' | 'expired'
@@ -28,10 +28,10 @@ type Fields = ReadonlyMap<string, Field>
 const READS = new Set(['hget', 'hgetall', 'hlen', 'sismember', 'smembers', 'scard'])
 const NO_FIELDS: Fields = new Map()
 
-/** What the keys hold; none is empty. */
+/** The contents of all keys. No stored collection is empty. */
 class Contents {
   readonly #keys: ReadonlyMap<string, Fields>
-  /** Equal exactly for equal contents. */
+  /** Canonical form: equal if and only if the contents are equal. */
   readonly name: string
 
   constructor(keys: ReadonlyMap<string, Fields>) {
@@ -75,7 +75,7 @@ export const collectionsModel: Model<Possible, CollectionsInput, CollectionsOutp
   isRead: ({ commands }) => commands.every(([name = '']) => READS.has(name)),
 }
 
-/** What may be there after a command that was answered `reply`; undefined = nobody knows what. */
+/** The possible contents after a command that returned `reply` (undefined if the reply is unknown). */
 function execute(
   contents: Contents,
   words: readonly string[],
@@ -99,7 +99,7 @@ function isCountOf(fields: Fields, reply: CollectionsReply | undefined): boolean
 
 type Decision = readonly [Contents, readonly string[]]
 
-/** What chance and time may have decided right before the command, as far as that matters to it. */
+/** The random choices and expirations that may have preceded the command, as far as they affect it. */
 function decisions(
   contents: Contents,
   words: readonly string[],
@@ -148,7 +148,7 @@ function namedFields([name, , ...args]: readonly string[]): readonly string[] {
   return name === 'hpexpire' ? args.slice(3) : []
 }
 
-/** The same with the field expired, or removed if it was: whoever overwrites or deletes it may count it or not. */
+/** The choices in which the field has expired or been removed. HSET and HDEL may or may not count it. */
 function withoutField([contents, words]: Decision, key: string, field: string): Decision[] {
   const fields = contents.of(key)
   const life = fields.get(field)?.life ?? 'stays'
@@ -161,7 +161,7 @@ function withoutField([contents, words]: Decision, key: string, field: string): 
   )
   if (!isCounted) return [[left, words]]
   const gone: Decision = [contents.with(key, without(fields, [field])), words]
-  // HDEL leaves what has expired to be removed in its time.
+  // HDEL leaves an expired field to be removed later.
   return words[0] === 'hset' ? [gone] : [gone, [left, words.filter((word, i) => i < 2 || word !== field)]]
 }
 
@@ -174,7 +174,7 @@ function expired(fields: Fields, isGone: (name: string) => boolean): Fields {
   )
 }
 
-/** What the command does and answers when nothing is left to chance. SPOP names its member here. */
+/** Executes a command once all choices are made. SPOP carries the chosen member as an argument. */
 function run(contents: Contents, words: readonly string[]): [Contents, CollectionsReply] {
   const [name, key = '', ...args] = words
   const [first = '', second = ''] = args
@@ -227,7 +227,7 @@ function run(contents: Contents, words: readonly string[]): [Contents, Collectio
   }
 }
 
-/** More members than any set of a history has: SPOP takes them all. */
+/** A SPOP count larger than any set in a history, so SPOP removes all members. */
 export const ALL = '1000'
 export const NO_SUCH_KEY = 'ERR no such key'
 
@@ -255,7 +255,7 @@ function same([name]: readonly string[], expected: CollectionsReply, reply: Coll
   return JSON.stringify(ordered(name, expected)) === JSON.stringify(ordered(name, reply))
 }
 
-/** Collections tell their contents in no order. */
+/** Sorts a reply, since hashes and sets return their contents in no defined order. */
 function ordered(name: string | undefined, reply: CollectionsReply): CollectionsReply {
   if (!Array.isArray(reply)) return reply
   if (name !== 'hgetall') return reply.toSorted()

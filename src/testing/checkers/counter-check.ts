@@ -1,14 +1,14 @@
 /**
- * Exactly-once, judged by counters: every acknowledged increment counted once, every refused one not at all,
- * every unknown one at most once. Cheaper than linearizability and exact about double execution: a history
- * with many unknown outcomes can hide one from the other checker, never from the sum.
+ * Exactly-once checker for counters: an acknowledged increment counts once, a rejected one never, and one with an
+ * unknown outcome at most once. It is cheaper than a linearizability check and exact about double execution, which many
+ * unknown outcomes can hide from that checker but never from the sum.
  */
 import type { Operation } from './history.ts'
 import type { KeyInput, KeyOutput } from './linearizability-models.ts'
 
 /**
- * Null when `finalValue` can be the result of these operations on one key that began absent; else what is
- * wrong. Only increments of positive amounts (and reads) may have touched the key.
+ * Returns null if these operations on one initially absent key can produce `finalValue`, or else describes the
+ * violation. Only reads and increments by positive amounts may have touched the key.
  */
 export function checkCounter(
   operations: readonly Operation<KeyInput, KeyOutput>[],

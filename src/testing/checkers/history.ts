@@ -1,7 +1,7 @@
 /**
- * A record of what clients asked and were told, in real-time order: the input of the checkers. Positions are
- * drawn from one counter, so an operation that returned before another was invoked has a smaller position;
- * all clients of one history must be recorded by one process.
+ * Operation history: the requests and replies of clients in real-time order, as input for the checkers. Positions come
+ * from one counter, so an operation that returned before another was invoked has a smaller position. All clients of a
+ * history must therefore be recorded by one process.
  */
 import { assert, must } from '../../lib/assert.ts'
 
@@ -47,7 +47,7 @@ export class History<Input, Output> {
     this.#operations.push({ ...this.#take(id), output: null, returned: Infinity })
   }
 
-  /** It certainly had no effect and told nothing: as if never asked. */
+  /** The operation certainly had no effect and returned no data, so it is left out of the history. */
   refused(id: number): void {
     this.#take(id)
   }
@@ -69,7 +69,7 @@ export class History<Input, Output> {
   }
 }
 
-/** One line per operation, for people. */
+/** Formats an operation as one human-readable line. */
 export function formatOperation(operation: Operation<unknown, unknown>): string {
   const { client, key, input, output, invoked, returned } = operation
   const span = `[${invoked}, ${returned === Infinity ? '…' : returned}]`

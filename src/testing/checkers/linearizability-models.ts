@@ -10,9 +10,9 @@ export interface Model<State, Input, Output> {
    * (unknown) any answer is possible, so it is never illegal.
    */
   step(state: State, input: Input, output: Output | null): State | typeof ILLEGAL
-  /** Equal exactly for equal states. */
+  /** Canonical form: equal if and only if the states are equal. */
   keyOf(state: State): string
-  /** True when the operation changes no state whatever the state: with an unknown outcome it says nothing. */
+  /** True if the operation never changes the state. A read with an unknown outcome can be ignored. */
   isRead(input: Input): boolean
 }
 
@@ -32,10 +32,10 @@ export type KeyInput =
 export type KeyOutput =
   | { readonly kind: 'value'; readonly value: string | null }
   | { readonly kind: 'done' }
-  /** `delete`: whether it was there. `compareAndSet`: whether it was set. */
+  /** For `delete`, whether the key existed. For `compareAndSet`, whether the value was set. */
   | { readonly kind: 'flag'; readonly flag: boolean }
   | { readonly kind: 'number'; readonly number: number }
-  /** `increment` of what is not an integer. */
+  /** An `increment` of a value that is not an integer. */
   | { readonly kind: 'notInteger' }
 
 type KeyState = string | null

@@ -1,4 +1,4 @@
-/** The checker itself: known good and known bad histories, and agreement with brute force. */
+/** Tests of the linearizability checker: known good and bad histories, and agreement with brute force. */
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import fc from 'fast-check'
@@ -258,7 +258,7 @@ test('agrees with trying every order, on small histories', () => {
   )
 })
 
-/** The definition, executed: some operation that nothing open precedes comes first, and the rest follows. */
+/** Brute force by the definition: tries each operation that no remaining one precedes, then recurses. */
 function anyOrder(open: KeyOperation[], state: string | null): boolean {
   if (open.every((each) => each.output === null)) return true
   return open.some((first) => {

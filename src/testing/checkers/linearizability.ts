@@ -1,9 +1,9 @@
 /**
- * Decides whether a history is linearizable (Herlihy and Wing 1990): whether every operation can be given one
- * instant between its invocation and its return, so that the model, executed in that order, answers what was
- * answered. The search is Wing and Gong's with Lowe's memory of visited (set, state) pairs ("Testing for
- * linearizability", 2017), key by key. An operation of unknown outcome may be placed anywhere after its
- * invocation, or nowhere.
+ * Linearizability checker (Herlihy and Wing 1990). It decides whether every operation can be assigned an instant
+ * between its invocation and its return such that the model, executed in that order, gives the observed replies. It
+ * runs Wing and Gong's search key by key, with Lowe's cache of visited (set, state) pairs ("Testing for
+ * linearizability", 2017). An operation with an unknown outcome may be placed anywhere after its invocation, or
+ * nowhere.
  */
 import { must } from '../../lib/assert.ts'
 import { formatOperation, type Operation } from './history.ts'
@@ -14,17 +14,17 @@ export type Verdict =
   | { readonly kind: 'linearizable' }
   /** `explanation`: the longest order that could be found, and what could not follow it. */
   | { readonly kind: 'illegal'; readonly key: string; readonly explanation: string }
-  /** The budget ran out on `key`: says nothing, and must not count as success. */
+  /** The budget ran out on `key`. This is inconclusive and must not count as success. */
   | { readonly kind: 'unknown'; readonly key: string }
 
 export interface CheckBudget {
   /** Placements tried per key; default 2 million. */
   readonly steps?: number
-  /** Asked now and then; true ends the search. */
+  /** Polled periodically; returning true ends the search. */
   readonly expired?: () => boolean
 }
 
-/** Checks every key; the first that is illegal decides, else the first that is unknown. */
+/** Checks every key. Returns the first illegal verdict, or else the first unknown one. */
 export function checkLinearizability<State, Input, Output>(
   operations: readonly Operation<Input, Output>[],
   model: Model<State, Input, Output>,
@@ -52,10 +52,10 @@ function byKey<Input, Output>(
   return groups
 }
 
-/** An invocation or a return in the list of those not yet passed, in real-time order. */
+/** An invocation or return in the linked list of remaining events, in real-time order. */
 interface Event<Input, Output> {
   readonly operation: Operation<Input, Output>
-  /** Of the operation, by invocation, among those of known or among those of unknown outcome. */
+  /** The operation's rank by invocation. Known and unknown outcomes are numbered separately. */
   readonly index: number
   readonly isReturn: boolean
   /** An invocation's return; null when unknown. */
@@ -68,7 +68,7 @@ interface Event<Input, Output> {
 interface Placed<State, Input, Output> {
   readonly event: Event<Input, Output>
   readonly stateBefore: State
-  /** It had no alternative: it was a read. */
+  /** True for a read, whose placement has no alternative worth trying. */
   readonly isNeutral: boolean
 }
 
@@ -80,7 +80,7 @@ class Search<State, Input, Output> {
   readonly #operations: readonly Operation<Input, Output>[]
   readonly #model: Model<State, Input, Output>
   readonly #budget: CheckBudget
-  /** Placed operations of known and of unknown outcome: apart, both have short names. */
+  /** Placed operations with known and unknown outcomes. Separate sets keep both names short. */
   readonly #known: LinearizedSet
   readonly #unknown: LinearizedSet
   readonly #visited = new Set<string>()
@@ -123,7 +123,7 @@ class Search<State, Input, Output> {
         isKnownPass = true
         isNew = true
       } else if (neutral === 'none' && isKnownPass) {
-        // What clients know to have happened is tried first: most unknown operations never matter.
+        // Known outcomes are tried first, because most unknown operations never matter.
         from = this.#head.next
         isKnownPass = false
         isNew = false
@@ -139,8 +139,8 @@ class Search<State, Input, Output> {
   }
 
   /**
-   * Places a read that is possible now. Nothing is lost by that: in any order that continues from here it can be moved
-   * to the front. 'dead': that was tried before, in vain.
+   * Places a read that is legal now. This loses no solution: in any order that continues from here, the read can be
+   * moved to the front. Returns 'dead' if the resulting position was already searched without success.
    */
   #placeNeutral(): 'placed' | 'dead' | 'none' {
     const stateKey = this.#model.keyOf(this.#state)
@@ -176,7 +176,7 @@ class Search<State, Input, Output> {
     return this.#add(event, next, false)
   }
 
-  /** False when the same operations were placed before with the same result. */
+  /** Returns false if the same set of operations was already placed with the same resulting state. */
   #add(event: Event<Input, Output>, next: State, isNeutral: boolean): boolean {
     const isKnown = event.operation.output !== null
     const set = isKnown ? this.#known : this.#unknown
@@ -195,8 +195,8 @@ class Search<State, Input, Output> {
   }
 
   /**
-   * True when the operation placed last is of unknown outcome and this one would do the same without it: an
-   * order with fewer unknown operations exists then, and is found elsewhere.
+   * True if the last placed operation has an unknown outcome and this one would give the same result without it. An
+   * order with fewer unknown operations then exists, and the search finds it elsewhere.
    */
   #isNeedless(input: Input, output: Output | null, next: State): boolean {
     const last = this.#placed[this.#placed.length - 1]
@@ -205,7 +205,7 @@ class Search<State, Input, Output> {
     return without !== ILLEGAL && this.#model.keyOf(without) === this.#model.keyOf(next)
   }
 
-  /** Takes back placements up to one that has alternatives; that one, or null when there is none. */
+  /** Backtracks to the latest placement that has alternatives and returns it, or null if there is none. */
   #undo(): Event<Input, Output> | null {
     for (;;) {
       const last = this.#placed.pop()
@@ -249,7 +249,7 @@ class Search<State, Input, Output> {
   }
 }
 
-/** The list of all events behind a head; an invocation stands before a return at the same position. */
+/** Links all events after a sentinel head. At equal positions an invocation precedes a return. */
 function eventList<Input, Output>(operations: readonly Operation<Input, Output>[]): Event<Input, Output> {
   const events: Event<Input, Output>[] = []
   let known = 0

@@ -1,12 +1,11 @@
 /**
- * The operations that a search has put in order so far, as a bitset with a short exact name: operations are
- * numbered by invocation, so nearly all below some number are in and all above another are out, and only the
- * words between need naming.
+ * Bitset of the operations that a search has linearized so far, with a short canonical name. Operations are numbered by
+ * invocation, so the low words are all ones and the high words all zeros, and the name needs only the words in between.
  */
 
 export class LinearizedSet {
   readonly #words: Uint32Array
-  /** Every word below is full. */
+  /** All words below this index are full. */
   #firstOpen = 0
 
   constructor(size: number) {
@@ -25,7 +24,7 @@ export class LinearizedSet {
     this.#firstOpen = Math.min(this.#firstOpen, word)
   }
 
-  /** Equal exactly for equal sets. */
+  /** Canonical form: equal if and only if the sets are equal. */
   name(): string {
     let end = this.#words.length
     while (end > this.#firstOpen && this.#words[end - 1] === 0) end--

@@ -1,17 +1,17 @@
 /**
- * Lists, sorted sets and streams for the checker of histories: some keys of one type together, for commands rename and
- * move between them. Nothing of them is left to chance, so there is one possible state.
+ * Linearizability model of lists, sorted sets and streams. It covers a group of keys of one type, because commands
+ * rename and move between them. All commands are deterministic, so there is only one possible state.
  */
 import type { CollectionsOutput, CollectionsReply } from './collections-model.ts'
 import { ILLEGAL, type Model } from './linearizability-models.ts'
 
-/** Commands that take effect in one step, by their words; names in small letters. */
+/** Commands that take effect atomically, as argument lists with lowercase command names. */
 export interface OrdersInput {
   readonly kind: 'orders'
   readonly commands: readonly (readonly string[])[]
 }
 
-/** Elements of a list; members and scores, in order; ids and values of a stream, whose last id is the first of all. */
+/** List elements, sorted members with scores, or a stream's last id followed by its ids and values. */
 type Items = readonly (readonly string[])[]
 type Contents = ReadonlyMap<string, Items>
 
@@ -36,7 +36,7 @@ export const ordersModel: Model<Contents, OrdersInput, CollectionsOutput> = {
   isRead: ({ commands }) => commands.every(([name = '']) => READS.has(name)),
 }
 
-/** Transactions and scripts tell maps and numbers in their own way. */
+/** Normalizes a reply, since transactions and scripts represent maps and numbers differently. */
 function textOf(reply: CollectionsReply): string {
   const plain = (one: CollectionsReply): CollectionsReply[] =>
     Array.isArray(one) ? one.flatMap(plain) : [one]
@@ -154,7 +154,7 @@ function inOrder(items: Items): Items {
   return items.toSorted((a, b) => scoreOf(a) - scoreOf(b) || ((a[0] as string) < (b[0] as string) ? -1 : 1))
 }
 
-/** The first item is the last id that the stream gave. */
+/** The first item is the last id that the stream assigned. */
 function onStream(items: Items, name: string, args: readonly string[]): [Items, CollectionsReply] {
   const [first = '', second = '', third = ''] = args
   const [last = ['0-0'], ...entries] = items

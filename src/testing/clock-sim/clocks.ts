@@ -1,8 +1,8 @@
-/** The wall clocks of simulated machines: most are right, some are wrong by anything between a second and years. */
+/** Wall clocks of simulated machines. Most are correct; some are off by anything from a second to years. */
 import type { Random } from '../../lib/random.ts'
 import type { Machine } from '../node-sim/machine.ts'
 
-/** How well a clock is kept that is kept. */
+/** The largest error of a synchronized clock. */
 export const KEPT_MS = 100
 const WRONG_MIN_MS = 1_000
 const WRONG_MAX_MS = 10 * 365 * 86_400_000
@@ -21,7 +21,7 @@ export class WallClocks {
     return [...this.#wrongMs.values()].every((ms) => ms === 0)
   }
 
-  /** Somebody sets some of them, right or wrong. */
+  /** Sets some of the clocks, correctly or not. */
   change(): void {
     const random = this.#random
     const together = random.float() < 0.2 ? this.#draw() : null
@@ -32,7 +32,7 @@ export class WallClocks {
     this.keep()
   }
 
-  /** What keeps clocks has had time to: whatever drifted is as it was meant to be. */
+  /** Removes accumulated drift, as time synchronization would: each clock returns to its intended skew. */
   keep(): void {
     for (const machine of this.#machines) {
       const { time } = machine.sim

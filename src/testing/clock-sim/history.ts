@@ -1,7 +1,8 @@
 /**
- * One history of clocks (R12): a small cluster without other faults lives through failovers, sleeps, cuts, restarts and
- * outages of up to two years, while its wall clocks are set to anything. In between it is asked what is left of TTLs
- * of milliseconds to years. While nothing runs time costs nothing, so a long history takes a fraction of a second.
+ * Clock simulation (R12): a small cluster goes through failovers, machine suspends, partitions, restarts and outages of
+ * up to two years, with no other faults, while its wall clocks are set to arbitrary values. In between, clients query
+ * remaining TTLs of milliseconds to years. Virtual time is free while no node runs, so a long history takes a fraction
+ * of a second.
  */
 import { AssertionError, must } from '../../lib/assert.ts'
 import { isBug } from '../../lib/coded-error.ts'
@@ -15,16 +16,16 @@ import { type Between, type Lifetime, Lifetimes, type Seen } from './lifetimes.t
 const SECOND = 1_000
 const HOUR = 3_600 * SECOND
 const DAY = 24 * HOUR
-/** R12: how long an outage of all nodes is believed, and how old the last stamp may be. */
+/** R12: the longest outage of all nodes that is trusted, and the maximum age of the last timestamp. */
 const BELIEVED_MS = 366 * DAY
 const STAMP_MS = HOUR
-/** Both ways, for the time of day and behind a restart of all nodes. */
+/** Tolerance in both directions for absolute expiry times and after a restart of all nodes. */
 const RESTART_MS = 1_000
-/** By then a new leader knows every clock, and everybody knows the time. */
+/** After this long, a new leader has seen every clock and every node knows the time. */
 const SETTLED_MS = 2 * SECOND
-/** Quartz is this good. */
+/** The drift of a quartz clock. */
 const DRIFT = 0.0002
-/** One way, in every fourth history. */
+/** One-way latency in every fourth history. */
 const FAR_MS = 100
 const REPORT_LINES = 400
 const STALE_EARLY_MS = 10 * SECOND
@@ -49,10 +50,10 @@ class ClockHistory {
   readonly #clocks: WallClocks
   readonly #known: Lifetime[] = []
   #lock: Lifetime | null = null
-  /** When each machine last knew the time from a leader. */
+  /** When each machine last learned the time from a leader. */
   readonly #toldMs = new Map<Machine, number>()
   #keys = 0
-  /** When a write was last answered. */
+  /** When a write was last acknowledged. */
   #writtenMs = 0
   /** Every clock is right, and the cluster has had time to notice. */
   #isDayKnown = false
@@ -110,12 +111,12 @@ class ClockHistory {
     return must(items[this.#random.below(items.length)], 'item')
   }
 
-  /** Milliseconds, with short ones as likely as long ones. */
+  /** A log-uniform duration in milliseconds, so short ones are as likely as long ones. */
   #duration(leastMs: number, mostMs: number): number {
     return Math.round(leastMs * (mostMs / leastMs) ** this.#random.float())
   }
 
-  // What clients do and see.
+  // Runs the client workload and checks its replies.
 
   #use(): void {
     for (let i = 0; i < 3; i++) {
@@ -128,7 +129,7 @@ class ClockHistory {
     for (const life of this.#known) this.#lookAt(life)
   }
 
-  /** Asks any node that runs; what was said, and between which times. */
+  /** Sends a command to any running node. Returns the reply and the interval that the request took. */
   #ask(words: string[], machine: Machine = this.#pick(this.#awake()), isStale = false): [string, Between] {
     const fromMs = this.#nowMs
     const reply = this.cluster.run(machine, words, isStale ? { consistency: 'stale' } : {})
@@ -147,7 +148,7 @@ class ClockHistory {
     if (reply === '+OK') this.#known.push(this.lifetimes.begin(key, ttlMs, set))
   }
 
-  /** A lifetime that ends at a time of day. */
+  /** Sets a key with an absolute expiry time. */
   #setUntil(): void {
     const { time } = this.#pick(this.cluster.machines).sim
     const ttlMs = this.#duration(5 * SECOND, 60 * DAY)
@@ -168,7 +169,7 @@ class ClockHistory {
     if (isTaken) this.#lock = this.lifetimes.begin('lock', ttlMs, at)
   }
 
-  /** Nobody knows whether it was taken. */
+  /** Resets the lock after an attempt with an unknown outcome. */
   #loseLock(): void {
     this.#ask(['del', 'lock'])
     this.#lock = null
@@ -189,9 +190,9 @@ class ClockHistory {
     life.isGone = seen === 'gone'
   }
 
-  // What happens to machines and clocks.
+  // Faults of machines and clocks.
 
-  /** All nodes run and know the time. */
+  /** Heals the cluster and waits until all nodes run and know the time. */
   #settle(): void {
     const { network, machines } = this.cluster
     network.heal()
@@ -226,7 +227,7 @@ class ClockHistory {
     })
   }
 
-  /** Machines that sleep together, as those of one host do, and wake one after the other. */
+  /** Suspends all machines together, like the VMs of one host, and resumes them one after another. */
   #sleepAll(): void {
     const durationMs = this.#duration(2 * SECOND, 30 * DAY)
     this.#leaderless(() => {
@@ -237,7 +238,7 @@ class ClockHistory {
     })
   }
 
-  /** One node hears nobody for a while, and is asked all the same. */
+  /** Isolates one node for a while and sends it stale reads. */
   #cut(): void {
     const { machines, network } = this.cluster
     const machine = this.#pick(machines)
@@ -260,15 +261,15 @@ class ClockHistory {
     const life = this.#pick(this.#known)
     const [reply, at] = this.#ask(['pttl', life.key], machine, true)
     const seen = seenOf(reply)
-    // It may not have arrived here.
+    // The key may not have been replicated to this node.
     if (reply.startsWith('-') || seen === 'gone') return
-    // Restarted, all it knows is the stamp of the last write.
+    // After a restart, the node knows only the timestamp of the last write.
     const knownMs = Math.min(this.#toldMs.get(machine) ?? 0, this.#writtenMs)
     const lateMs = this.#nowMs - knownMs
     this.lifetimes.judge(life, seen, at, `${machine.name}, stale`, { earlyMs: STALE_EARLY_MS, lateMs })
   }
 
-  /** All processes end; some time later machines start, with clocks that somebody may have set meanwhile. */
+  /** Stops all processes and restarts them after an outage, during which the clocks may be changed. */
   #restartAll(): void {
     const { machines } = this.cluster
     const before = this.#logTime()
@@ -285,7 +286,7 @@ class ClockHistory {
     return share < 0.3 ? 0 : this.#duration(share < 0.7 ? SECOND : DAY, 2 * BELIEVED_MS)
   }
 
-  /** Log time as the leader has it, and what it is ahead of the clocks of people. */
+  /** The leader's log time and its offset from wall time. */
   #logTime(): { atMs: number; logMs: number; offsetMs: number } {
     const { node } = this.cluster.leader
     const { replica } = must(node?.host ?? null, 'host')
@@ -293,7 +294,7 @@ class ClockHistory {
     return { atMs: this.#nowMs, logMs: replica.time.nowMs(), offsetMs }
   }
 
-  /** R12: what may be early and late when nobody carries the time, by what the clocks show now. */
+  /** R12: widens the tolerances, based on the current clocks, when no node carried the time through the outage. */
   #allowRestart({ atMs, logMs, offsetMs }: { atMs: number; logMs: number; offsetMs: number }): void {
     const outageMs = this.#nowMs - atMs
     const aheadMs = this.cluster.machines.map(({ sim }) => sim.time.wallMs() + offsetMs - logMs - outageMs)
@@ -307,7 +308,7 @@ class ClockHistory {
     })
   }
 
-  /** All processes end but one, which sleeps or stands still meanwhile. */
+  /** Stops all processes but one, which is suspended during the outage and carries the time. */
   #carriedByOne(): void {
     const { machines } = this.cluster
     if (machines.length === 1) return this.#sleepAll()

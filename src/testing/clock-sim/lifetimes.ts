@@ -1,24 +1,24 @@
 /**
- * Judges lifetimes by true time, which no node knows (R12): what is left of each, whether it is over, and that what was
- * gone stays gone. The tolerances are those of docs/time.md; what happens to clocks and machines widens them.
+ * TTL oracle (R12): checks TTLs against true time, which no node knows. It verifies the remaining time, the expiry, and
+ * that an expired key stays gone. The tolerances are those of docs/time.md; clock and machine faults widen them.
  */
 import { check } from '../node-sim/violation.ts'
 
-/** Of a lifetime: how much early it may end. */
+/** The fraction of a TTL by which it may expire early. */
 const EARLY_SHARE = 0.0007
 const LATE_MS = 400
-/** Of the time without a leader. */
+/** The fraction of leaderless time by which a TTL may expire late. */
 const LATE_SHARE = 0.001
 /** Replies are in whole milliseconds. */
 const ROUNDING_MS = 1
 
-/** True milliseconds between which something happened. */
+/** The interval of true time, in milliseconds, in which something happened. */
 export interface Between {
   readonly fromMs: number
   readonly toMs: number
 }
 
-/** What has been allowed since the world began; a lifetime is due what was added since it began. */
+/** Tolerance accumulated since the start. A TTL gets the part that was added after it was set. */
 export interface Allowance {
   readonly earlyMs: number
   readonly lateMs: number
@@ -30,16 +30,16 @@ export interface Lifetime {
   readonly ttlMs: number
   readonly set: Between
   readonly before: Allowance
-  /** Both ways: it was named as a time of day, which is exact to a second. */
+  /** Extra tolerance in both directions for an absolute expiry time, which is accurate to a second. */
   readonly slackMs: number
   isGone: boolean
 }
 
-/** What a node said of a lifetime: milliseconds left, or that the key is there, or that it is not. */
+/** What a node reported: the remaining milliseconds, or only whether the key exists. */
 export type Seen = number | 'there' | 'gone'
 
 export class Lifetimes {
-  /** How much the clocks of the machines gain or lose by themselves, as a share of time. */
+  /** The drift of the machines' clocks, as a fraction of elapsed time. */
   readonly #drift: number
   #allowance: Allowance = { earlyMs: 0, lateMs: 0, leaderlessMs: 0 }
   judged = 0
@@ -61,7 +61,7 @@ export class Lifetimes {
     return { key, ttlMs, set, before: this.#allowance, slackMs, isGone: false }
   }
 
-  /** `by`: who said so. `more`: allowed to this answer beyond the rest. */
+  /** `by` names the source of the reply. `more` is extra tolerance for this reply only. */
   judge(life: Lifetime, seen: Seen, at: Between, by: string, more: Partial<Allowance> = {}): void {
     this.judged++
     const { key, ttlMs, set, before, slackMs } = life

@@ -1,4 +1,4 @@
-/** R12: how much of an outage of all nodes counts towards TTLs. */
+/** Tests of how much of an outage of all nodes counts towards TTLs (R12). */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { Machine } from '../node-sim/machine.ts'

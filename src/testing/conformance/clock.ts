@@ -1,4 +1,4 @@
-/** What every Clock does, tested on the real and the simulated one alike. */
+/** Conformance suite for Clock, run against the real and the simulated implementation. */
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import type { Clock } from '../../lib/clock.ts'

@@ -1,4 +1,4 @@
-/** The conformance suites over the simulated seams. The real ones run them in src/server/seams. */
+/** Conformance tests of the simulated seams. The real seams run the same suites in src/server/seams. */
 import { SeededRandom } from '../../lib/random.ts'
 import { SimNetwork } from '../sim/network.ts'
 import { SimNode } from '../sim/node.ts'

@@ -1,13 +1,13 @@
-/** A disk under test, and what tests do with it at every turn. */
+/** Fixture of the Disk conformance suite: the disk under test, with promise wrappers for common calls. */
 import type { Disk, DiskFile, JobDisk, OpenMode } from '../../storage/disk.ts'
 import { settle, type Waiter } from './harness.ts'
 
 export interface DiskFixture extends Waiter {
   readonly disk: Disk
   readonly jobDisk: JobDisk
-  /** The same disk as another process has it. */
+  /** The same disk as seen by another process. */
   readonly otherDisk: Disk
-  /** An existing, empty folder. */
+  /** An existing, empty directory. */
   readonly folder: string
   close(): Promise<void>
 }
@@ -55,5 +55,5 @@ export class Fixture {
   }
 }
 
-/** Registers a test of each disk. */
+/** Registers a test that runs against the disk. */
 export type WithDisk = (title: string, body: (fixture: Fixture) => Promise<void>) => void

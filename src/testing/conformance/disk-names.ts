@@ -1,4 +1,4 @@
-/** What every Disk does with names and folders. */
+/** Conformance tests for the file name and directory operations of Disk. */
 import assert from 'node:assert/strict'
 import type { DiskEntry, SpaceReport } from '../../storage/disk.ts'
 import type { WithDisk } from './disk-fixture.ts'

@@ -1,7 +1,4 @@
-/**
- * What every Disk does, tested on the real and the simulated one alike. Crashes are the simulator's own
- * tests.
- */
+/** Conformance suite for Disk, run against the real and the simulated one. The simulator's tests cover crashes. */
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import type { Disk, DiskFile, FolderLock } from '../../storage/disk.ts'

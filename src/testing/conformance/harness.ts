@@ -1,6 +1,6 @@
 /**
- * What conformance suites need beside the seam they test: a way to let time pass until something holds. The
- * real world waits, the simulated one is driven.
+ * Harness of the conformance suites: lets time pass until a condition holds, by waiting in the real world and by
+ * running events in the simulated one.
  */
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import type { Callback } from '../../storage/disk.ts'
@@ -31,7 +31,7 @@ export function simWaiter(world: SimWorld): Waiter {
   }
 }
 
-/** Starts an operation and waits for its callback: the value, or a throw of the error. */
+/** Starts an operation and waits for its callback. Returns the value or throws the error. */
 export async function settle<T>(waiter: Waiter, start: (done: Callback<T>) => void): Promise<T> {
   const answers: { error: Error | null; value: T }[] = []
   start((error, value) => answers.push({ error, value }))

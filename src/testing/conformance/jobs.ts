@@ -1,7 +1,4 @@
-/**
- * What every Jobs host does, tested on the real and the simulated one alike. It must run the catalog
- * `testJobs`.
- */
+/** Conformance suite for Jobs, run against the real and the simulated host. The host must run `testJobs`. */
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import type { Disk, DiskFile } from '../../storage/disk.ts'

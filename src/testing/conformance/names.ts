@@ -1,4 +1,4 @@
-/** What every Network says of names, tested on the real and the simulated one alike. */
+/** Conformance suite for the DNS lookups of Network, run against the real and the simulated implementation. */
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import type { Address, Connection, Listener, Network } from '../../transport/network.ts'
@@ -9,11 +9,11 @@ const CONNECT_MS = 60_000
 
 export interface NamesFixture extends Waiter {
   readonly network: Network
-  /** A host that `network` can listen on, as records have it. */
+  /** A host that `network` can listen on, in the form used in DNS records. */
   readonly host: string
-  /** What DNS says of `name` from now on. */
+  /** Sets the DNS records of `name`. */
   tell(name: string, records: SimRecords): void
-  /** Its servers cannot answer from now on. */
+  /** Makes the DNS servers fail from now on. */
   fail(): void
   close(): Promise<void>
 }

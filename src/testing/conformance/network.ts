@@ -1,7 +1,4 @@
-/**
- * What every Network does, tested on the real and the simulated one alike. Faults are the simulator's own
- * tests.
- */
+/** Conformance suite for Network, run against the real and the simulated one. The simulator's tests cover faults. */
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import type { Connection, Listener, Network } from '../../transport/network.ts'
@@ -16,7 +13,7 @@ export interface NetworkFixture extends Waiter {
   close(): Promise<void>
 }
 
-/** One end, with everything it heard. */
+/** One end of a connection, with everything it received. */
 class Heard {
   readonly connection: Connection
   length = 0

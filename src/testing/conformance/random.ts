@@ -1,9 +1,9 @@
-/** What every Random does, tested on the real and the seeded one alike. */
+/** Conformance suite for Random, run against the real and the seeded implementation. */
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import type { Random } from '../../lib/random.ts'
 
-/** Registers the suite; `make` gives a new generator, another one each time. */
+/** Registers the suite; `make` must return a different generator on each call. */
 export function randomConformance(name: string, make: () => Random): void {
   describe(`Random conformance: ${name}`, () => {
     test('draws lie in their ranges and cover them', () => {

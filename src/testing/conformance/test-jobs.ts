@@ -1,7 +1,4 @@
-/**
- * The catalog that the Jobs conformance suite runs: on a worker thread for real, on the scheduler in
- * simulation.
- */
+/** Job catalog of the Jobs conformance suite. It runs on a real worker thread or on the simulator's scheduler. */
 import { assert } from '../../lib/assert.ts'
 import { codedError } from '../../lib/coded-error.ts'
 import type { JobDisk } from '../../storage/disk.ts'
@@ -20,7 +17,7 @@ export interface SumSpec extends JobSpec {
 
 export interface SpinSpec extends JobSpec {
   readonly kind: 'spin'
-  /** Grows with every slice, for the test to see. */
+  /** A counter of slices that the test can observe. */
   readonly slices: SharedArrayBuffer
 }
 
@@ -61,7 +58,7 @@ function* fail(): JobGenerator<void> {
   throw codedError('ECORRUPT', 'nothing but trouble')
 }
 
-/** A fault of the program. */
+/** Fails an assertion, as a bug would. */
 function* bug(): JobGenerator<void> {
   yield
   assert(false, 'a bug in a job')

@@ -1,6 +1,6 @@
 /**
- * The omniscient observer: sees every node's log, disk and messages at once and asserts, after every step, what no
- * node can check alone. A broken invariant throws Violation.
+ * Invariant checker of the Raft simulation. It sees every node's log, disk and messages, and after every step asserts
+ * what no node can check alone. A broken invariant throws RaftViolation.
  */
 import { EntryKind } from '../../protocol/entry.ts'
 import { allPeers } from '../../raft/membership.ts'
@@ -24,7 +24,7 @@ interface Seen {
   commitIndex: number
   appliedIndex: number
   leading: boolean
-  /** It became leader and its log has not been compared yet. */
+  /** The node became leader and its log has not been checked yet. */
   newLeader: boolean
 }
 
@@ -62,13 +62,13 @@ export class Checker {
     return this.#seen.get(node.id) as Seen
   }
 
-  /** The cluster is formed: index 1 is committed. */
+  /** Records the bootstrap: index 1 is committed. */
   founded(chain: number): void {
     this.#committed.push(chain)
     this.#committedIn.push(1)
   }
 
-  /** A node starts, or starts again: what it knew durably it still knows. */
+  /** Checks that a node that starts or restarts has kept its durable state. */
   started(node: SimNode): void {
     const seen = this.#of(node)
     const { hardState, manifest, durable } = node.disk
@@ -121,7 +121,7 @@ export class Checker {
     this.#votes.set(key, candidate)
   }
 
-  /** A leader moved its commit index by counting. */
+  /** Checks a leader that advanced its commit index by counting replicas. */
   #counted(node: SimNode, seen: Seen): void {
     const { commitIndex, term, confState } = node.running
     seen.commitIndex = commitIndex
@@ -156,7 +156,7 @@ export class Checker {
     check(same, 'leaders hold every committed entry', () => `node ${leader.id} lacks ${index}`)
   }
 
-  /** Compares a node's log with what is known to be committed, and learns what is new. */
+  /** Compares a node's log with the known committed entries, and records newly committed ones. */
   #commit(node: SimNode, index: number): void {
     const { visible } = node.disk
     const known = Math.min(index, this.maxCommitted)
@@ -190,7 +190,7 @@ export class Checker {
     this.#commit(node, core.commitIndex)
     if (seen.newLeader && core.role === 'leader') {
       seen.newLeader = false
-      // Leaders of later terms may have committed more already: this one won late.
+      // This leader may have won late, after leaders of later terms committed more.
       let index = this.maxCommitted
       while (index > 0 && (this.#committedIn[index] as number) >= core.term) index--
       this.#complete(node, index)
@@ -223,7 +223,7 @@ export class Checker {
     check(pending <= 1, 'at most one configuration is uncommitted', () => `node ${node.id} has ${pending}`)
   }
 
-  /** No message leaves that should have waited for the disk. */
+  /** Checks that no message is sent before the state it depends on is durable. */
   #message(node: SimNode, message: Message): void {
     const { hardState, durable } = node.disk
     const { kind, term, to } = message
@@ -263,7 +263,7 @@ export class Checker {
       )
       const disk = this.#nodes.get(peer)?.disk
       const chain = node.disk.visible.chain(match)
-      // A leader of a later term may have replaced what this one was promised.
+      // A leader of a later term may have replaced the entries that the peer acknowledged.
       if (disk === undefined || match === 0 || chain === null || disk.hardState.term > node.running.term)
         continue
       check(
@@ -284,7 +284,7 @@ export class Checker {
     check(chain === this.#committed[index], 'state machines agree', () => `node ${node.id} at ${index}`)
   }
 
-  /** A node that counted by a configuration still knows after a crash that it is committed. */
+  /** A node that has applied a configuration must still know after a crash that it is committed. */
   reconfigured(node: SimNode, index: number, conf: ConfState): void {
     const durable = Math.max(node.disk.hardState.commitIndex, node.disk.manifest.index)
     check(
@@ -347,7 +347,7 @@ export class Checker {
     )
   }
 
-  /** Everyone in the configuration of `leader` has applied its whole log. */
+  /** True if every member of the configuration of `leader` has applied the leader's whole log. */
   converged(leader: SimNode): boolean {
     const core = leader.running
     if (core.confState.votersOutgoing.length > 0 || core.commitIndex !== core.lastIndex) return false

@@ -1,6 +1,6 @@
 /**
- * One node's simulated disk: a durable log, hard state and manifest, and writes on their way there. Writes complete in
- * order; a crash keeps a random prefix of those that were not acknowledged.
+ * Simulated disk of one Raft node: a durable log, hard state and manifest, plus a queue of pending writes. Writes
+ * complete in order; a crash keeps a random prefix of the unacknowledged ones.
  */
 import type { Random } from '../../lib/random.ts'
 import type { Entry } from '../../protocol/entry.ts'
@@ -8,7 +8,7 @@ import { EMPTY_CONF } from '../../raft/membership.ts'
 import type { ConfState, HardState, SnapshotMeta } from '../../raft/types.ts'
 import { LogImage } from './log-image.ts'
 
-/** The state machine as it is durable: its content is the chain. */
+/** The durable state machine. The chain hash stands for its content. */
 export interface Manifest {
   readonly index: number
   readonly term: number
@@ -37,7 +37,7 @@ export class SimDisk {
   readonly visible = new LogImage()
   #queue: Write[] = []
 
-  /** A founder's first start: the founding entry in the log, or a state and log that begin behind it. */
+  /** Bootstraps an initial member, with the bootstrap entry either in the log or already compacted. */
   found(entry: Entry, conf: ConfState | null): void {
     this.durable.append([entry])
     this.hardState = { term: entry.term, votedFor: 0, commitIndex: entry.index }
@@ -80,13 +80,13 @@ export class SimDisk {
     return this.#queue.length
   }
 
-  /** Power is lost: a prefix of what was queued made it, the rest did not. */
+  /** Simulates a power loss: only a random prefix of the queued writes becomes durable. */
   crash(random: Random): void {
     this.complete(random.below(this.#queue.length + 1))
     this.dropQueued()
   }
 
-  /** Nothing of what was queued made it. */
+  /** Discards all queued writes. */
   dropQueued(): void {
     this.#queue = []
     this.visible.copyFrom(this.durable)

@@ -1,6 +1,6 @@
 /**
- * What happens to a simulated cluster beside its clients: crashes, pauses, partitions, disk stalls, wrong hints,
- * membership changes, transfers of leadership, compactions. Every kind has its own rate and its own generator.
+ * Fault injector of the Raft simulation: crashes, pauses, partitions, disk stalls, false leader-failure hints,
+ * membership changes, leadership transfers and compactions. Each kind has its own rate and random generator.
  */
 import type { Random } from '../../lib/random.ts'
 import { allPeers, isVoter } from '../../raft/membership.ts'
@@ -46,7 +46,7 @@ export class Faults {
     this.#every('stall', params.stallMs, (random) => this.#stall(random))
   }
 
-  /** Heals everything: every node that ever was runs, awake, with a disk that works. */
+  /** Heals all faults: every node ever started runs again, unpaused and with a healthy disk. */
   end(): void {
     this.#ended = true
     this.#cluster.network.heal()
@@ -77,7 +77,7 @@ export class Faults {
     return candidates.length === 0 ? null : (candidates[random.below(candidates.length)] ?? null)
   }
 
-  /** Some node that believes to lead, preferred over a random one: that is where things break. */
+  /** Picks a node, with a bias towards those that believe they lead, because bugs show up there. */
   #victim(random: Random): SimNode | null {
     const leader = random.float() < 0.4 ? this.#leader(random) : null
     return leader ?? this.#pick(random, (node) => node.isUp)
@@ -102,7 +102,7 @@ export class Faults {
     return true
   }
 
-  /** Connections to a dead node are reset: its followers forget it, some at once, some later, some never. */
+  /** Simulates connection resets: the followers of a dead node forget it at once, later or never. */
   #hintOthers(random: Random, dead: SimNode): void {
     if (this.#cluster.params.hintMs === 0) return
     for (const node of this.#cluster.nodes) {
@@ -171,7 +171,7 @@ export class Faults {
     return steps
   }
 
-  /** A newcomer: one that was started for an earlier attempt and never became a member, or a new one. */
+  /** Adds a node: one left over from an earlier attempt that never became a member, or a new one. */
   #addSpare(steps: ConfChangeStep[], kind: 'addVoter' | 'addLearner'): void {
     const known = new Set(
       this.#cluster.nodes.flatMap((node) => allPeers(node.core?.confState ?? node.disk.manifest.conf)),
@@ -197,14 +197,14 @@ export class Faults {
     return node !== null
   }
 
-  /** A wrong hint: the leader is fine. */
+  /** A false hint that the leader has failed. */
   #hint(random: Random): boolean {
     const node = this.#pick(random, (each) => each.isUp)
     node?.call((core) => core.forgetLeader())
     return node !== null
   }
 
-  /** R4: the disk hangs; once the node notices it falls silent and tries to hand over. */
+  /** R4: the disk stalls. Once the node notices, it withholds heartbeats and tries to transfer leadership. */
   #stall(random: Random): boolean {
     const node = this.#victim(random)
     if (node === null) return false
@@ -223,7 +223,7 @@ export class Faults {
   }
 }
 
-/** Does a partition of this shape cut the link? One node alone, two sides, one-way, random links, or none. */
+/** Whether the partition cuts this link. Shapes: isolated node, two sides, one-way cuts, random links. */
 function isCut(
   shape: number,
   from: number,

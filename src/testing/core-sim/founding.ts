@@ -1,13 +1,13 @@
 /**
- * Forming a cluster by an entry, one of two ways in which the simulation of the core begins: index 1, term 1, all
- * members as voters. Every founder has the same bytes in its log, and hard state {term: 1, commitIndex: 1}, before its
- * core first runs; later members get it like any entry.
+ * Bootstrap entry, one of the two ways in which the Raft simulation starts: index 1, term 1, all members as voters.
+ * Before its core first runs, every initial member has the same bytes in its log and the hard state {term: 1,
+ * commitIndex: 1}. Later members receive it like any other entry.
  */
 import { type Entry, EntryKind, encodeEntry } from '../../protocol/entry.ts'
 import type { Member } from '../../protocol/members.ts'
 import { encodeConfChange } from '../../raft/conf-change.ts'
 
-/** The same for every order in which the founders know each other. */
+/** The result does not depend on the order of `members`. */
 export function foundingEntry(group: number, members: readonly Member[]): Entry {
   const founders = [...members].sort((a, b) => a.peerId - b.peerId)
   const steps = founders.map((member) => ({ kind: 'addVoter' as const, peer: member.peerId }))

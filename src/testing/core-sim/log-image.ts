@@ -1,6 +1,6 @@
 /**
- * A log as an array: what a simulated disk holds, or what a node sees. Every entry has a chain value that covers the
- * whole prefix up to it, so that two logs are equal up to an index exactly when their chains are equal there.
+ * In-memory Raft log: the contents of a simulated disk, or a node's view of them. Every entry has a chain hash over the
+ * whole prefix up to it, so two logs are equal up to an index if and only if their chains are equal there.
  */
 import { assert } from '../../lib/assert.ts'
 import { readU32 } from '../../lib/bytes.ts'

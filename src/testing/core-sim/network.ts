@@ -1,6 +1,6 @@
 /**
- * The simulated network between cores: loss, duplication, delay, stragglers, one-way partitions. Links may be ordered
- * (as one connection is) or not (as two connections are).
+ * Simulated network between Raft cores: loss, duplication, delay, stragglers and one-way partitions. Links may be
+ * ordered (like one connection) or unordered (like two).
  */
 
 import { must } from '../../lib/assert.ts'

@@ -1,6 +1,6 @@
 /**
- * One simulated node: hosts a core the way the replica does. Takes its Ready objects, sends, persists in order, applies
- * in slices, installs snapshots, compacts; crashes and starts again from what is durable.
+ * Simulated Raft node: hosts a core as the replica does. It takes Ready objects, sends messages, persists in order,
+ * applies in slices, installs snapshots and compacts. After a crash it restarts from its durable state.
  */
 import { assert, must } from '../../lib/assert.ts'
 import type { Random } from '../../lib/random.ts'
@@ -19,15 +19,15 @@ import type { Scheduler } from './scheduler.ts'
 export const SIM_GROUP = 1
 export const TICK_MS = 10
 
-/** What a node needs of the world around it. */
+/** The environment of a node. */
 export interface World {
   readonly scheduler: Scheduler
   readonly checker: Checker
   readonly params: SimParams
   send(from: SimNode, message: Message): void
-  /** Remembers a state that is on offer as a snapshot. */
+  /** Records a state that is offered as a snapshot. */
   offerSnapshot(manifest: Manifest): void
-  /** The state behind an offer, or null when `from` cannot be reached. */
+  /** The state of an offered snapshot, or null if `from` is unreachable. */
   fetchSnapshot(from: number, to: SimNode, meta: SnapshotMeta): Manifest | null
 }
 
@@ -38,14 +38,14 @@ export class SimNode {
   readonly #random: Random
   /** Null while it is down. */
   core: RaftCore | null = null
-  /** Grows with every crash: callbacks of an earlier life do nothing. */
+  /** Incremented by every crash, so callbacks scheduled before it do nothing. */
   generation = 0
   pausedUntil = 0
   /** Until then this node's disk completes nothing. */
   stalledUntil = 0
   /** After the faults end every disk is fast. */
   healthyDisk = false
-  /** It was a member once: its identity is used up. */
+  /** The node has been a member, so its id cannot be added again. */
   joined = false
   #applied = { index: 0, chain: 0, conf: EMPTY_CONF as ConfState }
   #applyTo = 0
@@ -119,7 +119,7 @@ export class SimNode {
     scheduler.after(delayMs, run)
   }
 
-  /** Calls into the core; everything that follows from it happens in this turn. */
+  /** Calls into the core, runs the checker and schedules the processing of the resulting Ready. */
   call<T>(action: (core: RaftCore) => T): T {
     const result = action(this.running)
     this.#world.checker.observe(this)
@@ -149,7 +149,7 @@ export class SimNode {
     })
   }
 
-  /** Makes the applied state durable and drops the log behind it. */
+  /** Makes the applied state durable and truncates the log prefix that it covers. */
   compact(): void {
     const { index, chain, conf } = this.#applied
     const term = this.disk.durable.term(index)
@@ -193,7 +193,7 @@ export class SimNode {
 
   #handle(ready: Ready<Message>): void {
     const { number, entries, hardState, mustSync } = ready
-    // A commit index alone may be written at leisure, or be lost.
+    // A change of only the commit index may be written lazily, or lost.
     if (mustSync || (hardState !== null && this.#random.float() < 0.5)) {
       this.#write({ number, entries, hardState, install: null })
     } else if (!this.#diskBusy && this.#random.float() < 0.3) this.running.persisted(number)
@@ -245,7 +245,7 @@ export class SimNode {
     })
   }
 
-  /** Applies up to `count` entries; stops behind a configuration entry, which takes effect here. */
+  /** Applies up to `count` entries. It stops after a configuration entry, which takes effect here. */
   #apply(count: number): void {
     const last = Math.min(this.#applyTo, this.#applied.index + count)
     let change: ConfChange | null = null

@@ -1,6 +1,6 @@
 /**
- * Swarm testing: every seed draws its own cluster size, rates and limits, most faults being absent from most seeds,
- * so that rare combinations are not drowned by common ones.
+ * Parameters of the Raft simulation, for swarm testing: every seed draws its own cluster size, rates and limits. Most
+ * faults are absent from most seeds, so common faults do not drown out rare combinations.
  */
 import type { Random } from '../../lib/random.ts'
 import type { CoreLimits } from '../../raft/state.ts'
@@ -9,7 +9,7 @@ export interface SimParams {
   readonly voters: number
   /** Nodes that membership changes may add; every identity is used once. */
   readonly spares: number
-  /** Founders start with the founding entry in their logs, or with a state behind it. */
+  /** Whether initial members start with the bootstrap entry in their logs, rather than already compacted. */
   readonly foundedByEntry: boolean
   /** The length of the phase with faults, in virtual milliseconds. */
   readonly faultyMs: number
@@ -22,10 +22,10 @@ export interface SimParams {
   readonly duplication: number
   readonly delayMinMs: number
   readonly delayMaxMs: number
-  /** A message takes up to a hundred times longer: it may arrive in another age. */
+  /** Probability that a message takes up to 100 times longer, so it may arrive in a later term. */
   readonly stragglers: number
   readonly ordered: boolean
-  /** Messages that go through the codec. */
+  /** The fraction of messages that go through the codec. */
   readonly encoded: number
 
   readonly diskMinMs: number
@@ -35,11 +35,11 @@ export interface SimParams {
   readonly slowDiskMs: number
   /** Appended entries are readable before they are durable. */
   readonly visibleAtOnce: boolean
-  /** entries() says 'pending', snapshot() says null. */
+  /** Probability that entries() returns 'pending' or snapshot() returns null. */
   readonly notInMemory: number
   /** The state machine falls behind by up to this long per slice. */
   readonly applyMs: number
-  /** A turn of a node's loop gathers inputs for up to this long. */
+  /** An event-loop iteration of a node batches inputs for up to this long. */
   readonly turnMs: number
 
   /** Mean milliseconds between actions; 0 = never. */
@@ -53,7 +53,7 @@ export interface SimParams {
   readonly compactMs: number
   readonly hintMs: number
   readonly stallMs: number
-  /** Entries kept behind a compaction. */
+  /** The number of applied entries that a compaction keeps. */
   readonly trailing: number
 }
 

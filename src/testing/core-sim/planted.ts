@@ -1,6 +1,6 @@
 /**
- * Known mistakes, planted to prove that the simulation would find them. They patch prototypes of the core's parts or
- * the simulated host; the product has no switch for any of them. `plant` returns what takes the mistake out again.
+ * Injected Raft bugs, which prove that the simulation would find them. They patch prototypes of the core or of the
+ * simulated host; the product has no switch for any of them. `injectBug` returns a function that removes the bug.
  */
 
 import type { PeerId } from '../../protocol/members.ts'
@@ -51,7 +51,7 @@ const MISTAKES = {
           return acknowledge.call(this, peer, this.position)
         },
     ),
-  /** Reads are confirmed without asking anyone. */
+  /** Reads are confirmed without a quorum. */
   readWithoutQuorum: () => patch(ReadRounds.prototype, 'hasAcknowledged', () => () => true),
   /** A new leader serves reads before its first commit. */
   readBeforeFirstCommit: () =>
@@ -98,7 +98,7 @@ const MISTAKES = {
       commit()
     }
   },
-  /** What is committed is applied although it is not on this disk. */
+  /** Committed entries are applied before they are durable on this node. */
   appliedBeyondDisk: () =>
     patch(
       RaftLog.prototype,
@@ -108,7 +108,7 @@ const MISTAKES = {
           return this.commitIndex
         },
     ),
-  /** An append is taken without looking at prevTerm. */
+  /** An append is accepted without checking prevTerm. */
   prevTermIgnored: () =>
     patch(
       RaftLog.prototype,
@@ -118,7 +118,7 @@ const MISTAKES = {
           return append.call(this, prevIndex, this.term(prevIndex) ?? 0, entries)
         },
     ),
-  /** An append that agrees with the log and ends before it removes what follows. */
+  /** An append that matches the log but ends earlier truncates the entries after it. */
   shorterAppendTruncates: () =>
     patch(
       RaftLog.prototype,
@@ -130,7 +130,7 @@ const MISTAKES = {
           const found = entries.at(-1) ?? this.entries(last, 1)[0]
           const before = this.term(last - 1)
           if (typeof found !== 'object' || before === null) return last
-          // Taken once more, as if it conflicted with itself.
+          // Append the entry again, as if it conflicted with itself.
           const undo = patch(RaftLog.prototype, 'matchTerm', () => (index) => index < last)
           append.call(this, last - 1, before, [found])
           undo()
@@ -152,7 +152,7 @@ const MISTAKES = {
           return Math.min(reachedBy(voters), reachedBy(votersOutgoing))
         },
     ),
-  /** Whoever confirmed a round of reads counts in those that follow. */
+  /** A peer that acknowledged one ReadIndex round also counts in later rounds. */
   readAcksKept: () => {
     const kept = new WeakMap<ReadRounds, Set<PeerId>>()
     const undos = [
@@ -216,9 +216,9 @@ const MISTAKES = {
     ),
   /** Anyone campaigns: learners, nodes that install a snapshot, nodes that were removed. */
   anyoneCampaigns: () => patchGetter(CoreState.prototype, 'canCampaign', () => () => true),
-  /** A candidate leads by the others' votes before its own is durable. */
+  /** A candidate becomes leader on the votes of others before its own vote is durable. */
   leadsBeforeOwnVote: () => patchGetter(CoreState.prototype, 'ownVoteDurable', () => () => true),
-  /** Entries behind a waiting configuration are sent before they are durable here. */
+  /** Entries after a pending configuration are sent before they are durable on the leader. */
   unsafeWhileConfWaits: () =>
     patchGetter(
       RaftLog.prototype,
@@ -228,7 +228,7 @@ const MISTAKES = {
           return this.lastIndex
         },
     ),
-  /** A node campaigns by a configuration that it should have left behind. */
+  /** A node campaigns with an outdated configuration. */
   outdatedConfCampaigns: () => patchGetter(RaftLog.prototype, 'hasUnappliedConfig', () => () => false),
   /** Proposals follow a configuration entry that is not applied yet. */
   proposalsBehindConf: () => patchGetter(RaftLog.prototype, 'hasPendingConfig', () => () => false),
@@ -237,8 +237,8 @@ const MISTAKES = {
 export type Mistake = keyof typeof MISTAKES
 
 /**
- * Mistakes that need a chain of rare events: one seed in thousands shows them, so long runs find them, and the scenario
- * tests of raft/ (core.elections.test.ts, core.membership.test.ts) hold the rules they break.
+ * Bugs that need a chain of rare events. One seed in thousands shows them, so only long runs find them. The scenario
+ * tests of raft/ (core.elections.test.ts, core.membership.test.ts) cover the rules that they break.
  */
 const RARE: readonly Mistake[] = [
   'leadsBeforeOwnVote',
@@ -247,14 +247,14 @@ const RARE: readonly Mistake[] = [
   'proposalsBehindConf',
 ]
 
-/** Mistakes that a few hundred seeds find. */
+/** Bugs that a few hundred seeds find. */
 export const mistakes = (Object.keys(MISTAKES) as Mistake[]).filter((name) => !RARE.includes(name))
 
 export function isCoreMistake(name: string): name is Mistake {
   return name in MISTAKES
 }
 
-/** Plants the mistake everywhere in this process; returns what takes it out again. */
+/** Injects the bug into the whole process. Returns a function that removes it. */
 export function plant(name: Mistake): () => void {
   return MISTAKES[name]()
 }

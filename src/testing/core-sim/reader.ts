@@ -1,6 +1,6 @@
 /**
- * The LogReader of a simulated node. It answers 'pending' and null at random and keeps the promise that follows from
- * them: a call to entriesFetched() or snapshotReady() a little later.
+ * LogReader of a simulated node. It randomly returns 'pending' or null and then, as the contract requires, calls
+ * entriesFetched() or snapshotReady() a little later.
  */
 import type { Random } from '../../lib/random.ts'
 import type { LogReader, SnapshotMeta } from '../../raft/types.ts'

@@ -1,6 +1,6 @@
 /**
- * Virtual time: a heap of events, run one at a time in order of (time, insertion). Nothing else in the simulation
- * decides an order.
+ * Event queue in virtual time: a heap of events that run one at a time in order of (time, insertion). It is the only
+ * source of ordering in the simulation.
  */
 
 export class Scheduler {
@@ -16,7 +16,7 @@ export class Scheduler {
     return this.#now
   }
 
-  /** Events run so far plus those that wait. */
+  /** The number of events scheduled so far, whether run or pending. */
   get scheduled(): number {
     return this.#sequence
   }

@@ -1,6 +1,6 @@
 /**
- * A cluster of cores that does exactly what a test says, step by step: nothing is delivered, persisted or applied by
- * itself unless stabilize() is called. For scenarios that are easier told than found.
+ * Scripted cluster of Raft cores that a test drives step by step. Nothing is delivered, persisted or applied
+ * automatically unless stabilize() is called. It is for scenarios that are easier to write down than to find at random.
  */
 import { must } from '../../lib/assert.ts'
 import { SeededRandom } from '../../lib/random.ts'
@@ -16,7 +16,7 @@ import { SimDisk } from './disk.ts'
 export interface ScriptOptions {
   readonly voters: readonly number[]
   readonly learners?: readonly number[]
-  /** Nodes that run, know the founders and are no members yet. */
+  /** Nodes that run and know the initial members, but are not members yet. */
   readonly spares?: readonly number[]
   readonly limits?: Partial<CoreLimits>
 }
@@ -169,7 +169,7 @@ export class Script {
     if (ready.installSnapshot !== null) node.offer = ready.installSnapshot
   }
 
-  /** Completes up to `count` writes of `id` and tells its core; returns how many there were. */
+  /** Completes up to `count` writes of `id` and notifies its core. Returns the number completed. */
   persist(id: number, count = Number.POSITIVE_INFINITY): number {
     const node = this.node(id)
     const done = node.disk.complete(Math.min(count, node.disk.queued))
@@ -177,7 +177,7 @@ export class Script {
     return done.length
   }
 
-  /** Applies what `id` may apply; returns how many entries. */
+  /** Applies all entries that `id` may apply and returns their number. */
   apply(id: number): number {
     const node = this.node(id)
     const from = node.applied
@@ -198,14 +198,14 @@ export class Script {
     return now.length
   }
 
-  /** Loses what passes `filter`; returns it. */
+  /** Drops and returns the messages that pass `filter`. */
   drop(filter: (message: Message) => boolean = () => true): Message[] {
     const lost = this.wire.filter(filter)
     this.wire = this.wire.filter((message) => !filter(message))
     return lost
   }
 
-  /** Until nothing moves: take, persist, apply and deliver, among `ids` only (default: everyone). */
+  /** Takes, persists, applies and delivers among `ids` (default: all nodes) until nothing changes. */
   stabilize(...ids: number[]): void {
     const among = ids.length === 0 ? [...this.nodes.keys()] : ids
     for (let moved = 1; moved > 0; ) {

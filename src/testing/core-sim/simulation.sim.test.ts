@@ -1,6 +1,6 @@
 /**
- * The simulation of the core: a few hundred seeds are clean, runs are deterministic, faults really happen, and planted
- * mistakes are found. Longer runs are a matter of the simulation program.
+ * Tests of the Raft simulation: a few hundred seeds pass, runs are deterministic, faults do occur, and injected bugs
+ * are found. Longer runs use the simulation's command-line tool.
  */
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'

@@ -1,6 +1,6 @@
 /**
- * Runs one seed: a cluster of cores under faults, then healed; the checker looks after every step. Everything follows
- * from the seed, so a report with a violation is a bug that can be watched again: `runCoreSeed(seed, { trace: true })`.
+ * Raft simulation: runs a cluster of cores under faults, heals it, and checks the invariants after every step. The seed
+ * determines everything, so a violation can be replayed with `runCoreSeed(seed, { trace: true })`.
  */
 import { AssertionError, assert } from '../../lib/assert.ts'
 import { type Random, SeededRandom } from '../../lib/random.ts'
@@ -22,14 +22,14 @@ export interface SimOptions {
   readonly trace?: boolean
   /** Overrides of what the seed draws. */
   readonly params?: Partial<SimParams>
-  /** Called with every node before it starts for the first time; plants bugs. */
+  /** Called for every node before its first start, to inject bugs. */
   readonly onNode?: (node: SimNode) => void
 }
 
 export interface SimReport {
   readonly seed: number
   readonly params: SimParams
-  /** A hash of every event: equal for every run of the seed, or something is not deterministic. */
+  /** A hash of all events. It differs between runs of one seed only if something is nondeterministic. */
   readonly hash: number
   readonly events: number
   readonly virtualMs: number
@@ -124,7 +124,7 @@ class Simulation implements World, Cluster {
     this.hash = (Math.imul(this.hash ^ value, 0x01000193) ^ (this.hash >>> 15)) | 0
   }
 
-  /** The phase with faults, then the phase in which everything must come together. */
+  /** Runs the fault phase, then the phase in which the cluster must converge. */
   run(): void {
     this.#found()
     this.#clients()
@@ -171,7 +171,7 @@ class Simulation implements World, Cluster {
     return leaders[random.below(Math.max(leaders.length, 1))] ?? null
   }
 
-  /** Whoever believes to lead is asked, most of all those who are wrong; a paused node gets it when it wakes up. */
+  /** Reads from every node that believes it leads, deposed ones included. A paused node reads on resuming. */
   #readEverywhere(): void {
     for (const node of this.nodes) {
       if (node.core?.role === 'leader') node.later(0, () => node.read())
@@ -201,7 +201,7 @@ class Simulation implements World, Cluster {
       if (this.scheduler.now < next) continue
       next = this.scheduler.now + timeoutMs
       if (this.#hasConverged()) return
-      // A few more, so that whoever is behind must notice; then silence, so that all can arrive.
+      // A few more proposals make lagging nodes notice; then they stop so that all can catch up.
       if (proposals++ < 10) this.#propose(random)
     }
     throw new Violation(`a healed cluster converges: not within ${CONVERGE_TIMEOUTS} election timeouts`)

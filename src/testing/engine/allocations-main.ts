@@ -1,8 +1,8 @@
 /**
- * Prints what one SET takes of the heap on its way through parser, engine and store, in Buffers: the size of a small
- * one is measured as well, so that the figure says something of this program, whatever the version of Node.js. With the
- * word `wasteful` a mistake is planted: two Buffers more. Wants --expose-gc, and a young generation in which nothing
- * has to be collected meanwhile.
+ * Allocation benchmark: prints the heap that one SET allocates in the parser, engine and store. The unit is the
+ * measured size of a small Buffer, so the result reflects this code on any version of Node.js. The argument `wasteful`
+ * injects a bug that allocates two more Buffers. It requires --expose-gc and a young generation large enough to avoid
+ * collections during a sample.
  */
 import { commandTable } from '../../engine/commands/command-table.ts'
 import { KvEngine } from '../../engine/engine.ts'
@@ -20,7 +20,7 @@ const SAMPLES = 8
 const KEYS = 1_000
 const SESSION = 1
 const NOW_MS = 1_000_000
-/** Nothing is to be sealed, and nobody would. */
+/** Large enough that the memtable never needs sealing, which nothing here would do. */
 const MEMTABLE_BYTES = 256 * 1024 * 1024
 
 /** Keeps the last one from being optimized away. */
@@ -48,7 +48,7 @@ engine.raiseLevel(ENGINE_LEVEL)
 engine.openSession(SESSION, 1, 'boot')
 let sequence = 0
 
-/** One SET as a connection, an entry of its own and a replica treat it. */
+/** Runs one SET as a connection and a replica would, in an entry of its own. */
 function set(): void {
   parser.push(requests[sequence % KEYS] as Buffer)
   assert(parser.next() === Parsed.command, 'A request is a command')
@@ -64,7 +64,7 @@ function view(): void {
   kept = values.of(1)
 }
 
-/** Bytes of heap for each call: the least of all samples, for code is compiled while the first ones run. */
+/** Heap bytes per call. It takes the minimum of all samples, because the first ones include compilation. */
 function bytesOf(call: () => void): number {
   const collect = must(globalThis.gc ?? null, 'node --expose-gc')
   const samples = Array.from({ length: SAMPLES }, () => {

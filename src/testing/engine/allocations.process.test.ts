@@ -1,14 +1,14 @@
-/** Memory that commands allocate: counted in a process of its own, in which nothing is collected meanwhile. */
+/** Tests of the memory that commands allocate, measured in a separate process with no GC during a sample. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { fileURLToPath } from 'node:url'
 import { runProgram } from '../processes/kvorum.ts'
 
 const PROGRAM = fileURLToPath(new URL('./allocations-main.js', import.meta.url))
-/** Code is compiled at once, and not when another thread finds the time for it. */
+/** Compile synchronously, not on a background thread. */
 const COMPILING = '--no-concurrent-recompilation'
 const FLAGS = ['--expose-gc', '--min-semi-space-size=128', '--max-semi-space-size=128', COMPILING]
-/** What a SET takes, as so many small Buffers: a little more than it does, which depends on the version of Node.js. */
+/** The limit for a SET, in small Buffers: slightly above the actual value, which varies with Node.js. */
 const MOST = 10.8
 
 async function buffersOfSet(...words: string[]): Promise<number> {

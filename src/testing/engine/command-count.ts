@@ -1,4 +1,4 @@
-/** How many random commands a comparison with redis-server sends; COMPARED_COMMANDS asks for a long run. */
+/** Number of random commands in a differential test against redis-server. COMPARED_COMMANDS overrides it. */
 export function commandCount(usual: number): number {
   return Number(process.env.COMPARED_COMMANDS ?? usual)
 }

@@ -1,7 +1,7 @@
 /**
- * Random commands for comparisons with a real redis-server, the odd ones included, and what counts as the
- * same answer. Time differs between the two servers by the milliseconds between their clocks, so expiries are
- * far away or past, and times left are compared in seconds.
+ * Generator of random commands, including edge cases, for differential tests against redis-server, and the comparison
+ * of their replies. The clocks of the two servers differ by milliseconds, so expiry times are far in the future or in
+ * the past, and remaining TTLs are compared in seconds.
  */
 import assert from 'node:assert/strict'
 import { SeededRandom } from '../../lib/random.ts'
@@ -40,7 +40,7 @@ const ODD_DURATIONS = ['0', '-1', '-9223372036854775', 'x', '1.5', '922337203685
 const ODD_TIMES = ['1', '0', '-5', 'nan']
 const FAR_SECONDS = '99999999999'
 const FAR_MILLISECONDS = '99999999999999'
-/** Commands with any number of arguments. DBSIZE comes without: what it counts differs. */
+/** Sent with a random number of arguments. DBSIZE is left out because the servers count differently. */
 const NAMES = [
   'GET',
   'SET',
@@ -57,7 +57,7 @@ const NAMES = [
 ]
 const EXPIRE_FLAGS = ['NX', 'XX', 'GT', 'LT', 'gt', 'nope']
 
-/** A stream of commands; the same seed gives the same ones. */
+/** A deterministic sequence of commands for each seed. */
 export class CommandScript {
   readonly #random: SeededRandom
 
@@ -83,8 +83,8 @@ export class CommandScript {
   }
 
   /**
-   * Far enough away that a slow machine does not see the key go, and hardly ever within seconds of another
-   * one: the two clocks must not decide what GT and LT say.
+   * A TTL long enough that the key does not expire on a slow machine, and rarely within seconds of another one, so that
+   * the difference between the clocks does not decide the result of GT and LT.
    */
   duration(inSeconds: boolean): string {
     if (this.#random.below(3) === 0) return this.pick(ODD_DURATIONS)
@@ -134,10 +134,10 @@ export class CommandScript {
 }
 
 const TIMES_LEFT = /:(\d{4,11})\r\n/g
-/** In seconds: one of the two may stand still for a while; durations differ by more (duration() above). */
+/** One of the servers may stall for a while. Generated TTLs differ by more than this (see duration()). */
 const NEAR = 19
 
-/** Equal bytes, or equal but for times left in seconds where `times` says that there are some. */
+/** Asserts equal bytes. If `times` is set, remaining TTLs in seconds only have to be close. */
 export function assertSameReply(ours: string, expected: string, times: boolean, what: () => string): void {
   if (ours === expected) return
   const actual = withoutNames(ours)

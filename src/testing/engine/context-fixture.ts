@@ -1,4 +1,4 @@
-/** One context as an engine has it, for tests of what lies below the commands: each run is a command of its own. */
+/** CommandContext fixture for tests of the layers below the commands. Each run() acts as one command. */
 import { internalCommands } from '../../engine/commands/command-table.ts'
 import { CommandContext } from '../../engine/context.ts'
 import { CollectionIds, type Shape } from '../../engine/keyspace/collections/collection-ids.ts'
@@ -21,7 +21,7 @@ export class ContextFixture {
     )
   }
 
-  /** What `command` changes is kept; after a miss it runs again (R2). */
+  /** Commits the changes of `command`. After a miss, it runs the command again (R2). */
   run<T>(command: (context: CommandContext) => T): T {
     const { context } = this
     this.#revision++

@@ -1,7 +1,7 @@
 /**
- * Drives an engine the way a replica does, without one: commands by their words, each write with the next
- * sequence of one session, missed keys fetched and the command run again. Replies come back as latin1 text,
- * ready to compare.
+ * Test client that drives an engine as a replica would. It takes commands as argument lists, gives each write the next
+ * sequence number of one session, and after a miss fetches the keys and retries. Replies are latin1 text, ready to
+ * compare.
  */
 import { commandTable, internalCommands } from '../../engine/commands/command-table.ts'
 import { KvEngine } from '../../engine/engine.ts'
@@ -25,7 +25,7 @@ import { MapStore } from '../storage/map-store.ts'
 const SESSION = 1
 const PEER = 7
 
-/** A part of a command; text stands for its latin1 bytes. */
+/** A command argument. A string stands for its latin1 bytes. */
 export type Word = string | number | Buffer
 
 /** One engine, its store, its session and its clock. */
@@ -34,11 +34,11 @@ export class EngineClient {
   readonly engine: KvEngine
   /** The logical database of the next commands. */
   database = 0
-  /** The clock: the stamp of the next write's entry and the time of the next read. */
+  /** The clock: the timestamp of the next write's entry and the time of the next read. */
   nowMs: number
   #sequence = 0
 
-  /** Opens session 1; `nowMs` is the first stamp, `level` the engine level of the cluster. */
+  /** Opens session 1. `nowMs` is the first timestamp and `level` the cluster version. */
   constructor(store = new MapStore(), nowMs = 1_000_000, level = ENGINE_LEVEL, ids = new CollectionIds()) {
     this.store = store
     this.engine = new KvEngine(store, undefined, undefined, ids)
@@ -47,18 +47,18 @@ export class EngineClient {
     this.engine.openSession(SESSION, PEER, 'boot')
   }
 
-  /** Executes a command as a door would: checked first, reads as reads. */
+  /** Executes a command as a frontend would: validates it, then runs it as a read or a write. */
   run(...words: Word[]): string {
     const command = this.command(...words)
     return toByteString(command === null ? errorReply('ERR unknown command') : this.execute(command))
   }
 
-  /** The command of these words (the first is its name), or null when there is none of that name. */
+  /** Builds the command that the first word names, or returns null if there is no such command. */
   command(...words: Word[]): Command | null {
     return this.commandOf(words)
   }
 
-  /** The same for more words than a call can spread. */
+  /** Like command(), for more arguments than a call can spread. */
   commandOf(words: readonly Word[]): Command | null {
     const [name, ...args] = words.map(toBuffer)
     const word = toByteString(must(name, 'command name')).toLowerCase()
@@ -84,7 +84,7 @@ export class EngineClient {
     )
   }
 
-  /** A transaction whose commands work on databases of their own. */
+  /** A transaction in which each command names its own database. */
   transactionAcross(
     commands: readonly { database: number; words: readonly Word[] }[],
     watched: readonly WatchedKey[] = [],
@@ -108,7 +108,7 @@ export class EngineClient {
     return this.#retry(() => this.engine.executeWrite(command, SESSION, sequence))
   }
 
-  /** Executes a read at the clock; where the engine asks for a tick, it gets one (R12). */
+  /** Executes a read at `nowMs`, applying a tick first if the engine asks for one (R12). */
   read(command: Command): Buffer {
     const outcome = this.#retry(() => this.engine.executeRead(command, this.nowMs))
     if (outcome.kind === 'reply') return outcome.reply
@@ -116,14 +116,14 @@ export class EngineClient {
     return this.read(command)
   }
 
-  /** What the expiry index says is due at the clock. */
+  /** The keys in the expiry index that have expired at `nowMs`. */
   dueKeys(limit = 1000): DueKey[] {
     const { from, to } = this.engine.expiryRange(this.nowMs)
     const rows = this.store.range(from, to, limit)
     return rows.map(({ key, value }) => must(this.engine.parseExpiryRow(key, value), 'expiry row'))
   }
 
-  /** Deletes what is due at the clock; the number of keys. */
+  /** Deletes the keys that have expired at `nowMs` and returns their number. */
   expireDue(limit = 1000): number {
     const due = this.dueKeys(limit)
     if (due.length === 0) return 0
@@ -131,20 +131,20 @@ export class EngineClient {
     return Number(toByteString(reply).slice(1))
   }
 
-  /** C9: rows of fields that are due at the clock. */
+  /** C9: the index rows of the hash fields that have expired at `nowMs`. */
   dueFields(limit = 1000): Row[] {
     const { from, to } = fieldExpiryUntil(this.nowMs)
     return this.store.range(from, to, limit)
   }
 
-  /** Removes the fields that stand behind `due`; how many they were. */
+  /** Removes the fields that the rows in `due` refer to and returns their number. */
   expireFields(due = this.dueFields()): number {
     if (due.length === 0) return 0
     const { code } = internalCommands.expireFields
     return Number(toByteString(this.write({ code, database: 0, args: encodeDueFields(due) })).slice(1))
   }
 
-  /** C11: removes what is left of deleted collections, `slice` rows a command; how many commands it took. */
+  /** C11: removes the rows of deleted collections, `slice` per command. Returns the number of commands. */
   removeLeft(slice = 1000): number {
     for (let commands = 0; ; commands++) {
       const [removal] = this.store.range(REMOVALS.from, REMOVALS.to, 1)

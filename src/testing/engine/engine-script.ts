@@ -1,11 +1,11 @@
-/** Scripts for tests of commands: what is sent to an engine, and what it must answer to the byte. */
+/** Table-driven command tests: each step is a command and the exact reply that the engine must give. */
 import assert from 'node:assert/strict'
 import { EngineClient, type Word } from './engine-client.ts'
 
-/** The words of a command, or all of them in one text; and its reply without the last line end. */
+/** A command, as a list or a space-separated string, and its reply without the final CRLF. */
 export type ScriptStep = readonly [command: Word | readonly Word[], reply: string]
 
-/** Runs the steps on a new engine. SELECT, which is no command of the engine, chooses the database. */
+/** Runs the steps on a new engine. SELECT is not an engine command and is handled here. */
 export function script(steps: readonly ScriptStep[], client = new EngineClient()): EngineClient {
   for (const [command, reply] of steps) {
     const words: Word[] = typeof command === 'string' ? command.split(' ') : ([command].flat() as Word[])

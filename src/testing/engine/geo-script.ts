@@ -1,13 +1,13 @@
 /**
- * Random commands on places for comparisons with a real redis-server, the odd ones included: near to each other, around
- * the world, at its ends.
+ * Generator of random GEO commands, including edge cases, for differential tests against redis-server. Points are close
+ * together, spread around the world, or at the limits of the coordinates.
  */
 import { SeededRandom } from '../../lib/random.ts'
 import type { Word } from './engine-client.ts'
 
 const KEYS = ['a', 'b', 'none']
 const WRONG_TYPE = 'text'
-/** As places these would lie together, and equally far from others: then any may come first. */
+/** Kept apart: read as points, stored distances would coincide, and the order of ties is undefined. */
 const DISTANCES = 'distances'
 const UNITS = ['m', 'km', 'KM', 'ft', 'mi']
 const RADII = ['0', '1', '100', '2500.5', '50000', '300000', '4000000', '1e8', 'inf', '-1', 'x']
@@ -26,7 +26,7 @@ const ODD_DEGREES = [
 ]
 const ODD_COUNTS = ['0', '-1', 'x']
 
-/** A stream of commands; the same seed gives the same ones. */
+/** A deterministic sequence of commands for each seed. */
 export class GeoScript {
   readonly #random: SeededRandom
   readonly #next: Word[][] = [['SET', WRONG_TYPE, 'v']]
@@ -81,7 +81,7 @@ export class GeoScript {
       : ['GEOSEARCHSTORE', this.#key(), this.#key(), ...this.#where(), ...options.flat()]
   }
 
-  /** What GEOSEARCH has replaced. */
+  /** The older commands that GEOSEARCH replaces. */
   readonly #around = (): Word[] => {
     const target = () =>
       this.#pick([
@@ -129,7 +129,7 @@ export class GeoScript {
     return this.#below(3) === 0 ? this.#pick(RADII) : `${(10 ** (this.#below(700) / 100)).toFixed(2)}`
   }
 
-  /** Longitude and latitude; no two are the same, and so no two distances. */
+  /** Longitude and latitude. Points are distinct, so distances have no ties. */
   #place(): string[] {
     if (this.#below(60) === 0) return [this.#pick(ODD_DEGREES), this.#pick(ODD_DEGREES)]
     const isNear = this.#below(2) === 0

@@ -1,6 +1,7 @@
 /**
- * Random commands on hashes for comparisons with a real redis-server, the odd ones included. Keys 's…' stay so small
- * that their order is Redis' too; those of 'l…' do not. Times that decide are far away or past.
+ * Generator of random hash commands, including edge cases, for differential tests against redis-server. Keys 's…' stay
+ * small enough that their field order matches Redis; keys 'l…' do not. Expiry times are far in the future or in the
+ * past.
  */
 import { SeededRandom } from '../../lib/random.ts'
 import type { Word } from './engine-client.ts'
@@ -54,7 +55,7 @@ const NAMES = (
   'HSET HGET HMGET HMSET HGETALL HDEL HEXISTS HLEN HSTRLEN HKEYS HVALS HSETNX HINCRBY HINCRBYFLOAT HSCAN ' +
   'HEXPIRE HPEXPIRE HEXPIREAT HPEXPIREAT HTTL HPTTL HEXPIRETIME HPEXPIRETIME HPERSIST'
 ).split(' ')
-/** Seconds since 1970 that are far away, and apart from those that a duration leads to. */
+/** A Unix time far in the future, beyond any that a generated TTL reaches. */
 const FAR_SECONDS = 20_000_000_000
 
 /** Whether the order of the key's fields is that of Redis. */
@@ -99,7 +100,7 @@ export class HashScript {
 
   readonly #value = (): string => this.#pick(this.#below(4) === 0 ? NUMBERS : VALUES)
 
-  /** Of a large hash: some are rows of their own. */
+  /** Pairs for a large hash. Some values are long enough to get their own rows. */
   #pairs(): Word[] {
     const size = this.#pick([5, 60, 70, 300, 2_000])
     return this.#times(30, () => [`f${this.#below(300)}`, 'v'.repeat(this.#below(size))]).flat()
@@ -132,7 +133,7 @@ export class HashScript {
       () => [this.#pick(['HGETALL', 'HKEYS', 'HVALS']), key()],
       () => ['HINCRBY', key(), field(), this.#pick(NUMBERS)],
       () => ['HINCRBYFLOAT', key(), field(), this.#pick(FLOATS)],
-      // May become so long that its hash loses its order.
+      // The result may be so long that the hash loses its field order.
       () => ['HINCRBYFLOAT', this.#pick(LARGE), field(), this.#numbers.float()],
       () => ['HSCAN', this.#pick(SMALL), this.#pick(CURSORS), ...this.#times(2, scanOption).flat()],
       () => ['HRANDFIELD', key(), this.#pick(['0', '1000', 'x', '-9223372036854775808'])],

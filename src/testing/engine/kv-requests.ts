@@ -1,4 +1,4 @@
-/** KV commands for tests: requests from a few words, random ones for fast-check, and one run on an engine. */
+/** KV request helpers for tests: builders, fast-check arbitraries, and a runner for an engine. */
 import assert from 'node:assert/strict'
 import fc from 'fast-check'
 import { kvCommand } from '../../engine/kv/kv-command.ts'
@@ -18,7 +18,7 @@ export function kvRequest(parts: Partial<KvRequest>): KvRequest {
   return { compares: [], then: [], otherwise: [], idempotency: null, ...parts }
 }
 
-/** A put without frills. */
+/** A put with default options. */
 export function kvPut(
   key: string,
   value: string,
@@ -45,14 +45,14 @@ export function kvIdempotency(key: string, fingerprint = 'f'): KvIdempotency {
   return { key: Buffer.from(key), fingerprint: Buffer.from(fingerprint) }
 }
 
-/** Runs it as a door would; an error reply fails the test. */
+/** Runs the request as a frontend would. An error reply fails the test. */
 export function runKv(client: EngineClient, parts: Partial<KvRequest>): KvReply {
   const reply = tryKv(client, parts)
   if (isKvFailure(reply)) assert.fail(`KV command failed: ${reply.text}`)
   return reply
 }
 
-/** Runs it and takes an error reply for an answer. */
+/** Runs the request and returns the reply, even if it is an error. */
 export function tryKv(client: EngineClient, parts: Partial<KvRequest>): ReturnType<typeof decodeKvReply> {
   const request = kvRequest(parts)
   assert.equal(checkKv(request), null)

@@ -1,6 +1,7 @@
 /**
- * Random commands on lists for comparisons with a real redis-server, the odd ones included, and SORT of lists, sets and
- * sorted sets with patterns that lead to strings and hashes. Lists whose keys begin with 'L' grow large.
+ * Generator of random list commands, including edge cases, for differential tests against redis-server. It also covers
+ * SORT of lists, sets and sorted sets, with patterns that refer to strings and hashes. Keys that begin with 'L' grow
+ * large.
  */
 import { SeededRandom } from '../../lib/random.ts'
 import type { Word } from './engine-client.ts'
@@ -40,11 +41,11 @@ const NAMES = [
   'SORT_RO',
   'LREM',
 ]
-/** Of what is sorted: a list, a set and a sorted set of these. */
+/** The elements of the list, set and sorted set that SORT runs on. */
 const SORTED = ['3', '1', '2', '10', '-1', '07', '1.5', '5']
 const SORTED_KEYS = ['sl', 'ss', 'sz']
 
-/** A stream of commands; the same seed gives the same ones. */
+/** A deterministic sequence of commands for each seed. */
 export class ListScript {
   readonly #random: SeededRandom
   readonly #next: Word[][] = [
@@ -103,7 +104,7 @@ export class ListScript {
     ])()
   }
 
-  /** Most cut a little: else nothing would grow. */
+  /** Most trims remove little, or lists would never grow. */
   #trim(key: string): Word[] {
     if (this.#below(3) === 0) return ['LTRIM', key, this.#index(), this.#index()]
     return ['LTRIM', key, this.#below(3), -1 - this.#below(3)]
@@ -113,7 +114,7 @@ export class ListScript {
     const key = this.#key()
     const side = this.#pick(['BEFORE', 'AFTER', 'after', 'x'])
     return this.#pick([
-      // Redis takes an index there for one of 32 bits.
+      // Redis truncates the index of LSET to 32 bits.
       () => ['LSET', key, this.#pick([...INDEXES.slice(0, -1), 'x', '']), this.#element(key)],
       () => ['LINSERT', key, side, this.#element(key), this.#element(key)],
       () => (this.#below(12) === 0 ? ['DEL', key] : ['LLEN', key]),
@@ -132,7 +133,7 @@ export class ListScript {
     ])()
   }
 
-  /** Where equal texts leave the order open it is that of a list, all of which is told: Redis has two ways to sort. */
+  /** Where ties leave the order undefined, sort only a list and without LIMIT: Redis has two sort algorithms. */
   readonly #sort = (): Word[] => {
     const by = this.#pick([null, null, 'w_*', 'h_*->f', 'h_*->', 'x', 'n_*'])
     const isByText = this.#below(3) === 0

@@ -1,7 +1,7 @@
 /**
- * Random commands on keys of all types together: what the scripts of the single types make, now and then on a key that
- * another one named. Left out is what chance answers, or an order of our own: SPOP, scans and their like are compared
- * type by type.
+ * Generator of random commands on all types together. It draws from the generators of each type and sometimes
+ * substitutes a key that another one used. Commands with a random reply or an order of our own (SPOP, scans and the
+ * like) are left out, and are compared type by type.
  */
 import { SeededRandom } from '../../lib/random.ts'
 import { CommandScript } from './command-script.ts'
@@ -17,9 +17,9 @@ import { TypeScript } from './type-script.ts'
 
 const BY_CHANCE = /^([SHZ]?SCAN|SPOP|[SZ]RANDMEMBER|HRANDFIELD)$/i
 /**
- * Whether Redis leaves open what comes of it: by ~ a stream loses what lies together, ranges of bytes want one score,
- * and what is equal stands in the order of a set's buckets, or of a sort that ends early. Texts are sorted up to a
- * zero byte, unless they are stored. Distances have other last digits.
+ * Whether the result in Redis depends on its internals. Trimming a stream with ~ drops whole nodes, lexical ranges
+ * require equal scores, and ties follow a set's bucket order or a partial sort. Strings are sorted only up to a zero
+ * byte unless they are stored. Distances differ in their last digits.
  */
 function isOpen(words: readonly Word[]): boolean {
   const [name = ''] = words
@@ -29,7 +29,7 @@ function isOpen(words: readonly Word[]): boolean {
   return /LEX/i.test(String(name)) || has(/^(~|BYLEX)$/i)
 }
 
-/** Their first argument is no key. */
+/** Commands whose first argument is not a key. */
 const KEY_LATER =
   /^(OBJECT|BITOP|[SZ]INTERCARD|LMPOP|Z?MPOP|Z(UNION|INTER|DIFF)|XREAD|XINFO|SWAPDB|FLUSH.*)$/i
 const KEYS_KEPT = 40

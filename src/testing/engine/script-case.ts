@@ -1,6 +1,6 @@
-/** One script that the engine and redis-server must answer with the same bytes. */
+/** Lua test case: a script for which the engine and redis-server must return the same bytes. */
 
-/** It runs where `k` holds 'abc' and `n` holds 10. */
+/** The script runs with `k` set to 'abc' and `n` set to 10. */
 export interface ScriptCase {
   readonly script: string
   readonly keys?: readonly string[]

@@ -1,7 +1,7 @@
-/** Scripts that show replies, calls of commands, globals and arguments. */
+/** Lua test cases for replies, command calls, globals and arguments. */
 import { plain, type ScriptCase } from './script-case.ts'
 
-/** What scripts return becomes a reply. */
+/** Conversion of return values to replies. */
 export const conversions = plain(
   '',
   'return',

@@ -1,7 +1,7 @@
-/** Scripts that show the language: what runs, what runs wrong, what does not compile. */
+/** Lua test cases for the language: valid code, runtime errors and syntax errors. */
 import { plain } from './script-case.ts'
 
-/** What runs wrong says so, and where. */
+/** Runtime errors, with their messages and positions. */
 export const errors = plain(
   "error('boom')",
   "error('boom', 0)",
@@ -98,7 +98,7 @@ export const errors = plain(
   "redis.call('get', 'k').x.y = 1",
 )
 
-/** What does not compile. */
+/** Syntax errors. */
 export const syntax = plain(
   'return {1,2',
   'retrun 1',

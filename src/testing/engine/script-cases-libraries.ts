@@ -1,4 +1,4 @@
-/** Scripts that show the libraries of Lua and those that Redis adds. */
+/** Lua test cases for the standard libraries and those that Redis adds. */
 import { plain } from './script-case.ts'
 
 /** The libraries. */

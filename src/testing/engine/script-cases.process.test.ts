@@ -1,6 +1,7 @@
 /**
- * The table of scripts (script-cases.ts) against redis-server: the same bytes in RESP2 and RESP3. It has no case of
- * `os`, which Redis 7.4 has for os.clock() alone, and of a wrong level of redis.log(), which it refuses in other words.
+ * Differential test of the Lua cases (script-cases.ts) against redis-server, byte for byte in RESP2 and RESP3. No case
+ * covers `os`, which Redis 7.4 has only for os.clock(), or an invalid level of redis.log(), for which its error text
+ * differs.
  */
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'

@@ -1,4 +1,4 @@
-/** All scripts that are compared with redis-server one by one. */
+/** List of all Lua test cases that are compared with redis-server. */
 import type { ScriptCase } from './script-case.ts'
 import { commands, conversions, globals, withArguments } from './script-cases-commands.ts'
 import { errors, language, syntax } from './script-cases-language.ts'

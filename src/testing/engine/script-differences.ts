@@ -1,7 +1,7 @@
-/** What scripts are told here and not by redis-server: the name of a command that there is not. */
+/** Known difference from redis-server: our error for an unknown command in a script includes the name. */
 
 const TEXT = 'Unknown Redis command called from script'
-/** A string that holds it, which may be put together of more. */
+/** A bulk string that contains the error, possibly concatenated with other text. */
 const IN_STRING = new RegExp(`\\$\\d+\\r\\n([^\\r]*${TEXT}): '[^'\\r]*'([^\\r]*)\\r\\n`, 'g')
 const IN_ERROR = new RegExp(`(${TEXT}): '[^'\\r]*'`, 'g')
 

@@ -1,11 +1,11 @@
-/** Random small scripts for differential runs: they compute, branch, loop, call commands and fail in the middle. */
+/** Generator of small random Lua scripts for differential tests. They branch, loop, call commands and fail midway. */
 import { SeededRandom } from '../../lib/random.ts'
 import type { Word } from './engine-client.ts'
 
 const KEYS = ['a', 'b', 'c', 'n', 'm']
 const VALUES = ['1', '2.5', 'text', '', '-7', '10', 'x y', '9007199254740993']
 
-/** Addresses of tables are nobody's business. */
+/** text() hides table addresses, which differ between servers. */
 const PRELUDE = `local x, y, t = 1, "s", {}
 local function text(v) return type(v) == "table" and "table" or tostring(v) end`
 

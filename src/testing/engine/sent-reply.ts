@@ -1,9 +1,9 @@
-/** Replies of the engine as clients get them, and in an order that does not depend on who answers. */
+/** Reply helpers: convert engine replies to their wire form, and sort them so that servers can be compared. */
 import { toResp2, toResp3 } from '../../frontends/resp/convert.ts'
 import { must } from '../../lib/assert.ts'
 import { bulkOf } from '../../protocol/reply-elements.ts'
 
-/** Of a reply in its canonical form, as latin1 text. */
+/** Converts a canonical reply to the given protocol, as latin1 text. */
 export function asSent(reply: string, protocol: 2 | 3): string {
   const bytes = Buffer.from(reply, 'latin1')
   return (protocol === 2 ? toResp2(bytes) : toResp3(bytes)).toString('latin1')
@@ -16,8 +16,8 @@ export function bytesIn(reply: string | Buffer): Buffer {
 }
 
 /**
- * The reply's elements behind its first line, always `together` of them as one, in alphabetical order; headers of inner
- * arrays are left out.
+ * Sorts the elements after the reply's first line alphabetically, in groups of `together`. Headers of inner arrays are
+ * left out.
  */
 export function sortedReply(reply: string, together: number): string {
   const [head = '', ...elements] = reply

@@ -1,6 +1,6 @@
 /**
- * Random commands on sets for comparisons with a real redis-server, the odd ones included. Sets whose keys begin with
- * 'L' grow large and have no order; the others stay small, and so do all that are made of them.
+ * Generator of random set commands, including edge cases, for differential tests against redis-server. Keys that begin
+ * with 'L' grow large and have no defined order. The others stay small, as do all sets computed from them.
  */
 import { SeededRandom } from '../../lib/random.ts'
 import type { Word } from './engine-client.ts'
@@ -31,10 +31,10 @@ export function isOrdered(words: readonly Word[]): boolean {
   return !words.some((word) => LARGE_KEYS.includes(String(word)))
 }
 
-/** A stream of commands; the same seed gives the same ones. */
+/** A deterministic sequence of commands for each seed. */
 export class SetScript {
   readonly #random: SeededRandom
-  /** What follows the last command: a set that lost members by chance goes. */
+  /** Queued commands. For example, a set that lost random members is deleted next. */
   readonly #next: Word[][] = [['SET', WRONG_TYPE, 'v']]
 
   constructor(seed: number) {
@@ -72,7 +72,7 @@ export class SetScript {
     ])()
   }
 
-  /** Large ones come in pages, which differ. */
+  /** Scans only small sets, because the pages of large ones differ between the servers. */
   #sscan(): Word[] {
     const option = () =>
       this.#pick([
@@ -92,7 +92,7 @@ export class SetScript {
     return ['SMOVE', from, this.#key(), this.#member(from)]
   }
 
-  /** What is left to chance is how many there are. */
+  /** Commands that pick random members; only the number of members can be compared. */
   readonly #chance = (): Word[] => {
     const key = this.#key()
     const count = this.#pick(['0', '1', '2', '3', '100000', ...ODD_COUNTS.slice(0, this.#below(7))])

@@ -1,6 +1,6 @@
 /**
- * Random commands on sorted sets for comparisons with a real redis-server, the odd ones included. Those whose keys
- * begin with 'L' grow large; those with 'X' hold members of one score, which ranges of bytes need; 'S' is a set.
+ * Generator of random sorted set commands, including edge cases, for differential tests against redis-server. Keys that
+ * begin with 'L' grow large. Those with 'X' hold members of equal score, as lexical ranges require. 'S' is a plain set.
  */
 import { SeededRandom } from '../../lib/random.ts'
 import type { Word } from './engine-client.ts'
@@ -28,7 +28,7 @@ const SCORES = [
   '-inf',
   '1500000000000',
 ]
-/** Shown otherwise before 7.2, which also brought an option of ZRANK. */
+/** Redis formats these differently before 7.2, the version that also added an option to ZRANK. */
 const FRACTIONS = [
   '0.1',
   '-3.3',
@@ -103,7 +103,7 @@ const NAMES = [
   'ZREVRANGE',
 ]
 
-/** A stream of commands; the same seed gives the same ones. */
+/** A deterministic sequence of commands for each seed. */
 export class SortedSetScript {
   readonly #random: SeededRandom
   readonly #scores: readonly string[]

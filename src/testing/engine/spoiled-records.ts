@@ -1,6 +1,7 @@
 /**
- * Commands write their records into memory that the next one uses again (engine/keyspace/record-pad.ts). After
- * spoilRecords() it has other bytes as soon as a command begins: a store or a listener that kept a view of it shows.
+ * Memory poisoning for records. Commands write records into memory that the next command reuses
+ * (engine/keyspace/record-pad.ts). After poisonRecords() it is overwritten whenever a command begins, which exposes a
+ * store or listener that kept a view.
  */
 import { RecordPad } from '../../engine/keyspace/record-pad.ts'
 

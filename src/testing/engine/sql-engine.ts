@@ -1,6 +1,6 @@
 /**
- * An engine with SQL tables, driven as a node drives it: statements are planned, their rows searched for, and their
- * programs executed, at once or after others.
+ * SQL test driver for an engine. Like a node, it plans statements, searches for their rows and executes the write
+ * plans, either at once or after other writes.
  */
 
 import { internalCommands } from '../../engine/commands/command-table.ts'
@@ -44,12 +44,12 @@ export class SqlEngine {
   readonly store: MapStore
   readonly engine: KvEngine
   nowMs = EPOCH_MS
-  /** Who acts: statements are his from when they are prepared. */
+  /** The acting user. A statement belongs to the user who is set when it is prepared. */
   owner = ''
   /** All commands so far. */
   readonly log: { readonly code: number; readonly args: readonly Buffer[]; readonly stampMs: number }[] = []
 
-  /** `level`: the engine level of the cluster. */
+  /** `level` is the cluster version. */
   constructor(store = new MapStore(), level = ENGINE_LEVEL) {
     this.store = store
     this.engine = new KvEngine(store)
@@ -76,7 +76,7 @@ export class SqlEngine {
     )
   }
 
-  /** Puts a definition in the place of another (0: of none). */
+  /** Replaces the definition of table `id`, or creates a table if `id` is 0. */
   replace(id: number, after: TableDefinition): TableDefinition {
     const before = id === 0 ? 0 : must(this.engine.tables.catalogue.tableById(id), 'table').version
     const tables = [{ id, before, after, isEmptied: false, isEmpty: false }]
@@ -126,7 +126,7 @@ export class SqlEngine {
     return this.prepare(text, parameters)()
   }
 
-  /** Searches now; what it gives executes the statements, all as one program, when it is called. */
+  /** Searches for the rows now. The returned function executes all statements as one write. */
   prepare(text: string, parameters: readonly Parameter[] = [], isKept = true): () => Outcome {
     const programs = parse(text).map((parsed) => this.#programOf(parsed, parameters))
     const { owner } = this

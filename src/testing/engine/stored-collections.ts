@@ -1,6 +1,6 @@
 /**
- * What must hold of all rows of an engine together, whatever was done to its collections: nothing is left of one that
- * is gone (C1), counts are those of the entries (C8), and fields that expire are in the index (C9).
+ * Invariant checker for the stored rows of collections: a deleted collection leaves no rows (C1), counts match the
+ * entries (C8), and fields with a TTL are in the expiry index (C9).
  */
 import {
   HASH_ENTRY,
@@ -44,7 +44,7 @@ const ORDERS = new Map<RecordType, OrderForm>([
 ])
 const FIELD_EXPIRIES = fieldExpiryUntil(Number.MAX_SAFE_INTEGER - 1)
 
-/** What is wrong with the rows; empty when all is well. `waiting`: collections whose rows are still being removed. */
+/** Returns the violations, if any. `waiting` counts the collections whose rows are still being removed. */
 export function judgeCollections(rows: readonly Row[]): {
   readonly faults: string[]
   readonly waiting: number
@@ -86,7 +86,7 @@ export function judgeCollections(rows: readonly Row[]): {
       `${left.length} rows of collection ${readBigEndian32(prefix, PREFIX_SIZE - 4)} belong to no key`,
     )
   }
-  // Those of a collection that is being removed go with its buckets.
+  // The index rows of a collection that is being removed are deleted together with its buckets.
   if (expiries.size > 0 && removals.length === 0)
     faults.push(`${expiries.size} fields expire that there are not`)
   return { faults, waiting: removals.length }
@@ -100,7 +100,7 @@ function isWithin(key: ByteString, { from, to }: KeyRange): boolean {
   return key >= from && key < to
 }
 
-/** One collection: its numbers beside its entries. */
+/** Compares the counts of one collection with its entries. */
 class Judge {
   readonly name: string
   readonly expiries: ByteString[] = []
@@ -158,7 +158,7 @@ class Judge {
     return found
   }
 
-  /** C8: what the buckets of a sorted set hold is what its order holds. */
+  /** C8: the buckets of a sorted set hold the same members as its ordered collection. */
   #lookAtOrder(form: OrderForm, nodes: ReadonlyMap<number, Buffer>): string[] {
     const { faults, entries } = judgeOrder(form, this.#head, nodes)
     if (this.#type === RecordType.sortedSet) {

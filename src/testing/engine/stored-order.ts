@@ -1,6 +1,6 @@
 /**
- * C8 of an order as its rows tell it: the tree counts what there is, separators stand between their neighbours, all
- * leaves are of one level, and neither end is empty while there is a tree.
+ * Invariant checker for a stored ordered collection (C8): the tree's counts are right, separators lie between their
+ * neighbours, all leaves are on one level, and neither end is empty while there is a tree.
  */
 import type { Head } from '../../engine/keyspace/collections/head.ts'
 import {
@@ -14,7 +14,7 @@ import { CONTENT_AT, childrenOf } from '../../engine/keyspace/collections/order-
 
 const NOTHING = Buffer.alloc(0)
 
-/** What is wrong, and every entry in its place. `nodes`: the rows of the tree, by number. */
+/** Returns the violations and all entries in order. `nodes` holds the rows of the tree, by number. */
 export function judgeOrder(
   form: OrderForm,
   head: Head,
@@ -30,7 +30,7 @@ export function judgeOrder(
       at = end
     }
   }
-  /** Entries below the node, whose keys are not below `low` and, unless it is null, below `high`. */
+  /** Counts the entries under the node. Their keys must be >= `low` and, unless it is null, < `high`. */
   const walk = (number: number, level: number | null, low: Buffer, high: Buffer | null): number => {
     const node = nodes.get(number)
     if (node === undefined || seen.has(number)) {

@@ -1,6 +1,7 @@
 /**
- * Random commands on streams for comparisons with a real redis-server, the odd ones included. Ids are named, but for
- * those of 'now' and 'rough', which follow the clock; 'rough' loses entries by ~ alone: then it is as long as in Redis.
+ * Generator of random stream commands, including edge cases, for differential tests against redis-server. Ids are
+ * explicit, except in 'now' and 'rough', which use the clock. 'rough' is trimmed only with ~, so its length matches
+ * Redis.
  */
 import { SeededRandom } from '../../lib/random.ts'
 import type { Word } from './engine-client.ts'
@@ -44,14 +45,14 @@ const OPTIONS = [
   'STREAM',
 ]
 
-/** The reply without what differs between two servers: ids made by clocks, and numbers of Redis' own tree. */
+/** Masks what differs between the servers: clock-generated ids and the sizes of Redis' radix tree. */
 export function comparable(reply: string): string {
   return reply
     .replace(/\$\d+\r\n\d{13}-\d+(?=\r\n)/g, '$id')
     .replace(/(?<=radix-tree-(keys|nodes)\r\n):\d+/g, ':n')
 }
 
-/** A stream of commands; the same seed gives the same ones. */
+/** A deterministic sequence of commands for each seed. */
 export class StreamScript {
   readonly #random: SeededRandom
   readonly #next: Word[][] = [['SET', WRONG_TYPE, 'v']]

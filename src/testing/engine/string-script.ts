@@ -1,6 +1,7 @@
 /**
- * Random commands on strings, bits, keys and databases for comparisons with a real redis-server, the odd ones
- * included. Times are far away or past, and OBJECT is left out: see engine/differential.strings.process.test.ts.
+ * Generator of random string, bit, key and database commands, including edge cases, for differential tests against
+ * redis-server. Expiry times are far in the future or in the past, and OBJECT is left out: see
+ * engine/differential.strings.process.test.ts.
  */
 import { SeededRandom } from '../../lib/random.ts'
 import type { Word } from './engine-client.ts'
@@ -93,7 +94,7 @@ const NAMES = [
   'SWAPDB',
 ]
 
-/** A stream of commands; the same seed gives the same ones. */
+/** A deterministic sequence of commands for each seed. */
 export class StringScript {
   readonly #random: SeededRandom
   readonly #makers: readonly (() => Word[])[]
@@ -125,7 +126,7 @@ export class StringScript {
     return this.pick(this.#makers)()
   }
 
-  /** A number as INCRBYFLOAT may get it, sound ones for the most part. */
+  /** An argument for INCRBYFLOAT, usually a valid one. */
   float(): string {
     if (this.below(4) === 0) return this.pick([...FLOATS, ...INTEGERS, ...ODD_INTEGERS])
     const digits = () => String(this.below(2 ** 31)).slice(0, 1 + this.below(10))
@@ -143,7 +144,7 @@ export class StringScript {
 
   readonly #integer = (): string => this.pick(this.below(8) === 0 ? ODD_INTEGERS : INTEGERS)
 
-  /** Far enough apart that the two clocks do not decide what GT and LT say. */
+  /** TTLs are far enough apart that clock differences do not decide the result of GT and LT. */
   #duration(inSeconds: boolean): string {
     if (this.below(4) === 0) return this.pick(['0', '-1', 'x', '1.5', '9223372036854775807'])
     const seconds = 1_000 + 20 * this.below(100_000)

@@ -1,4 +1,4 @@
-/** What must hold of the rows of a table between any two commands. */
+/** Invariant checker for the rows of a SQL table. The invariants hold between any two commands. */
 
 import assert from 'node:assert/strict'
 import { shapeOf } from '../../engine/write-plans/table-shape.ts'
@@ -12,8 +12,8 @@ import type { Row } from '../../storage/store/types.ts'
 import type { MapStore } from '../storage/map-store.ts'
 
 /**
- * There is one change row for each key that lives or is remembered, with the `_seq` of its row; no key does both; and
- * the indexes hold just what the rows say. Gives the number of the owner's rows.
+ * Every live row and every tombstone has exactly one change row with its `_seq`, no key has both, and the indexes match
+ * the rows exactly. Returns the number of the owner's rows.
  */
 export function checkTable(store: MapStore, table: TableDefinition, owner = ''): number {
   const places = TablePlaces.of(table, owner)
