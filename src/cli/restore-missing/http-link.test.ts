@@ -34,11 +34,10 @@ afterEach(() => server.close())
 test('disks that are nearly full are waited for, and the same is asked again', async () => {
   refused = 1
   const link = new HttpLink({ url: [url] })
-  const { value, isRepeated } = await link.post('/v1/api/sql', { sql: 'SELECT 1' }, 'once')
+  const { value, isRepeated } = await link.post('/v1/api/sql', { sql: 'SELECT 1' }, 'key')
   link.close()
   assert.deepEqual([value, isRepeated], [{ status: 200, body: { asked: 'again' } }, false])
-  assert.match(keys[0] as string, /^[0-9a-f]{32}$/)
-  assert.deepEqual(keys, [keys[0], keys[0]])
+  assert.deepEqual(keys, ['key', 'key'])
 })
 
 test('who waits in vain is told why, in words', async () => {

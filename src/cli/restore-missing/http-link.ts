@@ -12,9 +12,6 @@ import { type Answered, type BeforeRetry, Persistence } from './persistence.ts'
 const ANSWER_MS = 70_000
 const REASON_LENGTH = 300
 
-/** A write that would have an effect again if it were repeated must be sent as `once`. */
-export type Repetition = 'harmless' | 'once'
-
 export interface HttpAnswer {
   readonly status: number
   /** JSON. */
@@ -32,13 +29,15 @@ export class HttpLink {
     this.#persistence = persistence
   }
 
-  async post(path: string, json: object, kind: Repetition = 'harmless'): Promise<Answered<HttpAnswer>> {
+  /** Any request may be repeated, so a write that would have an effect twice needs an idempotency key. */
+  async post(path: string, json: object, idempotencyKey = ''): Promise<Answered<HttpAnswer>> {
     const options = { body: Buffer.from(JSON.stringify(json)), timeout: ANSWER_MS }
     const beforeRetry = this.#persistence.begin()
     const pool = this.#pool ?? (await this.#discover(beforeRetry))
     const failures = new Failures()
     const value = await pool.failover.send<HttpAnswer>(failures, {
-      kind,
+      kind: idempotencyKey === '' ? 'harmless' : 'once',
+      idempotencyKey,
       attempt: (server, headers) => answerOf(server, pool.start(server, path, { ...options, headers })),
       beforeRetry,
     })

@@ -1,7 +1,7 @@
 /** SQL for the running cluster. */
 import { CliError, exitCodes } from '../exit.ts'
 import type { Answer, AnswerResult } from '../sql/answer.ts'
-import type { HttpLink, Repetition } from './http-link.ts'
+import type { HttpLink } from './http-link.ts'
 
 export type SqlOutcome =
   | { readonly kind: 'done'; readonly results: readonly AnswerResult[] }
@@ -20,8 +20,8 @@ export class SqlLink {
     this.#http = http
   }
 
-  async run(sql: string, params: readonly (string | null)[] = [], kind?: Repetition): Promise<SqlOutcome> {
-    const { value, isRepeated } = await this.#http.post('/v1/api/sql', { sql, params }, kind)
+  async run(sql: string, params: readonly (string | null)[] = [], idempotencyKey = ''): Promise<SqlOutcome> {
+    const { value, isRepeated } = await this.#http.post('/v1/api/sql', { sql, params }, idempotencyKey)
     const { results, error } = value.body as Answer
     if (error == null) return { kind: 'done', results }
     return { kind: 'refused', code: error.code, reason: error.message, isRepeated }

@@ -1,4 +1,5 @@
 /** Writes those rows of one table whose keys nobody has now. */
+import { randomUUID } from 'node:crypto'
 import { printName } from '../../sql/expression/print.ts'
 import { tableName } from './definitions.ts'
 import type { MatchedColumn } from './matched-table.ts'
@@ -102,7 +103,11 @@ export class TableWriting {
     })
     const head = `INSERT INTO ${this.#table} (${this.#columns.join(', ')}) OVERRIDING SYSTEM VALUE VALUES `
     // Rows without a key would come twice, were it not for the idempotency key.
-    const outcome = await sql.run(`${head}${tuples.join(', ')} ON CONFLICT DO NOTHING`, rows.flat(), 'once')
+    const outcome = await sql.run(
+      `${head}${tuples.join(', ')} ON CONFLICT DO NOTHING`,
+      rows.flat(),
+      randomUUID(),
+    )
     if (outcome.kind === 'done') {
       const inserted = outcome.results.find(({ message }) => message?.startsWith('Inserted'))?.row_count ?? 0
       this.#taken += rows.length

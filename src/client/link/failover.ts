@@ -15,6 +15,8 @@ export type RequestKind = 'read' | 'once' | 'harmless' | 'risky'
 
 export interface FailoverRequest<Node, T> {
   readonly kind: RequestKind
+  /** The key of a `once` request, if the caller has chosen it. */
+  readonly idempotencyKey?: string
   /** The only node that can answer. The request is then sent once. */
   readonly node?: Node | undefined
   /** Sends the request with these additional headers. A failure is returned; an exception ends the request. */
@@ -43,7 +45,7 @@ export class Failover<Node> {
   /** Returns the first answer, or throws the failure that must not be retried. Records each failure in `failures`. */
   async send<T>(failures: Failures, request: FailoverRequest<Node, T>): Promise<T> {
     const { kind } = request
-    const headers = kind === 'once' ? { 'idempotency-key': randomId() } : {}
+    const headers = kind === 'once' ? { 'idempotency-key': request.idempotencyKey ?? randomId() } : {}
     for (;;) {
       const node = request.node ?? this.current
       const result = await request.attempt(node, headers)
