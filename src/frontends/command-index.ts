@@ -60,7 +60,7 @@ export class CommandIndex<D> {
   readonly names: NameTable<CommandEntryOf<D>>
   readonly durations = new CommandDurations()
 
-  /** `turn` is the clock that times the commands. */
+  /** `loopClock` times the commands. */
   constructor(
     specs: Iterable<CommandSpec>,
     local: readonly LocalCommandOf<D>[],

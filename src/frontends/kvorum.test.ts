@@ -1,4 +1,4 @@
-/** KVORUM: what the words ask the executor for, and what comes back. */
+/** Tests of the KVORUM command: the admin requests that it makes, and its replies. */
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
 import type { AdminRequest } from '../api/execute.ts'

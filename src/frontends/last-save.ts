@@ -1,6 +1,6 @@
 /**
- * What Redis' tools ask for as the last save: the newest backup, where the cluster makes them and this node knows of
- * one; else now, because every acknowledged write is on disk.
+ * The last save time for Redis tools: the time of the newest scheduled backup that this node knows of. Without one it
+ * is now, because every acknowledged write is on disk.
  */
 import type { Door } from './door.ts'
 

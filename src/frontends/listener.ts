@@ -1,6 +1,6 @@
 /**
- * Accepts the connections of one port, refuses those beyond the limit (R20), finds out what each speaks, and
- * hands it to the RESP connection or the HTTP server. Owns every socket of its port until it is closed.
+ * Listener: accepts the connections of one port, rejects those beyond the limit (R20), detects each one's protocol, and
+ * passes it to the RESP or HTTP frontend. It owns every socket of its port until the socket closes.
  */
 import { BlockList, createServer, isIPv6, type Server, type Socket } from 'node:net'
 import { setPatientTimer } from '../lib/patient-timer.ts'
@@ -18,9 +18,9 @@ export type HttpScope = 'all' | 'health'
 export type TakeHttp = (socket: Socket, scope: HttpScope, isTrusted: boolean) => void
 
 const KEEP_ALIVE_MS = 300_000
-/** How long a refused client may take to close its end. */
+/** How long a rejected client may take to close its side. */
 const REFUSED_MS = 1_000
-/** How many of those beyond the limit may take it at a time. */
+/** How many rejected connections may linger at once. */
 const REFUSED_MAX = 16
 const TOO_MANY = '-ERR max number of clients reached\r\n'
 const DENIED =
@@ -44,11 +44,11 @@ export class Listener {
   readonly #text: TextClients
   readonly #unknown = new Set<Socket>()
   readonly #gate: TlsGate
-  /** Refused ones that have not closed their end. */
+  /** The rejected connections that have not closed yet. */
   readonly #refused = new Set<Socket>()
   readonly #forNodes = new WeakSet<Socket>()
 
-  /** `sockets` counts the connections of all ports together. `tls` is null for a port without. */
+  /** `sockets` holds the connections of all ports. `tls` is null for a plaintext port. */
   constructor(
     door: Door,
     scope: HttpScope,
@@ -90,9 +90,7 @@ export class Listener {
     this.#server.close()
   }
 
-  /**
-   * R17: RESP connections answer what they read and half-close; connections that said nothing yet are closed.
-   */
+  /** R17: RESP connections answer what they have read and half-close. Connections that sent nothing are closed. */
   finish(): void {
     for (const socket of this.#unknown) socket.end()
     for (const connection of this.#resp) connection.finish()
@@ -116,11 +114,11 @@ export class Listener {
     refuse(this.#door, socket, TOO_MANY)
     this.#refused.add(socket)
     socket.on('close', () => this.#refused.delete(socket))
-    // They take descriptors, too: the oldest has had its answer.
+    // They use descriptors too, and the oldest has had time to read its error.
     if (this.#refused.size > REFUSED_MAX) for (const oldest of this.#refused) return void oldest.destroy()
   }
 
-  /** Clients must not keep the other nodes out: who comes now is one of these and says so soon, or is refused. */
+  /** Clients must not lock out peers. A connection over the limit must soon identify as a peer, or is rejected. */
   #reserve(socket: Socket): void {
     const cut = setPatientTimer(this.#door.clock, REFUSED_MS, () => {
       if (this.#unknown.has(socket)) socket.destroy()
@@ -129,7 +127,7 @@ export class Listener {
     socket.once('close', () => cut.cancel())
   }
 
-  /** Through TLS: the plain socket is what is counted and cut, the secured one is what is read. */
+  /** With TLS, the plain socket is counted and destroyed, and the TLS socket is read. */
   #enter(socket: Socket): void {
     socket.once('close', () => {
       this.#sockets.delete(socket)
@@ -160,7 +158,7 @@ export class Listener {
       socket.pause()
     }
     const end = (): void => {
-      // A line of text may come without its end; nothing else is complete here.
+      // Only a text protocol line can be complete without its terminator.
       if (seen.length === 0 || !this.#isText(seen)) return void socket.end()
       decided()
       this.#textClient(socket, seen, true)
@@ -171,7 +169,7 @@ export class Listener {
       if (speech === null) return
       decided()
       const first = seen
-      // What listens for the end of the socket would keep it in memory until then.
+      // The closures on the socket would otherwise retain these bytes until it closes.
       seen = NOTHING
       if (speech === 'resp' && !this.#forNodes.has(socket) && this.#isText(first)) {
         return this.#textClient(socket, first, false)
@@ -194,7 +192,7 @@ export class Listener {
     socket.resume()
   }
 
-  /** Lines that are not RESP, where these have answers of their own (--inline). */
+  /** Whether the input is not RESP and a text protocol is configured for it (--inline). */
   #isText(seen: Buffer): boolean {
     return seen[0] !== STAR && textLanguage(this.#door) !== null
   }
@@ -223,7 +221,7 @@ export class Listener {
     refuse(this.#door, socket, text)
   }
 
-  /** R19: without a password only this machine may talk. */
+  /** R19: without a password, only loopback clients are accepted. */
   #isTrusted(socket: Socket): boolean {
     const { config, hasPassword } = this.#door
     return config.insecure || hasPassword || isLoopback(socket.remoteAddress ?? '')
@@ -235,7 +233,7 @@ export function isLoopback(address: string): boolean {
   return bare !== '' && loopback.check(bare, isIPv6(bare) ? 'ipv6' : 'ipv4')
 }
 
-/** Says why and closes; a client that does not close in turn is cut. */
+/** Sends the error and half-closes. The socket is destroyed if the client does not close in time. */
 function refuse(door: Door, socket: Socket, text: string): void {
   const cut = door.clock.setTimer(REFUSED_MS, () => socket.destroy())
   socket.on('error', () => socket.destroy())

@@ -1,4 +1,4 @@
-/** One port for everything: clients of every language, and other nodes that come by Upgrade. */
+/** Tests of single-port mode: clients of every protocol, and peers that connect by HTTP Upgrade. */
 import assert from 'node:assert/strict'
 import type { Socket } from 'node:net'
 import { describe, test } from 'node:test'
@@ -55,7 +55,7 @@ describe('another node', () => {
       const wanted = `${upgradeAgreed}frames back`
       assert.equal(await client.take(wanted.length), wanted)
       assert.equal(heard, 'frames')
-      // The doors close without it: its connection is the transport's.
+      // Closing the frontends leaves it open, because the transport owns the connection.
       await new Promise<void>((resolve) => fixture.doors.close(resolve))
       assert.equal(taken[0]?.destroyed, false)
       taken[0]?.destroy()
@@ -78,7 +78,7 @@ describe('another node', () => {
     const unreserved = clock.timers
     const node = await fixture.webClient()
     await eventually(() => clock.timers > unreserved)
-    // It has a second to speak, of those in which this process ran.
+    // It has one second to identify itself, not counting time in which this process was stalled.
     clock.pass(60_000)
     node.send(upgradeRequest('localhost:1'))
     assert.equal(await node.take(upgradeAgreed.length), upgradeAgreed.toString())

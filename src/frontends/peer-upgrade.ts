@@ -1,6 +1,6 @@
 /**
- * Another node that comes through a client port (transport/upgrade.ts): reads the head of its request, agrees, and
- * hands the socket over. Who it is, its handshake shows; without a place to hand it to, it is refused.
+ * Peer connections through a client port (transport/upgrade.ts): reads the upgrade request, accepts it and hands the
+ * socket to the transport, whose handshake identifies the peer. Without `acceptPeer`, it is rejected.
  */
 import type { Socket } from 'node:net'
 import { setPatientTimer } from '../lib/patient-timer.ts'
@@ -10,7 +10,7 @@ import type { Door } from './door.ts'
 /** How long the head may take; it is one small packet. */
 const HEAD_MS = 2_000
 
-/** Takes a paused socket whose bytes were put back. `leave` is called when it is a client's socket no more. */
+/** Takes a paused socket whose bytes were pushed back. Calls `leave` when it stops counting as a client. */
 export function takePeer(door: Door, socket: Socket, leave: () => void): void {
   const { acceptPeer } = door
   let seen: Buffer = Buffer.alloc(0)

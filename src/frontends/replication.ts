@@ -1,12 +1,12 @@
 /**
- * The cluster in Redis' words: a leader is a master, everything else a slave. What INFO and ROLE say must be
- * true on every node, since proxies and Sentinel clients route by it.
+ * The cluster in Redis' replication terms: the leader is the master, and every other node a slave. INFO and ROLE must
+ * be accurate on every node, because proxies and Sentinel clients route by them.
  */
 import type { NodeStatus, PeerStatus } from '../api/execute.ts'
 import { connectableAddress, isWildcardHost, plainHost, splitHostPort } from '../lib/host-port.ts'
 import { atHost, isConnectable } from '../transport/address.ts'
 
-/** The other members that answer. */
+/** The other members that are reachable. */
 export function followersOf(status: NodeStatus): PeerStatus[] {
   return status.peers.filter((peer) => peer.member.peerId !== status.peerId && peer.reachable)
 }
@@ -22,8 +22,8 @@ export function portOf(address: string): number {
 }
 
 /**
- * `status` for a client whose connection ended at `localAddress` of this machine. A node that listens at all addresses
- * and was never told how others reach it does not know a better one.
+ * Returns `status` with this node's wildcard addresses replaced by `localAddress`, which the client connected to. A
+ * node that listens on all addresses and advertises none knows no better one.
  */
 export function asSeenFrom(localAddress: string | undefined, status: NodeStatus): NodeStatus {
   const host = localAddress === undefined ? '' : plainHost(localAddress)
@@ -49,7 +49,7 @@ export function asSeenFrom(localAddress: string | undefined, status: NodeStatus)
   }
 }
 
-/** The same of a peer address, which may begin with http://. */
+/** The same for a peer address, which may begin with http://. */
 function peerAddressAt(address: string, host: string): string {
   return isConnectable(address) || isWildcardHost(host) ? address : atHost(address, host)
 }

@@ -1,13 +1,13 @@
 /**
- * SCAN cursors: numbers that stand for a resume key, kept here in a bounded table whose oldest entry goes
- * first (R20). A cursor this node does not know is an error, never a silent restart.
+ * SCAN cursor table: maps numbers to resume keys. It is bounded and evicts the oldest entry first (R20). An unknown
+ * cursor is an error, never a silent restart.
  */
 import { crc32 } from '../lib/crc32.ts'
 import { limits } from '../protocol/limits.ts'
 
 export interface ScanPosition {
   readonly database: number
-  /** Opaque: what the last page said to resume with. */
+  /** The engine's opaque cursor from the last page. */
   readonly resume: Buffer
 }
 
@@ -15,10 +15,7 @@ export class ScanCursors {
   readonly #positions = new Map<number, ScanPosition>()
   #last: number
 
-  /**
-   * `bootId` differs at every start of a process, so that a cursor of an earlier one is not taken for one of
-   * ours.
-   */
+  /** `bootId` differs for every process, so that cursors from before a restart are not mistaken for current ones. */
   constructor(bootId: string) {
     this.#last = crc32(Buffer.from(bootId)) * 2 ** 18
   }
@@ -40,7 +37,7 @@ export class ScanCursors {
     return this.#last
   }
 
-  /** The position; it stays known, since a client may ask for a page again after a lost reply. */
+  /** Looks up a cursor and keeps it, since a client may retry a page after a lost reply. */
   find(cursor: number): ScanPosition | null {
     return this.#positions.get(cursor) ?? null
   }

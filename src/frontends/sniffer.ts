@@ -1,6 +1,6 @@
 /**
- * Tells what a new connection speaks by its first line: HTTP when it is the first one of a request, RESP or
- * inline text otherwise. Nothing is decided before it is certain, and at most one line is kept.
+ * Protocol detection from a connection's first line: HTTP if it is a request line, otherwise RESP or inline text. It
+ * decides only when certain, and buffers at most one line.
  */
 import { isTls } from '../lib/tls-record.ts'
 import { limits } from '../protocol/limits.ts'
@@ -15,13 +15,13 @@ const LF = 0x0a
 const CR = 0x0d
 const HTTP_1 = Buffer.from(' HTTP/1.')
 
-/** What the bytes so far show, or null when more are needed. */
+/** Returns the detected protocol, or null if more bytes are needed. */
 export function sniff(bytes: Buffer): Speech | null {
   if (bytes.length === 0) return null
   if (bytes[0] === STAR) return 'resp'
   if (isTls(bytes) === true) return 'tls'
   const end = bytes.indexOf(LF)
-  // A request line that does not fit is refused by the inline parser, which knows the text for it.
+  // An overlong line is left to the inline parser, which has the error for it.
   if (end < 0) return bytes.length > limits.inlineBytes ? 'resp' : null
   const line = bytes.subarray(0, end > 0 && bytes[end - 1] === CR ? end - 1 : end)
   const versionAt = line.length - HTTP_1.length - 1

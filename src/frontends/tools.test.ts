@@ -1,4 +1,4 @@
-/** What administrators and their tools use: CONFIG, CLIENT, SLOWLOG, LATENCY, MONITOR, MEMORY, and the odd ones. */
+/** Tests of administrative commands: CONFIG, CLIENT, SLOWLOG, LATENCY, MONITOR, MEMORY and others. */
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
 import {
@@ -16,7 +16,7 @@ before(async () => {
 })
 after(() => fixture.close())
 
-/** Everything that comes for these inline lines. */
+/** Returns all replies to these inline lines. */
 async function replies(client: RawClient, ...lines: readonly string[]): Promise<string> {
   client.send(`${lines.join('\r\n')}\r\nECHO end-of-replies\r\n`)
   const text = await client.takeUntil('$14\r\nend-of-replies\r\n')
@@ -117,7 +117,7 @@ test('timeout does not close a client that spoke while the node stood still', as
   const client = await own.client()
   assert.equal(await replies(client, 'PING'), '+PONG\r\n')
   own.doors.door.tuning.idleSeconds = 5
-  // Timers come first in a turn of the loop: nobody has looked at the socket when time is over.
+  // Timers run first in an event-loop iteration, so the socket is still unread when the timeout expires.
   await new Promise((resolve) => setTimeout(resolve, 0))
   client.send('PING\r\n')
   clock.pass(60_000)
@@ -337,7 +337,7 @@ describe('MONITOR', () => {
       '0 "strlen" "4"',
     ])
     assert.ok(lines.indexOf('"eval"') < lines.indexOf('lua'))
-    // What was sent in one packet is shown as if one had come behind the other.
+    // Commands sent in one packet are shown as if they had been sent one by one.
     const script = `EVAL "return redis.call('get', 'k')" 0`
     other.send(
       `${script}\r\nEVALSHA 0 0\r\nMULTI\r\n${script.replace('get', 'ttl')}\r\nEXEC\r\nSET last 1\r\n`,

@@ -1,2 +1,2 @@
-/** What clients are told of the Redis version that the RESP door speaks; scripts are told the same. */
+/** The Redis version that the RESP frontend reports to clients and scripts. */
 export { REDIS_VERSION } from '../protocol/redis-version.ts'

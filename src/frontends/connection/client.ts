@@ -1,5 +1,5 @@
 /**
- * Client interfaces: ConnectedClient for any protocol, and RespClient, whose state commands can change. Pub/sub,
+ * Client interfaces: ConnectedClient for any protocol, and RedisClient, whose state commands can change. Pub/sub,
  * tracking and MULTI keep their own per-client state (live/, resp/multi.ts).
  */
 import type { Consistency, Principal, Session } from '../../api/execute.ts'

@@ -1,13 +1,13 @@
 /**
- * The requests of one connection that were sent before their answers came (RFC 9112, 9.3.2). Those that change
- * something run alone, in their order; only reads run beside each other. So a read sees what was sent before it, and
- * nothing later. What cannot be read is refused in its place: behind the answers to what stands before it.
+ * HTTP pipelining on one connection (RFC 9112, 9.3.2). Unsafe requests run alone and in order; only reads run
+ * concurrently. So a read sees every request sent before it, and none sent after. A malformed request gets its error
+ * after the responses to earlier ones.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Socket } from 'node:net'
 import { isSafe } from './safety.ts'
 
-/** With so many waiting the connection is not read. */
+/** With this many requests queued, the connection is not read. */
 const WAITING_MAX = 16
 
 export type Run = (request: IncomingMessage, response: ServerResponse) => void
@@ -20,21 +20,21 @@ interface Waiting {
 export class Pipeline {
   readonly #run: Run
   #waiting: Waiting[] = []
-  /** Begun and not answered yet. */
+  /** The number of requests started but not yet answered. */
   #running = 0
   #isAlone = false
-  /** The one that came last. */
+  /** The most recent request. */
   #last: Waiting | null = null
-  /** Set once what comes cannot be read: says so. */
+  /** Set once the input is unreadable. It sends the error. */
   #refuse: (() => void) | null = null
-  /** Set once it was not read for a time. */
+  /** Set once the socket has been paused. */
   #socket: Socket | null = null
 
   constructor(run: Run) {
     this.#run = run
   }
 
-  /** Runs the request now, or when those before it are answered. */
+  /** Runs the request now, or after the earlier ones are answered. */
   add(request: IncomingMessage, response: ServerResponse): void {
     if (this.#refuse !== null) return
     const added = { request, response }
@@ -45,8 +45,8 @@ export class Pipeline {
   }
 
   /**
-   * What comes on `socket` cannot be read any more: `refuse` runs once, when everything before it is answered. A
-   * request of which a part came is not executed: `refuse` is its answer.
+   * Stops reading requests from `socket`. `refuse` runs once, after all earlier requests are answered. A partly
+   * received request is not executed; `refuse` is its response.
    */
   breakOff(socket: Socket, refuse: () => void): void {
     if (this.#refuse !== null) return
@@ -79,7 +79,7 @@ export class Pipeline {
     this.#socket = socket.pause()
   }
 
-  /** Node resumes the connection behind every request that it has read. */
+  /** Node.js resumes the socket after every request that it reads. */
   readonly #resumed = (): void => {
     if (this.#isFull) this.#socket?.pause()
   }

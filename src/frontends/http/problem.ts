@@ -1,6 +1,6 @@
 /**
- * How every HTTP route says that it failed: application/problem+json (RFC 9457) made of the one error table
- * (R16). Nobody else writes a status of 400 or above in this form.
+ * HTTP error responses: application/problem+json (RFC 9457), generated from the error table (R16). No other code writes
+ * error responses in this format.
  */
 import type { FastifyReply } from 'fastify'
 import { type ErrorCode, errorMeaning, errors } from '../../protocol/errors.ts'
@@ -8,34 +8,34 @@ import type { Log } from '../settings/config.ts'
 
 export const PROBLEM_TYPE = 'application/problem+json'
 
-/** The console sends it with each request. No page of another origin can: it is not among those of cors.ts. */
+/** The console sends this header with each request. Other origins cannot, because cors.ts does not allow it. */
 export const CONSOLE_HEADER = 'x-kvorum-console'
 
-/** After how many seconds a refusal that may help itself is worth another try: an election takes about one. */
+/** The Retry-After of retryable errors. An election takes about a second. */
 const RETRY_AFTER_SECONDS = 1
 
-/** How much of a request's own words a problem repeats. */
+/** How much of the client's input an error echoes. */
 const ECHO_CHARACTERS = 100
 
-/** The body of a problem. `type` leads to the page that this node serves about the code. */
+/** The body of an error response. `type` links to this node's documentation of the code. */
 export interface Problem {
   readonly type: string
   readonly title: string
   readonly status: number
   readonly code: ErrorCode
-  /** What went wrong this time, when there is more to say than the title. */
+  /** Specifics of this occurrence, beyond the title. */
   readonly detail?: string
   /**
    * `none`: certainly not applied. `unknown`: it may or may not have been applied. `applied`: it was. `partial`:
    * a script failed after it had written, and those writes stay.
    */
   readonly effect: 'none' | 'unknown' | 'applied' | 'partial'
-  /** Sending it again may help and cannot apply it twice. */
+  /** A retry may help and cannot apply the request twice. */
   readonly retryable: boolean
   readonly [extension: string]: unknown
 }
 
-/** Thrown by what reads a request: the route answers with this problem. */
+/** Thrown while handling a request. The route responds with this problem. */
 export class ProblemError extends Error {
   override readonly name = 'ProblemError'
   readonly code: ErrorCode
@@ -48,12 +48,12 @@ export class ProblemError extends Error {
   }
 }
 
-/** 400, with the value that was given and what was wanted instead. */
+/** A 400 error that names the given value and the expected one. */
 export function badRequest(what: string, given: string, wanted: string): ProblemError {
   return new ProblemError('BAD_REQUEST', `${what} is ${quoted(given)}; wanted ${wanted}`)
 }
 
-/** What a request said, in quotes and short enough to be repeated. */
+/** Quotes and truncates client input for an error message. */
 export function quoted(given: string): string {
   return JSON.stringify(given.length > ECHO_CHARACTERS ? `${given.slice(0, ECHO_CHARACTERS)}…` : given)
 }
@@ -74,7 +74,7 @@ export function sendProblem(
   return reply.send(prepareProblem(reply, code, detail, extra))
 }
 
-/** The same but for sending it: the body. */
+/** Like sendProblem(), but returns the body instead of sending it. */
 export function prepareProblem(
   reply: FastifyReply,
   code: ErrorCode,
@@ -91,22 +91,22 @@ export function prepareProblem(
   if (http === 401) reply.header('www-authenticate', challengeFor(reply))
   if (retryable) reply.header('retry-after', RETRY_AFTER_SECONDS)
   reply.code(http).header('content-type', PROBLEM_TYPE)
-  // As bytes: fastify would add a charset to text, and this type has none.
+  // Return bytes: fastify would add a charset to a string, and this media type has none.
   return Buffer.from(problem)
 }
 
-/** An EventSource gives up for good at any status but 200, and reconnects when a stream ends. */
+/** An EventSource never retries after a status other than 200, but reconnects when a stream ends. */
 function isFromEventSource({ request }: FastifyReply): boolean {
   return request.routeOptions.config.isEventStream === true && request.headers.accept === 'text/event-stream'
 }
 
-/** Offered Basic, a browser would ask for a password by a dialog of its own, in front of the console. */
+/** The console is not offered Basic, which would make the browser show its own password dialog. */
 function challengeFor({ request }: FastifyReply): string {
   const isConsole = CONSOLE_HEADER in request.headers || request.routeOptions.config.takesTicket === true
   return isConsole ? 'Bearer' : 'Bearer, Basic realm="kvorum"'
 }
 
-/** A whole response for a socket whose request could not be read; the connection ends with it. */
+/** A raw response to an unreadable request, after which the connection is closed. */
 export function rawProblem(code: ErrorCode, reason: string, detail = ''): string {
   const body = JSON.stringify(problemOf(code, detail))
   return (
@@ -115,7 +115,7 @@ export function rawProblem(code: ErrorCode, reason: string, detail = ''): string
   )
 }
 
-/** Logs what a route threw, unless it is only that the client left before a large answer began. */
+/** Logs an error thrown by a route, unless the client merely disconnected before a large response began. */
 export function logFailure({ log }: { readonly log: Log }, error: Error & { code?: string }): void {
   if (error.code !== 'ERR_STREAM_PREMATURE_CLOSE') {
     log('error', 'HTTP route failed', { error: error.stack })

@@ -1,6 +1,6 @@
 /**
- * What is counted of HTTP requests. Series are bounded: routes are the patterns of the route table, never paths, and
- * beyond SERIES everything is counted under one name.
+ * HTTP request statistics. Cardinality is bounded: routes are labelled by pattern, never by path, and everything beyond
+ * SERIES is counted under one label.
  */
 import { Histogram } from '../../lib/histogram.ts'
 
@@ -14,7 +14,7 @@ export class RequestStats {
   readonly #counts = new Map<string, number>()
   readonly #durations = new Map<string, Histogram>()
 
-  /** `route`: the pattern that matched, undefined when none did. `seconds`: from the request to the answer's end. */
+  /** `route` is the matched pattern, if any. `seconds` runs from the request to the end of the response. */
   answered(method: string, route: string | undefined, status: number, seconds: number): void {
     const name = route ?? 'none'
     const key = [METHODS.has(method) ? method : OTHER, name, String(status)].join(SEPARATOR)
@@ -30,7 +30,7 @@ export class RequestStats {
     histogram.record(seconds)
   }
 
-  /** [method, route, status] and how often. */
+  /** Request counts by [method, route, status]. */
   *counts(): Iterable<readonly [string[], number]> {
     for (const [key, count] of this.#counts) yield [key.split(SEPARATOR), count]
   }

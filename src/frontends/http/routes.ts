@@ -1,6 +1,6 @@
 /**
- * Every HTTP route of a node: one line per plugin. A plugin registers its routes on an app of its own, so that its
- * body parsers and hooks are nobody else's.
+ * The list of a node's HTTP route plugins. Each registers its routes in its own fastify scope, so that its body parsers
+ * and hooks affect no other.
  */
 import type { FastifyInstance } from 'fastify'
 import { accountRoutes } from '../compat/kalam/accounts.ts'
@@ -36,12 +36,12 @@ export const routePlugins: readonly RoutePlugin[] = [
 ]
 
 /**
- * Below these paths everything is a key in percent encoding, of any bytes: the router must not decode it. It sees
- * `<prefix>*`; the handler finds the whole in `request.originalUrl`.
+ * Under these paths the rest of the URL is a percent-encoded binary key, which the router must not decode. The router
+ * sees `<prefix>*`, and the handler reads `request.originalUrl`.
  */
 const KEY_PATHS = ['/v1/kv/', '/kv/', '/kv-store/v1/kv/'] as const
 
-/** The URL as the router is to see it. */
+/** Rewrites a URL for the router. */
 export function routedUrl(url: string): string {
   for (const prefix of KEY_PATHS) {
     if (!url.startsWith(prefix) || url.length === prefix.length) continue
@@ -51,12 +51,12 @@ export function routedUrl(url: string): string {
   return url
 }
 
-/** Which methods a path has, for `Allow`, and which patches it takes. Only refusals and OPTIONS ask. */
+/** The methods of each path, for `Allow`, and its patch types. Used only for errors and OPTIONS. */
 export class MethodTable {
   readonly #methods = new Map<string, Set<string>>()
   readonly #patchTypes = new Map<string, string>()
 
-  /** `pattern` as fastify has it: ':name' stands for one part, a final '*' for the rest. */
+  /** `pattern` is in fastify's syntax: ':name' matches one segment, and a final '*' the rest. */
   add(pattern: string, methods: readonly string[], patchTypes = ''): void {
     if (patchTypes !== '') this.#patchTypes.set(pattern, patchTypes)
     const known = this.#methods.get(pattern) ?? new Set()
@@ -64,17 +64,17 @@ export class MethodTable {
     this.#methods.set(pattern, known)
   }
 
-  /** Does any path have it? OPTIONS is answered for all. */
+  /** Whether any path supports the method. All support OPTIONS. */
   isKnown(method: string): boolean {
     return method === 'OPTIONS' || [...this.#methods.values()].some((methods) => methods.has(method))
   }
 
-  /** '' when it takes none. */
+  /** Returns '' if the path accepts no patches. */
   patchTypes(path: string): string {
     return [...this.#patchTypes].find(([pattern]) => matches(pattern, path))?.[1] ?? ''
   }
 
-  /** In alphabetical order; none when there is nothing at the path. */
+  /** The methods of a path in alphabetical order, or none if the path is unknown. */
   allowed(path: string): string[] {
     const allowed = new Set<string>()
     for (const [pattern, methods] of this.#methods) {

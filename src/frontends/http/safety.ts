@@ -1,7 +1,7 @@
 /**
- * R18: what an HTTP request must show before any route sees it. The Host header must name this node, so that
- * a web page cannot reach it under a name of its own (DNS rebinding); a page of another site may change
- * nothing.
+ * Request checks against DNS rebinding, CSRF and request smuggling (R18), made before any route runs. The Host header
+ * must name this node, so that a web page cannot reach it under the page's own name. A page from another site may
+ * change nothing.
  */
 
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http'
@@ -12,14 +12,14 @@ import { quoted } from './problem.ts'
 const SAFE_METHODS: ReadonlySet<string> = new Set(['GET', 'HEAD', 'OPTIONS'])
 const LOOPBACK_NAMES = ['localhost', 'localhost.localdomain', 'ip6-localhost']
 
-/** RFC 9110, 9.2.1: does it change nothing? */
+/** Whether the method is safe, that is, read-only (RFC 9110, 9.2.1). */
 export function isSafe(method: string): boolean {
   return SAFE_METHODS.has(method)
 }
 
 /**
- * Is the body framed in another way than by a length, or by chunks alone (RFC 9112, 6.1)? It would be stored with a
- * coding that nobody undoes, and servers in front may take it for something else.
+ * Whether the body is framed by anything other than a length or plain chunking (RFC 9112, 6.1). It would be stored
+ * still encoded, and proxies might frame it differently.
  */
 export function isStrangelyCoded({ headers, httpVersion }: IncomingMessage): boolean {
   const coding = headers['transfer-encoding']
@@ -48,17 +48,14 @@ export function bareHost(host: string): string {
   return name.endsWith('.') ? name.slice(0, -1) : name
 }
 
-/**
- * An address cannot be rebound: it is always known. A request without the header is HTTP/1.0, which no
- * browser sends.
- */
+/** An IP address cannot be rebound, so it is always accepted. Only HTTP/1.0 lacks Host, and no browser sends that. */
 export function isKnownHost(header: string | undefined, known: ReadonlySet<string>): boolean {
   if (header === undefined || header === '') return true
   const host = bareHost(header)
   return isIP(host) !== 0 || known.has(host)
 }
 
-/** Behind a proxy it is the proxy's configuration that decides what the header says. */
+/** The error text for an unknown host. Behind a proxy, the proxy's configuration sets the header. */
 export function unknownHost(header: string | undefined): string {
   return (
     `the Host header is ${quoted(header ?? '')}, which is no name of this node: start it with that name in ` +
@@ -66,7 +63,7 @@ export function unknownHost(header: string | undefined): string {
   )
 }
 
-/** Node keeps the first and drops the others; what stands between may have looked at another one (RFC 9112, 3.2). */
+/** Node.js keeps only the first Host header, but a proxy may have used another one (RFC 9112, 3.2). */
 export function hasTwoHosts(rawHeaders: readonly string[]): boolean {
   let count = 0
   for (let i = 0; i < rawHeaders.length; i += 2) {
@@ -76,7 +73,7 @@ export function hasTwoHosts(rawHeaders: readonly string[]): boolean {
   return count > 1
 }
 
-/** 'GET http://host/path', as for proxies: the host in it is the one that counts (RFC 9112, 3.2.2). */
+/** Normalizes the absolute form 'GET http://host/path', whose host overrides the header (RFC 9112, 3.2.2). */
 export function toOriginForm(request: IncomingMessage): void {
   const found = /^https?:\/\/([^/?]*)(.*)$/i.exec(request.url ?? '')
   if (found === null) return
@@ -85,7 +82,7 @@ export function toOriginForm(request: IncomingMessage): void {
   request.url = rest.startsWith('/') ? rest : `/${rest}`
 }
 
-/** Does a page of another site send this request, which could change something? */
+/** Whether this is an unsafe request from a page of another site. */
 export function isCrossSiteChange(method: string, headers: IncomingHttpHeaders): boolean {
   if (isSafe(method)) return false
   const site = headers['sec-fetch-site']
@@ -94,7 +91,7 @@ export function isCrossSiteChange(method: string, headers: IncomingHttpHeaders):
   return typeof origin === 'string' && originHost(origin) !== (headers.host ?? '').toLowerCase()
 }
 
-/** Host and port of an Origin header, '' when it is 'null' or nonsense. */
+/** The host and port of an Origin header, or '' if it is 'null' or malformed. */
 function originHost(origin: string): string {
   const at = origin.indexOf('://')
   return at < 0 ? '' : origin.slice(at + 3).toLowerCase()

@@ -1,6 +1,6 @@
 /**
- * The HTTP door: fastify over sockets that the listeners hand in, so that one port can speak RESP and HTTP.
- * Checks every request before its route sees it (R18, R19); limits headers, bodies and patience (R20).
+ * The HTTP frontend: runs fastify over sockets that the listeners pass in, so that one port can serve RESP and HTTP. It
+ * checks every request before its route runs (R18, R19), and enforces header, body and time limits (R20).
  */
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http'
 import type { Socket } from 'node:net'
@@ -30,35 +30,35 @@ import { upgradesOnly } from './upgrade.ts'
 
 const HEADER_BYTES = 16 * 1024
 const KEEP_ALIVE_MS = 75_000
-/** How long a client whose request was broken may take to close its end. */
+/** How long a client may take to close its side after a malformed request. */
 const LINGER_MS = 1_000
-/** How often node looks for slow clients. */
+/** How often Node.js checks for slow clients. */
 const CHECK_MS = 1_000
 
 const NOTHING = (): void => {}
 
 declare module 'fastify' {
   interface FastifyRequest {
-    /** Who sent it; known before its route sees it. */
+    /** The authenticated client, set before the route runs. */
     identity: Identity
   }
   interface FastifyContextConfig {
-    /** Health: for everyone, on every port, without a password. */
+    /** Public on every port, without authentication, like the health checks. */
     isOpen?: boolean
-    /** Served on the Redis port, too; else as every other route. */
+    /** Also served on the Redis port, with the usual checks. */
     isOnEveryPort?: boolean
-    /** It is asked for without a password, and judges by itself who asks. */
+    /** Reachable without credentials. The route authenticates the client itself. */
     isLogin?: boolean
     /**
-     * What an account must be allowed: a command of Redis that says the same, or 'own' where the gate judges what the
-     * route asks. Left out: it is for root.
+     * The privilege that an account needs: an equivalent Redis command, or 'own' if the gate authorizes the route's
+     * requests. If omitted, only root may use the route.
      */
     right?: string
-    /** Pages of other sites may not even read it: nothing else keeps them from reading what a WebSocket brings. */
+    /** Other sites may not even read it. The same-origin policy does not protect WebSockets. */
     isForOwnPages?: boolean
-    /** Pages of any origin may send it: it does nothing without a ticket in its body, which no browser adds. */
+    /** Any origin may send it, because it needs a ticket in its body, which browsers do not add on their own. */
     takesTicket?: boolean
-    /** How an API of its own form tells what is refused before its route sees the request; else by a problem. */
+    /** Sends a rejection from before the route in the API's own format. The default is problem+json. */
     refuse?: (reply: FastifyReply, refusal: Refusal) => void
     /** It answers with server-sent events, so its client may be an EventSource. */
     isEventStream?: boolean
@@ -85,7 +85,7 @@ export class HttpDoor {
   #app: FastifyInstance | null = null
   /** Requests whose clients wait for '100 Continue' before they send a body. */
   readonly #expecting = new WeakSet<IncomingMessage>()
-  /** Connections that came before the routes were ready. */
+  /** Connections accepted before the routes were ready. */
   #early: (() => void)[] = []
 
   constructor(door: Door) {
@@ -93,7 +93,7 @@ export class HttpDoor {
     const { config } = door
     this.#cors = new Cors(config.corsOrigins)
     this.#entrance = new Entrance(door, this.#cors)
-    // Half of the time that a request may take to arrive: the other half is left for what is let in.
+    // A body may wait for half of the request timeout, which leaves the other half for receiving it.
     this.#bodies = new BodyBudget(door.clock, 3 * config.httpHeadersMs, door.gate.budget)
     this.#sockets = new WebSockets(door)
     const headersTimeout = config.httpHeadersMs
@@ -109,9 +109,9 @@ export class HttpDoor {
       },
       this.#arrive,
     )
-    // A client that has ended its sending side reads on: node's own default is to end ours at once. Its types lack it.
+    // A client that half-closes keeps reading, but by default Node.js would close our side. The typings lack this.
     Object.assign(this.#server, { httpAllowHalfOpen: true })
-    // Without a byte in either direction for so long a connection is cut: its client does not take its answer.
+    // A connection without traffic in either direction for this long is closed: its client is not reading.
     this.#server.timeout = 12 * headersTimeout
     this.#server.on('connect', (request: IncomingMessage) => {
       request.socket.on('error', () => request.socket.destroy())
@@ -124,14 +124,13 @@ export class HttpDoor {
       this.#expecting.add(request)
       this.#arrive(request, response)
     })
-    // RFC 9110, 10.1.1: other expectations are none of ours.
+    // Other expectations are ignored (RFC 9110, 10.1.1).
     this.#server.on('checkExpectation', this.#arrive)
-    // Starts node's watch over slow clients: it waits for this event, and the listeners bind the ports, not
-    // this server.
+    // Node.js starts its slow-client checks on this event. This server never listens; the listeners bind the ports.
     this.#server.emit('listening')
   }
 
-  /** Serves HTTP on a socket whose bytes were put back. */
+  /** Serves HTTP on a socket whose first bytes were pushed back. */
   readonly take = (socket: Socket, scope: HttpScope, isTrusted: boolean): void => {
     const { stats, clients } = this.#door
     const client = new HttpClient(this.#door, socket)
@@ -144,21 +143,21 @@ export class HttpDoor {
     })
     const begin = (): void => {
       this.#server.emit('connection', socket)
-      // Behind node's own listener, which reads on although the socket was paused since: a body that nobody takes yet
-      // would be read whole.
+      // Runs after Node's own listener, which keeps reading even if the socket was paused in between. A body that is
+      // not yet admitted would otherwise be read in full.
       socket.on('resume', () => {
         if (socket.isPaused()) socket.emit('pause')
       })
     }
     if (this.#app !== null) begin()
     else {
-      // Its bytes wait for their reader.
+      // Keep the socket paused until the server can read it.
       socket.once('resume', () => socket.pause())
       this.#early.push(begin)
     }
   }
 
-  /** Loads fastify, which takes a moment: everything else of the node runs before. */
+  /** Loads fastify. That is slow, so the rest of the node starts first. */
   async open(): Promise<void> {
     const { fastify } = await import('fastify')
     const app = fastify({
@@ -171,7 +170,7 @@ export class HttpDoor {
       forceCloseConnections: false,
       rewriteUrl: (request) => routedUrl(request.url ?? '/'),
       routerOptions: { maxParamLength: HEADER_BYTES },
-      // Set here, for fastify would answer, too.
+      // Set through fastify, whose default handler would respond as well.
       clientErrorHandler: (error, socket) => this.#broken(error, socket),
       frameworkErrors: (error, _request, reply) => this.#failed(error, reply),
     })
@@ -206,7 +205,7 @@ export class HttpDoor {
     this.#early = []
   }
 
-  /** R17: requests in execution are answered; connections close behind their answers. */
+  /** R17: answers the requests in progress, and closes each connection after its responses. */
   finish(): void {
     for (const end of this.#door.endings) end()
     this.#server.closeIdleConnections()
@@ -216,7 +215,7 @@ export class HttpDoor {
     this.#server.close(() => done())
   }
 
-  /** A request that was in execution when the doors began to close leaves an idle connection behind. */
+  /** A request that was in progress when shutdown began leaves an idle connection, which must be closed. */
   readonly #answered = (): void => {
     if (this.#door.isClosing) this.#door.clock.defer(() => this.#server.closeIdleConnections())
   }
@@ -228,13 +227,13 @@ export class HttpDoor {
     origin?.pipeline.add(request, response)
   }
 
-  /** What is not agreed to is answered as a request like others, by the refusal of its route. */
+  /** A declined upgrade is handled as an ordinary request, and its route sends the error. */
   #agreesTo(request: IncomingMessage): boolean {
     if (this.#door.isClosing || !asksForSocket(request)) return false
     return this.#entrance.isLetIn(request, socketConfig, this.#origins.get(request.socket))
   }
 
-  /** Behind the answers to what came before it. */
+  /** Upgrades the connection after the responses to earlier requests. */
   #upgrade(request: IncomingMessage, socket: Socket, head: Buffer): void {
     this.#door.stats.httpRequests++
     const origin = this.#origins.get(socket)
@@ -248,13 +247,13 @@ export class HttpDoor {
     this.#handler?.(request, response)
   }
 
-  /** A request could not be read: too slow, headers too large, or no HTTP. */
+  /** Handles an unreadable request: too slow, headers too large, or not HTTP. */
   readonly #broken = (error: ParserError, socket: Duplex): void => {
-    // Behind 'Connection: close' there are no requests; the connection ends with the answer to that one.
+    // Input after 'Connection: close' is ignored. The connection ends with the response to that request.
     if (error.code !== 'HPE_CLOSED_CONNECTION') this.#breakOff(socket as Socket, brokenAnswer(error))
   }
 
-  /** Ends the connection with `answer`, behind the answers to what came before. */
+  /** Closes the connection with `answer`, after the responses to earlier requests. */
   #breakOff(socket: Socket, answer: string): void {
     const origin = this.#origins.get(socket)
     if (!socket.writable || origin === undefined) return void socket.destroy()
@@ -280,7 +279,7 @@ export class HttpDoor {
       request.identity = who
       const { principal } = who
       if (origin !== undefined) origin.client.principal = principal
-      // An account is known here for as long as somebody holds it.
+      // The node keeps an account up to date only while something holds it.
       if (principal.account !== null) whenOver(reply.raw, principal.account.hold(NOTHING))
       if (refusal === null) return this.#admit(request, reply, next)
       this.#sendsNoBody(request, reply)
@@ -288,7 +287,7 @@ export class HttpDoor {
     })
   }
 
-  /** A client that waits before it sends its body is told: not to, and that nothing else is read behind it. */
+  /** A client that waits for 100 Continue will not send its body, so the connection must close after the response. */
   #sendsNoBody({ raw }: FastifyRequest, reply: FastifyReply): void {
     if (this.#expecting.has(raw)) reply.header('connection', 'close')
   }
@@ -304,17 +303,17 @@ export class HttpDoor {
     })
   }
 
-  /** R20: of what was not counted when it was made, reads can still be refused. */
+  /** R20: a read whose response was not yet charged to the budget can still be rejected here. */
   #send(reply: FastifyReply, payload: unknown, next: (error: null, payload?: unknown) => void): void {
     const isTaken = this.#door.httpReplies.send(reply.raw, payload, isSafe(reply.request.method))
     if (isTaken) return next(null, payload)
     next(null, prepareProblem(reply, 'OVERLOADED', 'too many answers wait for their clients at this node'))
   }
 
-  /** No route took it: another method may have one. */
+  /** No route matched, but the path may support another method. */
   #notFound(request: FastifyRequest, reply: FastifyReply): FastifyReply {
     const path = request.originalUrl.split('?')[0] ?? ''
-    // Asks whether anybody is here (RFC 9110, 9.3.7).
+    // 'OPTIONS *' pings the server (RFC 9110, 9.3.7).
     if (path === '*' && request.method === 'OPTIONS') return reply.code(204).send()
     if (!this.#methods.isKnown(request.method)) return sendProblem(reply, 'UNKNOWN_METHOD')
     const allowed = this.#methods.allowed(path)
@@ -327,7 +326,7 @@ export class HttpDoor {
     return sendProblem(reply, 'METHOD_NOT_ALLOWED', `${path} takes ${allowed.join(', ')}`)
   }
 
-  /** What fastify or a route's own code threw. */
+  /** Handles errors thrown by fastify or by a route. */
   #failed(error: FastifyError, reply: FastifyReply): FastifyReply {
     if (error instanceof ProblemError) return sendProblem(reply, error.code, error.message, error.extra)
     const status = error.statusCode ?? 500
@@ -346,7 +345,7 @@ function codeOfStatus(status: number): ErrorCode {
   return status === 415 ? 'UNSUPPORTED_TYPE' : 'BAD_REQUEST'
 }
 
-/** Closing over bytes that still come would take the answer along: they are dropped for a moment. */
+/** Lingering close: closing with unread input would reset the connection and lose the response. */
 function endWith(clock: Clock, socket: Socket, answer: string): void {
   if (socket.readableEnded) return void socket.end(answer, () => socket.destroy())
   socket.removeAllListeners('data')

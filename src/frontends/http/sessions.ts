@@ -1,6 +1,6 @@
 /**
- * One session per HTTP connection: what a client sends behind its own write on the same connection sees it, and what is
- * held for a client that is gone is dropped (R15).
+ * One session per HTTP connection, so that a client reads its own writes on that connection, and requests held for a
+ * disconnected client are dropped (R15).
  */
 import type { Socket } from 'node:net'
 import type { Executor, Session } from '../../api/execute.ts'

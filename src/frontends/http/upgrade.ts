@@ -1,13 +1,13 @@
 /**
- * Which requests to upgrade are agreed to. Node gives a server's listener all of them or none, whatever they ask for,
- * and clients that would like HTTP/2 (curl --http2, Java's) want their answers in HTTP/1.1 as before.
+ * Filter for HTTP upgrades. Node.js passes either all upgrade requests to the server's listener or none, but clients
+ * that offer HTTP/2 (curl --http2, Java) must get ordinary HTTP/1.1 responses.
  */
 import { IncomingMessage } from 'node:http'
 
-/** A class of requests, of which only those that `isWanted` count as upgrades. */
+/** Returns a request class in which only requests that pass `isAccepted` count as upgrades. */
 export function upgradesOnly(isWanted: (request: IncomingMessage) => boolean): typeof IncomingMessage {
   return class extends IncomingMessage {
-    /** As node's parser says. Not private: the constructor of the class above writes it already. */
+    /** Set by Node's parser. It cannot be private, because the base constructor already writes it. */
     declare asksToUpgrade: boolean | null
 
     get upgrade(): boolean | null {

@@ -1,6 +1,6 @@
 /**
- * Requests that wait for room (R20), in the order in which they came: each until there is some for it, its client is
- * gone, or it has waited long enough. Their senders are paused meanwhile: nobody reads them.
+ * FIFO queue of requests that wait for capacity (R20). Each waits until it fits, its client disconnects, or it times
+ * out. Meanwhile its socket is not read.
  */
 import type { Socket } from 'node:net'
 import type { Clock, Timer } from '../../lib/clock.ts'
@@ -27,7 +27,7 @@ export class WaitingLine {
     return this.#visitors.size === 0
   }
 
-  /** Calls `go` once: at once when there is room and nobody waits, else later. False: it must not go on. */
+  /** Calls `go` once, synchronously if there is room and the queue is empty. False means that it was rejected. */
   enter(socket: Socket, hasRoom: () => boolean, go: (isLetIn: boolean) => void): void {
     if (this.isEmpty && hasRoom()) return go(true)
     if (this.#visitors.size >= limits.httpWaitingRequests) return go(false)
@@ -36,7 +36,7 @@ export class WaitingLine {
     this.#visitors.add(visitor)
   }
 
-  /** There may be room again. */
+  /** Call this when there may be room again. */
   advance(): void {
     for (const visitor of this.#visitors) {
       const isGone = visitor.socket.destroyed
@@ -47,7 +47,7 @@ export class WaitingLine {
 
   #turnAway(visitor: Visitor): void {
     this.#dismiss(visitor, false)
-    // It may have been the one that the others waited behind.
+    // It may have been blocking the head of the queue.
     this.advance()
   }
 

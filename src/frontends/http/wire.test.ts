@@ -1,4 +1,4 @@
-/** HTTP as it goes over the wire: conditions and lengths of GET and HEAD, pipelining, 100-continue, half-closing. */
+/** Wire-level tests of HTTP: preconditions and lengths of GET and HEAD, pipelining, 100-continue, half-close. */
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
 import { Client } from 'undici'
@@ -38,7 +38,7 @@ describe('HEAD and GET say the same', () => {
         assert.deepEqual([head.status, got.status, head.body.length], [200, 200, 0])
         assert.deepEqual([head.headers.etag, got.headers.etag], [etag, etag])
         assert.equal(head.headers['content-type'], got.headers['content-type'])
-        // A length is told by both or by none; of a value as it is always.
+        // Both report a length or neither does. For a raw value, both always do.
         const length = head.headers['content-length']
         assert.equal(length, got.headers['content-length'])
         if (query === '') assert.deepEqual([length, got.body.equals(value)], [String(size), true])
@@ -154,7 +154,7 @@ describe('what cannot be read is refused in its place', () => {
   const read = `GET /v1/kv/order HTTP/1.1\r\n${HOST}\r\n`
   const chunked = `PUT /v1/kv/cut HTTP/1.1\r\n${HOST}Transfer-Encoding: chunked\r\n\r\n`
 
-  /** The statuses that come when `bytes` were sent before anything was answered. */
+  /** Sends `bytes` before anything is answered, and returns the response statuses. */
   async function statusesOf(bytes: string, isHalfClosed = false): Promise<number[]> {
     const executor = new FakeExecutor({ isHolding: true })
     const slow = await openFixture({}, executor)
@@ -162,7 +162,7 @@ describe('what cannot be read is refused in its place', () => {
     client.send(bytes)
     if (isHalfClosed) client.socket.end()
     await eventually(() => executor.held > 0)
-    // All of it has arrived, and is read before a request that comes later.
+    // After this later request is answered, all those bytes have been read.
     assert.equal((await httpRequest(slow.doors.httpPort, '/livez')).status, 200)
     executor.isHolding = false
     executor.release()

@@ -1,6 +1,6 @@
 /**
- * What brings clients of this node more than replies, because it listens to what is applied: pub/sub, CLIENT TRACKING
- * and MONITOR. Each keeps its own state of a client.
+ * The services that push data to this node's clients as the log is applied: pub/sub, CLIENT TRACKING and MONITOR. Each
+ * keeps its own per-client state.
  */
 import type { Executor } from '../../api/execute.ts'
 import type { Clock } from '../../lib/clock.ts'
@@ -22,14 +22,14 @@ export class Live {
   readonly tracking: Tracking
   readonly monitors: Monitors
 
-  /** `clients`: the RESP clients of the node, by number. */
+  /** `clients` holds the node's RESP clients by id. */
   constructor({ executor, clock, config, log }: LiveOptions, clients: ReadonlyMap<number, Client>) {
     this.pubsub = new PubSub({ executor, log, notices: config.notifyKeyspaceEvents })
     this.tracking = new Tracking(executor, clients, this.pubsub.subscriptions)
     this.monitors = new Monitors(clock)
   }
 
-  /** The client is gone, or starts over. */
+  /** Call this on disconnect or RESET. */
   forget(client: Client): void {
     this.pubsub.forget(client)
     this.tracking.turnOff(client)

@@ -1,7 +1,7 @@
 /**
- * MONITOR: the connections that watch every command which arrives at this node, in the order of arrival, and those that
- * its scripts called, once they took effect. Without one, a command costs a look at `size`. A monitor that does not
- * read is closed by its own connection (output-limits.ts).
+ * MONITOR: the connections that see every command arriving at this node, in arrival order, and the commands that its
+ * scripts called, once applied. Without monitors, a command costs one read of `size`. A monitor that does not read is
+ * closed by its output limit (output-limits.ts).
  */
 import type { Executor } from '../../api/execute.ts'
 import { commandTable } from '../../engine/commands/command-table.ts'
@@ -20,7 +20,7 @@ const ESCAPES: Readonly<Record<number, string>> = {
   34: '\\"',
   92: '\\\\',
 }
-/** Each byte as it is shown, in four bytes, and how many of them count. */
+/** Lookup table: the escaped form of each byte in a four-byte slot, and its length. */
 const SHOWN_SIZE = 4
 const shown = Buffer.alloc(256 * SHOWN_SIZE)
 const shownSizes = Uint8Array.from({ length: 256 }, (_, byte) =>
@@ -71,7 +71,7 @@ export class Monitors {
     this.#push(`${client.database} ${client.peer}`, showableWords(spec.name, args), spec, args)
   }
 
-  /** Of an account's own rules it depends what it sees: the commands that it might give itself. */
+  /** A monitor sees only the commands that its own account may run. */
   #push(origin: string, words: readonly Buffer[], spec: CommandSpec | null, args: readonly Buffer[]): void {
     const time = (this.#clock.wallMs() / 1000).toFixed(6)
     const line = Buffer.from(`+${time} [${origin}] ${words.map(quoted).join(' ')}\r\n`, 'latin1')
@@ -81,7 +81,7 @@ export class Monitors {
   }
 }
 
-/** What a script called; null: a command that needs nothing but the run (engine/scripts/call.ts). */
+/** Resolves a script's call. Null stands for a command that the script handles itself (engine/scripts/call.ts). */
 function calledBy(words: readonly Buffer[]): [CommandSpec | null, readonly Buffer[]] {
   const [name = '', sub = ''] = words.slice(0, 2).map((word) => word.toString('latin1').toLowerCase())
   const whole = commandTable.get(name)
@@ -96,8 +96,8 @@ function escaped(byte: number): string {
 }
 
 /**
- * As Redis writes bytes for people: quoted, everything else than printable ASCII escaped. By table, because the node
- * stands still meanwhile: a text that grows by single characters takes seconds for some megabytes.
+ * Quotes bytes as Redis does, escaping all but printable ASCII. It uses a table because it blocks the event loop:
+ * appending single characters takes seconds for a few megabytes.
  */
 function quoted(word: Buffer): string {
   const out = Buffer.allocUnsafe(SHOWN_SIZE * word.length)
@@ -105,7 +105,7 @@ function quoted(word: Buffer): string {
   for (let i = 0; i < word.length; i++) {
     const byte = word[i] as number
     const from = SHOWN_SIZE * byte
-    // What is too much is written over by the next.
+    // The next byte overwrites any excess.
     for (let j = 0; j < SHOWN_SIZE; j++) out[at + j] = shown[from + j] as number
     at += shownSizes[byte] as number
   }

@@ -1,4 +1,4 @@
-/** What a client gets without asking is judged again when its rights change, as if it were asked for now. */
+/** Authorizes a client's subscriptions and MONITOR again when its privileges change. */
 
 import { must } from '../../lib/assert.ts'
 import { fromByteString } from '../../lib/bytes.ts'
@@ -6,7 +6,7 @@ import type { Client } from '../connection/client.ts'
 import type { Door } from '../door.ts'
 import { denialOf } from '../gate/judge.ts'
 
-/** False: it listens to something that it may not hear any more. */
+/** Returns false if the client listens to something that it is no longer allowed to. */
 export function mayListenOn(client: Client, { live, commands }: Door): boolean {
   const mayGive = (name: string, args: readonly Buffer[]): boolean =>
     denialOf(client.principal, must(commands.find(name), name).spec, args) === null

@@ -1,6 +1,6 @@
 /**
- * Access rules beside redis-server: random words of ACL SETUSER give the same rules or the same errors, and random
- * calls of every command are judged as ACL DRYRUN judges them.
+ * Differential tests of ACL rules against redis-server: random ACL SETUSER modifiers give the same rules or errors, and
+ * random calls of every command are authorized as ACL DRYRUN does.
  */
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
@@ -74,7 +74,7 @@ describe('access rules beside redis-server', { skip: skipWithout(path) }, () => 
   )
   const random = new SeededRandom(15)
   let redis: RedisServer
-  /** Names of rules, and commands that both have. */
+  /** The names for rules, and the commands that both servers have. */
   let names: string[] = []
   let specs: CommandSpec[] = []
 
@@ -168,9 +168,7 @@ describe('access rules beside redis-server', { skip: skipWithout(path) }, () => 
     return `${pick(['+', '+', '-'])}${pick(random.below(3) === 0 ? names : specs.map(({ name }) => name))}`
   }
 
-  /**
-   * As many as the command wants, with a right number of keys where one is told, and a word that counts now and then.
-   */
+  /** Random arguments that fit the arity, with a correct key count where one is needed, and an occasional keyword. */
   function argumentsOf({ name, arity, keyCount, uses }: CommandSpec): string[] {
     if (name === 'command') return []
     const least = Math.abs(arity) - name.split('|').length

@@ -1,4 +1,4 @@
-/** The local commands: transactions, SCAN, INFO, COMMAND, CONFIG, WAIT, what is refused. */
+/** Tests of local commands: transactions, SCAN, INFO, COMMAND, CONFIG, WAIT and unsupported commands. */
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
 import type { NodeStatus, PeerStatus } from '../../api/execute.ts'

@@ -1,4 +1,4 @@
-/** The index of commands (command-index.ts) as commands and connections see it. */
+/** The types of command-index.ts, bound to the FrontendContext. */
 import type { CommandEntryOf, CommandIndex } from '../command-index.ts'
 import type { Door } from '../door.ts'
 

@@ -1,6 +1,6 @@
 /**
- * The table of commands that the node or the connection answers itself. A new one is one file under commands/
- * and one row here; commands that need the replicated state have their rows in engine/commands/command-table.ts.
+ * The table of local commands, which the node or the connection answers itself. To add one, add a file under commands/
+ * and a row here. Commands on the replicated state belong in engine/commands/command-table.ts.
  */
 import type { LocalCommand } from '../client.ts'
 import { acl } from '../commands/acl/acl.ts'

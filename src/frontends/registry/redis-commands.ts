@@ -1,17 +1,16 @@
 /**
- * The commands of Redis that Kvorum refuses, and why: the text that clients get, and the rows of
- * docs/compatibility.md. A refusal names what to do instead; these commands are in no list that clients ask for,
- * because a client that finds a command there counts on it.
+ * The unsupported Redis commands with their reasons, for error replies and docs/compatibility.md. Each error names an
+ * alternative. The commands are hidden from command lists, because clients rely on any command they find there.
  */
 import { GROUP_COMMANDS, NO_GROUPS } from '../../engine/values/stream/groups.ts'
 
-/** A row: commands that are refused for one reason. */
+/** Commands that are unsupported for the same reason. */
 export interface RefusedCommands {
-  /** What they are about, as a heading. */
+  /** The heading in the docs. */
   readonly topic: string
   /** Lower case, separated by spaces. */
   readonly names: string
-  /** The error without its prefix and the command's name; `literal` = the whole error as clients know it. */
+  /** The error without its prefix and the command's name. `literal` replaces the whole error. */
   readonly reason: string
   readonly literal?: string
 }
@@ -67,7 +66,7 @@ export const refusedCommands: readonly RefusedCommands[] = [
   },
 ]
 
-/** The error for a refused command of that row. */
+/** The error text for one command of the row. */
 export function refusalText(name: string, { reason, literal }: RefusedCommands): string {
   return literal ?? `ERR ${name.replace('|', ' ').toUpperCase()} ${reason}`
 }

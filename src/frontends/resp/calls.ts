@@ -1,6 +1,6 @@
 /**
- * The commands of one RESP connection on their way to the executor, and their replies on the way to the queue: each
- * takes its place in the order, is counted with its command's figures, and is looked at by CLIENT TRACKING.
+ * Command submission for one RESP connection: reserves each command's reply slot, sends it to the executor, records its
+ * statistics, and passes it to CLIENT TRACKING.
  */
 import type { ExecuteDone, ExecuteOptions, Executor } from '../../api/execute.ts'
 import type { Command } from '../../protocol/commands.ts'
@@ -20,17 +20,17 @@ export class Calls implements SlowClient {
   readonly #gate: Gate
   readonly #tracking: Tracking
   readonly #replies: ReplyQueue
-  /** Shared by the commands of one turn. */
+  /** Shared by the commands of one event-loop iteration. */
   #options: ExecuteOptions
-  /** Of the command that is looked at; null when there is no such command. */
+  /** The statistics of the current command, or null if it is unknown. */
   #stats: CommandStats | null = null
   #args: readonly Buffer[] = NO_ARGS
-  /** Milliseconds of work on questions of the command that waits for their answers. */
+  /** Execution time of the cluster requests that the current local command has made. */
   #askedMs = 0
   replyMode: ReplyMode = 'on'
   /** CLIENT TRACKING is on. */
   isTracking = false
-  /** Gets the reply of the local command that runs now, instead of the client. */
+  /** Receives the reply of the running local command instead of the client. */
   #captor: ((reply: Buffer) => void) | null = null
 
   constructor(client: Client, door: Door, replies: ReplyQueue) {
@@ -61,24 +61,24 @@ export class Calls implements SlowClient {
     return ms
   }
 
-  /** The client's time, its consistency or who it is have changed. */
+  /** Call this when the client's activity time, consistency level or identity has changed. */
   renewOptions(): void {
     const { session, principal, lastActiveMs, consistency } = this.#client
     this.#options = this.#gate.executeOptions(session, principal, lastActiveMs, consistency)
   }
 
-  /** What follows is of a command with these figures; null = there is no such command. */
+  /** Starts a command with these statistics, which are null for an unknown command. */
   begin(stats: CommandStats | null, args: readonly Buffer[]): void {
     this.#stats = stats
     this.#args = args
   }
 
-  /** The parser's list of arguments is gone. */
+  /** Drops the reference to the parser's arguments. */
   release(args: readonly Buffer[]): void {
     this.#args = args
   }
 
-  /** Client.capture. */
+  /** Implements RedisClient.capture(). */
   capture(run: () => Buffer | null, then: (reply: Buffer) => void): void {
     this.#captor = then
     const reply = run()
@@ -86,7 +86,7 @@ export class Calls implements SlowClient {
     if (reply !== null) then(reply)
   }
 
-  /** Client.execute. */
+  /** Implements RedisClient.execute(). */
   execute(command: Command): void {
     if (this.#captor !== null) return this.ask(command, this.#captor)
     const pending = this.#replies.open(this.#client.protocol, this.#isSilent)
@@ -94,7 +94,7 @@ export class Calls implements SlowClient {
     this.#gate.give(command, this.#options, pending, this.#noting(command, pending.done))
   }
 
-  /** Client.ask. */
+  /** Implements RedisClient.ask(). */
   ask(command: Command, then: (reply: Buffer) => void): void {
     const done: ExecuteDone = (result) => {
       this.#askedMs += this.#executor.takeExecutedMs()
@@ -103,7 +103,7 @@ export class Calls implements SlowClient {
     this.#gate.ask(command, this.#options, this.#noting(command, done))
   }
 
-  /** Client.promise. */
+  /** Implements RedisClient.deferReply(). */
   promise(): Answer {
     if (this.#captor !== null) return { answer: this.#captor, drop: () => {} }
     const pending = this.#replies.open(this.#client.protocol, this.#isSilent)
@@ -111,19 +111,19 @@ export class Calls implements SlowClient {
     return pending
   }
 
-  /** The command has run here, and `reply` is known. */
+  /** Sends and counts the reply of a local command. */
   answer(reply: Buffer): void {
     this.#stats?.answered(reply, this.#client.lastActiveMs, this, this.#args)
     this.say(reply)
   }
 
-  /** A command that was not executed. */
+  /** Sends and counts the error of a command that was not executed. */
   refuse(reply: Buffer): void {
     if (this.#stats !== null) this.#stats.rejected++
     this.say(reply)
   }
 
-  /** A known reply, counted nowhere. */
+  /** Sends a reply without counting it. */
   say(reply: Buffer): void {
     this.#replies.reply(reply, this.#client.protocol, this.#isSilent)
   }

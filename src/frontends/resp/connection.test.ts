@@ -1,4 +1,4 @@
-/** One connection over a real socket: order, pipelining, limits, half-close. */
+/** Tests of a RESP connection over a real socket: ordering, pipelining, limits and half-close. */
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
 import { limits } from '../../protocol/limits.ts'

@@ -1,6 +1,6 @@
 /**
- * One RESP connection: bytes in, commands in their order to local commands or the executor, replies out in
- * the same order. It stops reading while too much is in execution or too many replies wait for the client
+ * A RESP connection: parses commands, dispatches them in order to local commands or the executor, and sends the replies
+ * in the same order. It applies backpressure while too many commands are in flight or too many replies are unsent
  * (R20).
  */
 import type { Socket } from 'node:net'
@@ -64,12 +64,12 @@ export class RespConnection implements Client {
   readonly #parser: RespParser<CommandEntry>
   readonly #replies: ReplyQueue
   readonly #onClosed: () => void
-  /** Of the account that it is. */
+  /** Stops watching the client's account. */
   #letGo: () => void = () => {}
   readonly #calls: Calls
   readonly #multi = multiOf(this)
   readonly #monitors: Monitors
-  /** Something that the fast path of a command must look at: not root, MULTI, tracking, a mode or a pause. */
+  /** Commands must take the slow path: the user is not root, or MULTI, tracking, a mode or a pause is active. */
   #isGuarded: boolean
   #stage: Stage = 'open'
   #blocks = 0
@@ -185,14 +185,11 @@ export class RespConnection implements Client {
   }
 
   closeAfterReply(): void {
-    // Who waited may be told so because the connection is gone.
+    // A blocked command may call this because the connection has already closed.
     if (this.#stage !== 'closed') this.#stage = 'finishing'
   }
 
-  /**
-   * R17, and after the client's FIN: nothing more is read; what was read is answered, then the connection
-   * half-closes.
-   */
+  /** At shutdown (R17) or the client's FIN: stops reading, answers what was read, then half-closes. */
   finish(): void {
     if (this.#intake.hasEnded) return
     this.#intake.end()
@@ -213,11 +210,10 @@ export class RespConnection implements Client {
     this.#onClosed()
   }
 
-  /** The first `length` bytes of `buffer` came; a lent one has others after this call. */
+  /** Handles the first `length` bytes of `buffer`. A lent buffer is overwritten after this call. */
   #data(buffer: Buffer, length: number, isLent: boolean): void {
     this.#door.stats.bytesIn += length
-    // Bytes behind the end of service are taken, so that closing does not reset the connection, and dropped
-    // (R17).
+    // While closing, input is read and discarded, so that the close does not reset the connection (R17).
     if (this.#stage !== 'open' || this.#intake.hasEnded) return
     if (isLent) this.#parser.lend(buffer, length)
     else this.#parser.push(buffer)
@@ -225,7 +221,7 @@ export class RespConnection implements Client {
     this.#intake.came(length)
   }
 
-  /** Takes commands from the parser while there are any and nothing forbids it; then sends what is known. */
+  /** Runs parsed commands for as long as allowed, then sends the available replies. */
   readonly #pump = (): void => {
     if (this.#isPumping) return
     this.#isPumping = true
@@ -327,12 +323,12 @@ export class RespConnection implements Client {
     return this.#door.gate.refusalOf(this, spec, args, context)
   }
 
-  /** To those who use MONITOR; a command that lacks arguments is not shown. */
+  /** Shows the command to monitors, unless its arity is wrong. */
   #show({ spec }: CommandEntry, args: readonly Buffer[], isLengthOk: boolean): void {
     if (this.#monitors.size > 0 && isLengthOk) this.#monitors.show(this, spec, args)
   }
 
-  /** CLIENT PAUSE: the command is looked at again when the pause is over, and nothing behind it before. */
+  /** CLIENT PAUSE: blocks the connection, and dispatches the command again when the pause ends. */
   #paused(entry: CommandEntry, args: readonly Buffer[]): boolean {
     const { pause } = this.#door.gate
     if (!pause.holds(entry)) return false
@@ -340,7 +336,7 @@ export class RespConnection implements Client {
     this.block()
     pause.await(() => {
       if (this.#stage !== 'closed') {
-        // Its time counts from here.
+        // The command's time starts now.
         this.lastActiveMs = this.#door.turn.nowMs()
         this.#calls.renewOptions()
         this.setReplyMode(mode)
@@ -352,7 +348,7 @@ export class RespConnection implements Client {
     return true
   }
 
-  /** Answers an error for a command that was not executed; an open transaction is broken by it. */
+  /** Rejects a command without executing it, which aborts an open transaction. */
   #refuse(reply: Buffer): void {
     const { transaction } = this.#multi
     if (transaction !== null) transaction.isBroken = true
@@ -367,7 +363,7 @@ export class RespConnection implements Client {
     this.#stage = 'finishing'
   }
 
-  /** After each flush and drain: closes, or reads on, or stops reading. */
+  /** After each flush and drain: closes, resumes reading or pauses it. */
   #flushed(): void {
     if (this.#stage === 'closed' || this.#isPumping) return
     if (this.#giveUp(this.isListening ? 'pubsub' : 'normal', 'A client does not take its replies: closed'))
@@ -376,7 +372,7 @@ export class RespConnection implements Client {
     else if (this.#replies.isIdle) this.#farewell.begin()
   }
 
-  /** Closes the client when more waits for it than may; false when it may. */
+  /** Disconnects the client and returns true if its unsent output exceeds the limit. */
   #giveUp(as: OutputClass, why: string): boolean {
     if (this.#output.allows(this.#replies.bytes, this.#door.tuning.output[as])) return false
     this.#door.log('warn', why, { client: this.peer })

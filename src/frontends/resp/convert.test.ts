@@ -1,4 +1,4 @@
-/** Canonical replies as RESP2 and RESP3 clients read them. */
+/** Tests of the conversion of canonical replies to RESP2 and RESP3. */
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import fc from 'fast-check'
@@ -79,7 +79,7 @@ describe('toResp3', () => {
   })
 })
 
-/** A random canonical reply together with its RESP2 form, made by another way: from the tree. */
+/** A random canonical reply with its RESP2 form, built independently from the same tree. */
 const tree = fc.letrec<{ value: { canonical: Buffer; resp2: Buffer } }>((tie) => ({
   value: fc.oneof(
     { maxDepth: 3 },

@@ -1,7 +1,6 @@
 /**
- * Canonical replies (protocol/reply.ts) into what a RESP2 or RESP3 client reads. A reply is a flat sequence
- * of tokens, so nesting needs no stack: a header changes in place, what follows it does not. Replies without
- * anything to change are handed on as they are.
+ * Converts canonical replies (protocol/reply.ts) to RESP2 or RESP3. A reply is a flat sequence of tokens, so nesting
+ * needs no stack: only headers are rewritten. A reply that needs no change is returned as is.
  */
 import { assert } from '../../lib/assert.ts'
 
@@ -107,7 +106,7 @@ function changeForResp2(reply: Buffer, start: number, line: number, end: number)
 }
 
 function changesForResp3(): Change {
-  /** Tokens that follow and belong to pairs. */
+  /** The number of remaining tokens that belong to pairs. */
   let paired = 0
   return (reply, start, line, end) => {
     const type = reply[start]

@@ -1,9 +1,7 @@
-/**
- * The error texts of the RESP door, as Redis 7 words them: clients and their users know them.
- */
+/** Error replies of the RESP frontend, worded as in Redis 7 because clients and users know those texts. */
 import { errorReply } from '../../protocol/reply.ts'
 
-/** How much of a client's own words an error repeats, in bytes, as Redis. */
+/** How many bytes of the client's input an error echoes, as in Redis. */
 const ECHO_BYTES = 128
 
 export const NOAUTH = errorReply('NOAUTH Authentication required.')
@@ -24,7 +22,7 @@ export function unknownSubcommand(container: string, sub: Buffer): Buffer {
   return latin1Error(`ERR unknown subcommand '${shown}'. Try ${container.toUpperCase()} HELP.`)
 }
 
-/** A subcommand that is there, with arguments that it does not take. */
+/** The error for a known subcommand with invalid arguments. */
 export function wrongSubcommand(container: string, sub: string): Buffer {
   const help = `Try ${container.toUpperCase()} HELP.`
   return errorReply(`ERR unknown subcommand or wrong number of arguments for '${sub}'. ${help}`)

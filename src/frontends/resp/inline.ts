@@ -1,5 +1,5 @@
 /**
- * One inline command line ("SET k 'some value'") into its arguments, with Redis' quoting: "…" knows \n \r \t
+ * Inline command parser: splits a line ("SET k 'some value'") into arguments, with Redis' quoting: "…" knows \n \r \t
  * \b \a \\ \" and \xHH, '…' knows \', a closing quote must be followed by a space or the end.
  */
 import { copyToKeep } from '../../lib/bytes.ts'
@@ -12,7 +12,7 @@ const BACKSLASH = 0x5c
 /** The arguments of the line (without its line end), or null when its quotes do not balance. */
 export function splitInline(line: Buffer): Buffer[] | null {
   const args: Buffer[] = []
-  // No argument is longer than what stands for it in the line: room for a copy of that holds them all.
+  // Unquoting never makes an argument longer, so a copy of the line has room for all of them.
   let free = copyToKeep(line, 0, line.length)
   let at = 0
   for (;;) {
@@ -26,7 +26,7 @@ export function splitInline(line: Buffer): Buffer[] | null {
   }
 }
 
-/** Bytes of one argument into `out`; null when a quote is open or closed within a word. */
+/** Reads one argument into `out`. Returns null if a quote is left open or closes within a word. */
 function readArgument(line: Buffer, start: number, out: Buffer): { end: number; length: number } | null {
   let at = start
   let length = 0

@@ -1,4 +1,4 @@
-/** MULTI and WATCH of each connection: what is queued until EXEC, and which keys it compares. */
+/** Per-connection state of MULTI and WATCH: the queued commands and the watched keys. */
 import type { WatchedKey } from '../../protocol/transaction.ts'
 import type { Client } from '../connection/client.ts'
 import type { Transaction } from './transaction.ts'

@@ -1,6 +1,6 @@
 /**
- * Finds a command by the bytes of its name without making a string: a hash over the bytes with case folded,
- * then a comparison. Built once when the doors open; never changed afterwards.
+ * Command name table: a case-insensitive hash table that looks up bytes without making a string. It is built once at
+ * startup and never changes.
  */
 import { assert } from '../../lib/assert.ts'
 
@@ -9,7 +9,7 @@ interface Slot<T> {
   readonly value: T
 }
 
-/** Longer names are not commands: the hash is not computed over what a client sends beyond it. */
+/** Longer names cannot be commands, and are not hashed. */
 const LONGEST_NAME = 64
 
 export class NameTable<T> {

@@ -1,4 +1,4 @@
-/** The parser against a second model of the protocol, any chunking, and garbage. */
+/** Tests of the RESP parser against a reference model, with arbitrary chunking and garbage input. */
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import fc from 'fast-check'

@@ -1,8 +1,8 @@
 /**
- * Commands out of a byte stream, in any chunking: arrays of bulk strings, and inline lines. A pull parser: push() or
- * lend() a chunk, then next() until it says that it needs more, or fewer times, then release(). Arguments are views of
- * the chunk unless it was only lent, a boundary splits them or a small one would keep a large chunk in memory. After an
- * error the stream is useless: the caller answers `error` and closes.
+ * RESP request parser for arrays of bulk strings and inline lines, in any chunking. It is a pull parser: push() or
+ * lend() a chunk, call next() at most until it needs more input, then release(). Arguments are views of the chunk,
+ * unless the chunk was lent, a boundary splits them, or a small one would retain a large chunk. An error is fatal: the
+ * caller replies with `error` and closes the connection.
  */
 import { copyToKeep } from '../../lib/bytes.ts'
 import { limits } from '../../protocol/limits.ts'
@@ -18,21 +18,21 @@ const DOLLAR = 0x24
 const CR = 0x0d
 const LF = 0x0a
 const NO_BYTES = Buffer.alloc(0)
-/** Never pushed to: every command begins with an array of its own. */
+/** Never modified: every command gets its own array. */
 const NO_ARGS: Buffer[] = []
 
-/** A split argument up to this size is joined with the next chunk; a larger one is gathered apart from it. */
+/** A split argument up to this size is joined with the next chunk. A larger one is collected separately. */
 const CARRY_BYTES = 16 * 1024
-/** An argument up to this size is copied when it would keep more than RETAIN_BYTES beside it in memory. */
+/** An argument up to this size is copied if a view would retain more than RETAIN_BYTES of other bytes. */
 const COPY_BYTES = 1024
 const RETAIN_BYTES = 16 * 1024
 /** Redis' limits for a client that has not authenticated. */
 const STRANGER_ARGUMENTS = 10
 const STRANGER_BULK_BYTES = 16_384
-/** What #readLength gives beside lengths. */
+/** Special results of #readLength. */
 const INCOMPLETE = -2
 const INVALID = -3
-/** What #inline gives for a line without words: nothing to answer. */
+/** The result of #inline for a blank line, which gets no reply. */
 const EMPTY_LINE = -1
 
 export class RespParser<T> {
@@ -41,9 +41,9 @@ export class RespParser<T> {
   #at = 0
   /** Where the chunk ends. */
   #end = 0
-  /** The chunk is somebody's buffer and has other bytes after release(): nothing that stays may be a view of it. */
+  /** The chunk is borrowed and is overwritten after release(), so no view of it may be kept. */
   #isLent = false
-  /** What a view of the chunk keeps in memory: more than the chunk when Node cut it out of its pool. */
+  /** The bytes that a view of the chunk retains. This exceeds the chunk if it comes from Node's pool. */
   #retained = 0
   /** Arguments of the current array still to come; 0 between commands. */
   #missing = 0
@@ -51,15 +51,15 @@ export class RespParser<T> {
   #isNameNext = false
   /** Length of the bulk string whose header was read; -1 = a header is next. */
   #bulk = -1
-  /** A large split bulk string with its CRLF: what came, how much is still to come, and then the whole. */
+  /** A large split bulk string with its CRLF: the parts so far, the bytes missing, and the joined result. */
   #parts: Buffer[] = []
   #partsMissing = 0
   #gathered: Buffer | null = null
   #hasFailed = false
-  /** Lines of the chunk before this place are no HTTP. */
+  /** The lines before this offset are known not to be HTTP. */
   #passed = 0
 
-  /** False limits what a stranger can make the node keep. */
+  /** If false, the limits for unauthenticated clients apply. */
   isTrusted = true
   /** The command found by next(): null when the name is not known, then `name` holds it. */
   entry: T | null = null
@@ -70,14 +70,14 @@ export class RespParser<T> {
   largest = 0
   /** The text for the client after Parsed.error, e.g. 'Protocol error: invalid bulk length'. */
   error = ''
-  /** The error is a line of HTTP: it, and whole lines that stood right before it and were not taken, are not given. */
+  /** The error is an HTTP line. Neither it nor the unread complete lines just before it are returned. */
   hasHttp = false
 
   constructor(names: NameTable<T>) {
     this.#names = names
   }
 
-  /** Lets go of the last command and its chunk, so that an idle connection keeps neither; gives its arguments: none. */
+  /** Drops the last command and its chunk, so that an idle connection retains neither. Returns no arguments. */
   release(): readonly Buffer[] {
     if (this.#at >= this.#end) this.#startOwn(NO_BYTES)
     else if (this.#isLent) this.#own()
@@ -91,7 +91,7 @@ export class RespParser<T> {
     this.#push(chunk, chunk.length, false)
   }
 
-  /** The same with the first `length` bytes of a buffer that is the caller's again after release(). */
+  /** Like push(), for the first `length` bytes of a buffer that the caller may reuse after release(). */
   lend(buffer: Buffer, length: number): void {
     this.#push(buffer, length, true)
   }
@@ -132,7 +132,7 @@ export class RespParser<T> {
     this.#start(chunk, chunk.length, false)
   }
 
-  /** The rest of a lent chunk is copied. */
+  /** Copies the rest of a lent chunk. */
   #own(): void {
     this.#startOwn(copyToKeep(this.#chunk, this.#at, this.#end))
   }
@@ -145,9 +145,7 @@ export class RespParser<T> {
     this.largest = 0
   }
 
-  /**
-   * Reads what opens a command; Parsed.command with #missing = 0 means that an inline command is complete.
-   */
+  /** Reads the start of a command. The result `command` with #missing = 0 means a complete inline command. */
   #begin(): Parsed {
     for (;;) {
       if (this.#at >= this.#end) return Parsed.more
@@ -241,7 +239,7 @@ export class RespParser<T> {
     if (this.entry === null) this.name = part(chunk, start, end, this.#isLentChunk(chunk))
   }
 
-  /** Not so a bulk string that was gathered before it. */
+  /** False for a bulk string that was joined from earlier chunks. */
   #isLentChunk(chunk: Buffer): boolean {
     return this.#isLent && chunk === this.#chunk
   }
@@ -251,7 +249,7 @@ export class RespParser<T> {
     if (length > this.largest) this.largest = length
   }
 
-  /** A bulk string that the chunk does not hold completely: waits for more, or starts to gather it. */
+  /** Handles a bulk string that continues beyond the chunk: waits for more, or starts collecting parts. */
   #split(size: number): Parsed {
     if (size > CARRY_BYTES && this.#partsMissing === 0) {
       const rest = this.#end - this.#at
@@ -274,8 +272,8 @@ export class RespParser<T> {
   }
 
   /**
-   * The number between the type byte at #at and CRLF, which it consumes; INCOMPLETE when the line end is not
-   * there yet, INVALID when it is no number as Redis writes them.
+   * Consumes the number between the type byte at #at and CRLF. Returns INCOMPLETE if the line end has not arrived, or
+   * INVALID if it is not a number in Redis' format.
    */
   #readLength(): number {
     const chunk = this.#chunk
@@ -297,7 +295,7 @@ export class RespParser<T> {
     return isNegative ? -1 : value
   }
 
-  /** The stream is HTTP, as the caller found out: it gives nothing more. */
+  /** Fails the stream because the caller has detected HTTP. */
   failAsHttp(): Parsed {
     this.hasHttp = true
     return this.#fail(HTTP_AMONG_COMMANDS)

@@ -1,7 +1,6 @@
 /**
- * The replies of one connection, in the order of its commands whatever order they become known in, and their
- * way to the socket: all replies of a turn leave in one write. A reply that is known while nothing stands
- * before it costs no queue entry.
+ * Reply queue of a RESP connection: sends replies in command order, whatever order they complete in. All replies of one
+ * event-loop iteration go out in one write. A reply with nothing pending before it needs no queue entry.
  */
 import type { Socket } from 'node:net'
 import type { ExecuteDone, Result } from '../../api/execute.ts'
@@ -18,32 +17,32 @@ import type { DoorStats } from '../stats/stats.ts'
 import { toResp2, toResp3 } from './convert.ts'
 
 const MINUS = 0x2d
-/** A confirmation of a subscription: CLIENT REPLY OFF does not silence it, nor the messages. */
+/** A subscription confirmation. Like messages, it is not silenced by CLIENT REPLY OFF. */
 const PUSH = 0x3e
-/** Buffers from this size on go to the socket as they are; smaller ones are joined. */
+/** Buffers of at least this size are written as they are. Smaller ones are joined. */
 const JOIN_BYTES = 16 * 1024
 const POOL_SIZE = 16_384
 const NOBODY: SlowClient = { peer: '', name: '', user: '', takeWorkMs: () => 0 }
 const NO_ARGS: readonly Buffer[] = []
 const NOTHING = Buffer.alloc(0)
-/** Nobody pushes onto it. */
+/** Never modified. */
 const NO_REPLIES: Buffer[] = []
 
-/** A reply that is still to come. Reused: `done` is made once and may be called once per use. */
+/** A pooled slot for a pending reply. `done` is allocated once and may be called once per use. */
 export class Pending implements Ticket {
   queue: ReplyQueue | null = null
   next: Pending | null = null
-  /** In the client's protocol; null while it is not known. */
+  /** The reply in the client's protocol, or null while it is pending. */
   reply: Buffer | null = null
   protocol: 2 | 3 = 2
   isSilent = false
   isOpen = false
-  /** Only pushes come behind it, and they leave before it. */
+  /** Only pushes follow this slot, and they may overtake it. */
   isPassed = false
-  /** Where it counts with `bytes` while it is open; null: its command is not in execution. */
+  /** The counter that holds its `bytes` while it is open, or null if its command is not in flight. */
   inFlight: InFlight | null = null
   bytes = 0
-  /** Counts the answer of the command that was read at `sinceMs`; null = nobody does. */
+  /** The statistics of the command, which was read at `sinceMs`. Null if it is not counted. */
   stats: CommandStats | null = null
   sinceMs = 0
   client: SlowClient = NOBODY
@@ -110,16 +109,16 @@ export class ReplyQueue implements Unsent {
   #out: Buffer[] = NO_REPLIES
   #outBytes = 0
   #isDirty = false
-  /** Entries of the queue: commands in execution and replies that wait behind them. */
+  /** The number of entries: commands in flight, and replies queued after them. */
   length = 0
   #waitingBytes = 0
   #hasOverflowed = false
   /** Something was written to the socket since it was seen empty. */
   #mayHaveUnsent = false
-  /** Of the node's budget. */
+  /** Bytes charged to the node's budget. */
   held = 0
 
-  /** `onFlushed` is called after each flush that found something to do or to wait for, and when the socket is empty. */
+  /** `onFlushed` is called after each flush and when the socket drains. */
   constructor(socket: Socket, share: ReplyShare, onFlushed: () => void) {
     this.#socket = socket
     this.#flushes = share.flushes
@@ -129,7 +128,7 @@ export class ReplyQueue implements Unsent {
     socket.on('drain', () => this.#flushed())
   }
 
-  /** Bytes of replies that the client has not taken yet: here and in the socket. Infinite when some were given up. */
+  /** Unsent bytes, here and in the socket. Infinite once replies were dropped. */
   get bytes(): number {
     if (this.#hasOverflowed) return Number.POSITIVE_INFINITY
     return this.#waitingBytes + this.#outBytes + this.#socketBytes()
@@ -139,7 +138,7 @@ export class ReplyQueue implements Unsent {
     return this.#head === null && this.#outBytes === 0
   }
 
-  /** A known reply in canonical form. */
+  /** Queues a reply in canonical form. */
   reply(reply: Buffer, protocol: 2 | 3, isSilent: boolean): void {
     if (this.#head !== null) {
       const pending = this.open(protocol, isSilent)
@@ -152,9 +151,8 @@ export class ReplyQueue implements Unsent {
   }
 
   /**
-   * Bytes in the client's protocol that answer nothing. They leave behind the replies of all commands read before: what
-   * is told of a change never comes before the reply that the change makes outdated. But not behind that of a command
-   * that waits for a key, which may never come.
+   * Queues an encoded push after the replies of all earlier commands, so that an invalidation never precedes the reply
+   * that it makes stale. It does overtake a blocked command's reply, which may never come.
    */
   push(bytes: Buffer): void {
     if (this.#head === null || this.#head.isPassed) {
@@ -169,7 +167,7 @@ export class ReplyQueue implements Unsent {
     this.#account()
   }
 
-  /** Takes the next place in the order for a reply that comes later. */
+  /** Reserves the next slot for a reply that comes later. */
   open(protocol: 2 | 3, isSilent: boolean): Pending {
     const pending = takePending()
     pending.queue = this
@@ -192,12 +190,12 @@ export class ReplyQueue implements Unsent {
     this.#waitingBytes += bytes.length
     if (pending === this.#head) this.#sweep()
     if (bytes.length < JOIN_BYTES) return
-    // One turn can bring thousands of large replies.
+    // One event-loop iteration can produce thousands of large replies.
     if (this.bytes > limits.replyQueueBytesMax) this.giveUp()
     else this.#account()
   }
 
-  /** What waits is dropped, and what comes from here on is not even kept; the flush finds out. */
+  /** Drops all queued and future replies. The next flush closes the connection. */
   giveUp(): void {
     this.#hasOverflowed = true
     for (let pending = this.#head; pending !== null; pending = pending.next) {
@@ -228,12 +226,12 @@ export class ReplyQueue implements Unsent {
     this.#flushed()
   }
 
-  /** Marks the queue as being in its connection's own turn, which ends with flush(). */
+  /** Suppresses flush scheduling while the connection processes input, after which it calls flush() itself. */
   hold(): void {
     this.#isDirty = true
   }
 
-  /** The client is gone: replies that still come are dropped. */
+  /** Call this on disconnect. Later replies are dropped. */
   abandon(): void {
     for (let pending = this.#head; pending !== null; ) {
       const next = pending.next
@@ -262,7 +260,7 @@ export class ReplyQueue implements Unsent {
     if (bytes > 0 || this.held > 0) this.#budget.look(this, bytes, this.#socket)
   }
 
-  /** Of a socket that was seen empty nothing is asked until the next write. */
+  /** Once the socket was seen empty, it is not queried again until the next write. */
   #socketBytes(): number {
     if (!this.#mayHaveUnsent) return 0
     const bytes = this.#socket.writableLength
@@ -278,7 +276,7 @@ export class ReplyQueue implements Unsent {
     this.#touch()
   }
 
-  /** From `first` on; the first one that is not known. */
+  /** Emits the completed replies starting at `first`, and returns the first pending one. */
   #emitKnown(first: Pending | null): Pending | null {
     let pending = first
     while (pending !== null && pending.reply !== null) {

@@ -1,6 +1,6 @@
 /**
- * MULTI at the connection: the commands queued so far. Nothing of it is known to the cluster before EXEC,
- * which is one command there.
+ * The commands that a connection has queued in MULTI. The cluster sees nothing until EXEC, which it receives as one
+ * command.
  */
 import { checkCommand } from '../../protocol/check-command.ts'
 import type { CommandSpec } from '../../protocol/commands.ts'
@@ -8,7 +8,7 @@ import { limits } from '../../protocol/limits.ts'
 import { errorCodeReply, errorReply } from '../../protocol/reply.ts'
 import type { CommandEntry } from '../registry/commands.ts'
 
-/** As Redis, for what it does not allow either. */
+/** Redis' error, for the commands that it forbids too. */
 const NOT_ALLOWED = errorReply('ERR Command not allowed inside a transaction')
 
 export interface QueuedCommand {
@@ -16,7 +16,7 @@ export interface QueuedCommand {
   readonly args: readonly Buffer[]
 }
 
-/** What a queued command is given by the executor; null when it is the node's own business. */
+/** The executor's command for a queued command, or null if it is purely local. */
 export function remoteSpec({ local, spec }: CommandEntry): CommandSpec | null {
   return local === null ? spec : (local.remote?.spec ?? null)
 }
@@ -29,10 +29,10 @@ export function isExecutors({ entry: { local, spec } }: QueuedCommand): boolean 
 export class Transaction {
   readonly commands: QueuedCommand[] = []
   #bytes = 0
-  /** A command was refused while queueing: EXEC discards all of them. */
+  /** A command was rejected while being queued, so EXEC discards the transaction. */
   isBroken = false
 
-  /** Queues the command of `bytes`, or gives the error reply that says why not. */
+  /** Queues a command of size `bytes`, or returns the error reply. */
   offer(entry: CommandEntry, args: readonly Buffer[], bytes: number): Buffer | null {
     const { local, spec } = entry
     if (local?.inTransaction === 'refuse') return local.refusal ?? notInside(spec)

@@ -1,4 +1,4 @@
-/** What can be wrong with credentials, as clients of SQL tell it apart, and how the one error table has it. */
+/** Authentication failures as SQL clients distinguish them, and their mapping to the error table. */
 import type { ErrorCode } from '../../protocol/errors.ts'
 import type { TokenFailure } from './tokens.ts'
 
@@ -10,7 +10,7 @@ export type AuthFailure =
   | 'RATE_LIMIT_EXCEEDED'
   | TokenFailure
 
-/** Why a request is refused: a row of the error table, and what exactly. */
+/** The reason why a request is rejected: an error code and a detail. */
 export interface Refusal {
   readonly code: ErrorCode
   readonly detail: string
@@ -44,7 +44,7 @@ export function authRefusal(auth: AuthFailure): Refusal {
   return { code, detail, auth }
 }
 
-/** For what logIn() says. */
+/** Maps an error code from logIn(). */
 export function loginRefusal(code: ErrorCode): Refusal {
   const auth = BY_CODE[code]
   return auth === undefined ? { code, detail: '' } : authRefusal(auth)

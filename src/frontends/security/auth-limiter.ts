@@ -1,30 +1,30 @@
 /**
- * How often one address may give a wrong password (R20): a bucket of tokens per address, of which each wrong password
- * takes one. Without a token no password of that address is looked at, so that guessing is slow however many
- * connections it uses; other addresses do not notice. A right password costs nothing.
+ * Rate limit for failed authentication (R20): a token bucket per address, from which each wrong password takes one
+ * token. Without a token, no password from that address is checked, so guessing is slow however many connections are
+ * used. Other addresses are unaffected, and correct passwords cost nothing.
  */
 import { isIPv6 } from 'node:net'
 import { plainHost } from '../../lib/host-port.ts'
 import { limits } from '../../protocol/limits.ts'
 
-/** Wrong passwords that are taken at once, and how many more per second. */
+/** The burst of wrong passwords, and the refill rate per second. */
 const BURST = 20
 const PER_SECOND = 5
 const IPV6_GROUPS = 8
-/** The half of an IPv6 address that says which network: who has one address there has all. */
+/** The network half of an IPv6 address. Whoever has one address in a network has them all. */
 const NETWORK_GROUPS = 4
 
 interface Bucket {
   tokens: number
-  /** Monotonic ms of the last look. */
+  /** The monotonic time of the last update. */
   atMs: number
 }
 
 export class AuthLimiter {
-  /** By address, the one that is quiet for longest first. */
+  /** By address, least recently failed first. */
   readonly #buckets = new Map<string, Bucket>()
 
-  /** Addresses that are remembered. */
+  /** The number of tracked addresses. */
   get size(): number {
     return this.#buckets.size
   }
@@ -35,7 +35,7 @@ export class AuthLimiter {
     return bucket === undefined || tokensOf(bucket, nowMs) >= 1
   }
 
-  /** A password of this address was wrong. */
+  /** Records a wrong password. */
   failed(address: string, nowMs: number): void {
     const key = networkOf(address)
     const bucket = this.#buckets.get(key)
@@ -51,7 +51,7 @@ function tokensOf(bucket: Bucket, nowMs: number): number {
   return Math.min(BURST, bucket.tokens + ((nowMs - bucket.atMs) / 1000) * PER_SECOND)
 }
 
-/** An IPv4 address as it is; of an IPv6 address the network. */
+/** The bucket key: an IPv4 address, or the network of an IPv6 address. */
 function networkOf(address: string): string {
   const bare = plainHost(address.split('%')[0] as string)
   if (!isIPv6(bare)) return bare

@@ -1,6 +1,6 @@
 /**
- * Who asks: the one place where the credentials of an HTTP request or an upgrade are judged (R19), whatever API it
- * speaks. Root is known at once; accounts and the keys of their tokens may have to be asked of the cluster.
+ * Authentication of HTTP requests and upgrades, for every API (R19). Root is verified locally; accounts and their token
+ * keys may have to be read from the cluster. The gate does authorization.
  */
 import { type LiveAccount, throughVerifier } from '../../api/accounts.ts'
 import type { Consistency } from '../../api/execute.ts'
@@ -26,8 +26,8 @@ import {
 export type Authorized = (who: Identity | Refusal) => void
 
 /**
- * `done` gets who `header` (Authorization) shows the caller at `peer` ('address:port') to be, or why he is nobody.
- * Where root has no password and nobody ever made a user, there is nobody but root to be, whatever programs send.
+ * Authenticates the Authorization `header` of the client at `peer` ('address:port'). `done` gets the identity or the
+ * failure. If root has no password and no user was ever created, every client is root, whatever it sends.
  */
 export function authorize(
   door: AuthContext,
@@ -63,12 +63,12 @@ function judge(
   authorizePassword(door, given.user, given.password, peer, done, 'stale')
 }
 
-/** Does it say who asks? Other schemes are for somebody else, as what a program sends to a proxy on the way. */
+/** Whether the header has a scheme that Kvorum uses. Others are meant for someone else, such as a proxy. */
 export function saysWho(header: string): boolean {
   return /^(?:basic|bearer)\b/i.test(header)
 }
 
-/** Who comes in for longer is asked for the password that holds everywhere by now. */
+/** Authenticates by password. The default, for logins that outlast a request, checks it with a linearizable read. */
 export function authorizePassword(
   door: AuthContext,
   user: string,
@@ -82,10 +82,10 @@ export function authorizePassword(
   )
 }
 
-/** Whose tokens, and by which key; nothing for root. */
+/** The subject and the signing key of a token. Both are absent for root. */
 export type Signing = readonly [bearer?: Bearer, signedBy?: TokenKey]
 
-/** Tokens for who was let in; an error of the cluster when there is no key to sign them. */
+/** Issues tokens for an authenticated client. Yields a cluster error if no signing key is available. */
 export function issueTokens(
   door: AuthContext,
   who: Identity,
@@ -115,15 +115,15 @@ export function signingFor(
   })
 }
 
-/** Another account of the same name has another one. */
+/** Identifies a password. The incarnation distinguishes it from those of other accounts with the same name. */
 function passwordOf({ incarnation }: Account, verifier: number): string {
   return `${incarnation}.${verifier}`
 }
 
-/** Where wrong ones are counted. */
+/** The rate limiter that counts failed attempts. */
 export type Attempts = Pick<Credentials, 'mayTry' | 'wasWrong'>
 
-/** A token; where programs send it, it may be the password of root itself. */
+/** Authenticates a bearer token. An API client may send root's password in its place. */
 export function authorizeToken(
   door: AuthContext,
   value: string,
@@ -145,7 +145,7 @@ export function authorizeToken(
   if (keyId === null) {
     const read = tokens.read(value, kind)
     if (typeof read !== 'string') return accept(AS_ROOT)
-    // Where every password is right, a token of somebody else or of yesterday is none.
+    // Without a configured password any password is accepted, but a foreign or stale token must not count as one.
     const mayBePassword = read === 'INVALID_SIGNATURE' && (credentials.hasPassword || !isToken(value))
     const isRight =
       (kind === 'access' || kind === 'refresh') && mayBePassword && credentials.isPassword(Buffer.from(value))
@@ -188,7 +188,7 @@ function validityOf(door: AuthContext, token: string, kind: Terms['kind']): () =
   }
 }
 
-/** Null: the password that the token stands for does not open the account any more. */
+/** Returns null if the password that the token was issued for is no longer valid for the account. */
 function identityOf(found: LiveAccount, { password }: Bearer): Identity | null {
   const verifier = Number(password.slice(password.indexOf('.') + 1))
   const account = throughVerifier(found, verifier)

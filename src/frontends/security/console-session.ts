@@ -1,7 +1,7 @@
 /**
- * Sessions of the console. One is a token in a cookie that scripts cannot read, which counts only on requests that a
- * page of this very origin has made. Cookies do not reach other hosts, so the page is also given two short-lived
- * tickets: one to look at the other members, one to move to one of them. All three end with the password.
+ * Web console sessions. A session is a token in an HttpOnly cookie, accepted only on requests from a page of the same
+ * origin. Cookies do not reach other hosts, so the page also gets two short-lived tickets: one to poll the other
+ * members, and one to move to another member. All three become invalid with the password.
  */
 import { randomBytes } from 'node:crypto'
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http'
@@ -18,7 +18,7 @@ import type { AuthContext } from './login.ts'
 import { type ConsoleKind, claimsOf } from './tokens.ts'
 
 const MINUTE_MS = 60_000
-/** From the login on, whatever is renewed or handed over. */
+/** The maximum age of a session since login, across renewals and handovers. */
 const SESSION_MS = 12 * 60 * MINUTE_MS
 /** An open page renews all three each minute. */
 const LIFE_MS: Readonly<Record<ConsoleKind, number>> = {
@@ -26,7 +26,7 @@ const LIFE_MS: Readonly<Record<ConsoleKind, number>> = {
   look: 5 * MINUTE_MS,
   handover: 5 * MINUTE_MS,
 }
-/** Sessions that are remembered as logged out; the oldest goes first. */
+/** How many logged-out sessions are remembered. The oldest is evicted first. */
 const ENDED_MAX = 10_000
 /** How long a logout waits for its log entry. */
 const ANNOUNCE_MS = 1_000
@@ -38,11 +38,11 @@ const NO_SESSION: Refusal = { ...authRefusal('MISSING_AUTHORIZATION'), detail: '
 export interface SessionClaims {
   readonly sid: string
   readonly untilMs: number
-  /** Of the page that the tickets were given to. */
+  /** The origin of the page that the tickets were issued to. */
   readonly origin: string
   /**
-   * Of the password that root gave; '' for accounts, whose tokens name theirs. Renewed tokens are signed by the newest
-   * password, and would outlast a rotation without it.
+   * The fingerprint of root's login password, or '' for accounts, whose tokens identify theirs. Renewed tokens are
+   * signed with the newest password, so without this they would survive a rotation.
    */
   readonly fingerprint: string
 }
@@ -52,8 +52,8 @@ export interface Visitor extends Identity {
 }
 
 /**
- * SameSite lets the cookie come from every port of this host, and from its sibling domains. Their pages cannot send
- * the header, and browsers tell of them besides.
+ * SameSite still sends the cookie from other ports of this host and from sibling domains. Pages there cannot send the
+ * console header, and browsers also mark their requests as cross-origin.
  */
 export function isFromConsole(headers: IncomingHttpHeaders): boolean {
   return CONSOLE_HEADER in headers && !isCrossSiteChange('POST', headers)
@@ -62,10 +62,10 @@ export function isFromConsole(headers: IncomingHttpHeaders): boolean {
 export class ConsoleSessions {
   readonly #door: AuthContext
   readonly #ended = new Set<string>()
-  /** Any page can make a browser send wrong tickets: that must not keep its machine from giving passwords. */
+  /** A separate limiter: any page can make a browser send bad tickets, and that must not block password logins. */
   readonly #ticketAttempts: Attempts
   #streams = 0
-  /** Logouts in the log are heard only while there are streams: listening slows down every write. */
+  /** Listens for logouts in the log only while there are streams, because listening slows down every write. */
   #stopListening: (() => void) | null = null
 
   constructor(door: AuthContext) {
@@ -77,7 +77,7 @@ export class ConsoleSessions {
     }
   }
 
-  /** `password`: the one that was found right, if one was asked for. */
+  /** Starts a session. `password` is the verified password, if one was required. */
   begin(who: Identity, password: Buffer | null = null): Visitor {
     const { clock, credentials, tokens } = this.#door
     const hash = who.principal.account === null && password !== null ? credentials.hashOf(password) : null
@@ -86,7 +86,7 @@ export class ConsoleSessions {
     return { ...who, session: { sid, untilMs: clock.wallMs() + SESSION_MS, origin: '', fingerprint } }
   }
 
-  /** Its cookie and tickets open nothing at this node any more, and its streams end. */
+  /** Invalidates the session's cookie and tickets on this node, and ends its streams. */
   end(sid: string): void {
     this.#ended.add(sid)
     if (this.#ended.size > ENDED_MAX) this.#ended.delete(this.#ended.values().next().value as string)
@@ -103,7 +103,7 @@ export class ConsoleSessions {
     executor.execute({ spec: internalCommands.killLive, database: 0, args }, options, () => done())
   }
 
-  /** By the cookie of a request that isFromConsole(). Without a password everybody is root. */
+  /** Authenticates a request that isFromConsole() by its cookie. Without a password, every client is root. */
   authorize(request: IncomingMessage, done: (who: Visitor | Refusal) => void): void {
     if (!this.#door.hasPassword) return done(this.begin(this.#door.newcomer))
     const start = `${this.#cookieName()}=`
@@ -119,7 +119,7 @@ export class ConsoleSessions {
     done: (who: Visitor | Refusal) => void,
   ): void {
     const door = this.#door
-    // Without a password the id of the cluster is all that strangers do not know of the key.
+    // Without a password, the cluster id is the only secret input of the signing key.
     if (!door.hasPassword && door.executor.status().clusterId === '') return done(NO_SESSION)
     const judged: Authorized = (who) => {
       if (!('principal' in who)) return done(who)

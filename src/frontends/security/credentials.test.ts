@@ -1,4 +1,4 @@
-/** R19, R20: which passwords are right, during a rotation too, and how often an address may be wrong. */
+/** Tests of R19 and R20: password checks, including during a rotation, and the rate limit on failures. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { Clock } from '../../lib/clock.ts'

@@ -1,13 +1,13 @@
 /**
- * R19: who may talk. The password that clients must give, and during a rotation the one before it; both can change
- * while the node runs: connections that have authenticated stay, everyone else is asked for the present ones.
+ * Root's password (R19), and the previous one during a rotation. Both can change while the node runs. Authenticated
+ * connections stay open; everyone else needs a current password.
  */
 import { createHash, timingSafeEqual } from 'node:crypto'
 import type { Clock } from '../../lib/clock.ts'
 import { markOf } from '../../lib/text-file.ts'
 import { AuthLimiter } from './auth-limiter.ts'
 
-/** `later`: this address gave too many wrong ones, and this one was not looked at. */
+/** `later`: the address is rate-limited, and the password was not checked. */
 export type PasswordCheck = 'right' | 'wrong' | 'later'
 
 export class Credentials {
@@ -20,7 +20,7 @@ export class Credentials {
     this.change(password, previous)
   }
 
-  /** '' = none. Without a password everyone is the user 'default', whatever `previous` says. */
+  /** '' means none. Without a password, every client is the user 'default', regardless of `previous`. */
   change(password: string, previous: string): void {
     const accepted = password === '' ? [] : [password, previous].filter((text) => text !== '')
     this.#hashes = accepted.map((text) => sha256(withoutMark(Buffer.from(text))))
@@ -30,12 +30,12 @@ export class Credentials {
     return this.#hashes.length > 0
   }
 
-  /** Of the passwords that are right, the present one first. */
+  /** The hashes of the valid passwords, the current one first. */
   get hashes(): readonly Buffer[] {
     return this.#hashes
   }
 
-  /** Of root. `address`: who tries, without a port. */
+  /** Checks root's password. `address` is the client's address without a port. */
   check(address: string, password: Buffer): PasswordCheck {
     if (!this.mayTry(address)) return 'later'
     if (this.isPassword(password)) return 'right'
@@ -43,17 +43,17 @@ export class Credentials {
     return 'wrong'
   }
 
-  /** For tokens, and passwords that are judged elsewhere: whether this address may show one now, */
+  /** Whether this address may make an attempt now. It is for tokens and passwords that are checked elsewhere. */
   mayTry(address: string): boolean {
     return this.#limiter.allows(address, this.#clock.monotonicMs())
   }
 
-  /** and that it was wrong. */
+  /** Records a failed attempt. */
   wasWrong(address: string): void {
     this.#limiter.failed(address, this.#clock.monotonicMs())
   }
 
-  /** As `hashes` has it; null when it is none of them. For a password that was found right. */
+  /** The matching entry of `hashes`, or null. Use it only for a password that was already verified. */
   hashOf(password: Buffer): Buffer | null {
     const given = sha256(withoutMark(password))
     return this.#hashes.find((hash) => timingSafeEqual(given, hash)) ?? null

@@ -1,12 +1,12 @@
-/** Who somebody is, and by which password he came: what he holds open ends with that one. */
+/** An authenticated identity: the principal and the password that it used. Its connections end with that password. */
 import { type Principal, ROOT } from '../../api/execute.ts'
 import { STRANGER } from './stranger.ts'
 
 export interface Identity {
   readonly principal: Principal
-  /** Of the account's verifiers; of root there is none. */
+  /** Identifies one of the account's password verifiers. Root has none. */
   readonly verifier: number
-  /** Of a token or a console session: calls `ended` when that ends. The result unregisters it. */
+  /** For a token or a console session: calls `ended` when it becomes invalid. The result unregisters it. */
   readonly whenEnded?: (ended: () => void) => () => void
 }
 
@@ -14,8 +14,8 @@ export const AS_ROOT: Identity = { principal: ROOT, verifier: 0 }
 export const AS_STRANGER: Identity = { principal: STRANGER, verifier: 0 }
 
 /**
- * For what stays open: `changed` is called when the account may do something else than before, `ended` when the
- * password, the token or the console session is no longer valid. The result lets go of it.
+ * Watches the identity of a long-lived connection. Calls `changed` when the account's privileges change, and `ended`
+ * when the password, token or console session becomes invalid. The result stops watching.
  */
 export function watchStanding(who: Identity, changed: () => void, ended: () => void): () => void {
   const { account } = who.principal

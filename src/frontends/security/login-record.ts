@@ -1,4 +1,4 @@
-/** What is written down when somebody logs in over HTTP for longer than a request. */
+/** Audit records for HTTP logins that outlast a single request. */
 import type { LiveAccount } from '../../api/accounts.ts'
 import { isAtLeast } from '../../engine/accounts/account.ts'
 import type { Call } from '../http/call.ts'
@@ -8,7 +8,7 @@ import { ROOT_USER } from './tokens.ts'
 /** How long a login waits for its record. */
 const RECORD_WAIT_MS = 1_000
 
-/** Admins find their logins in system.audit_log; without a majority, none is written, and they come in all the same. */
+/** Records an admin's login in system.audit_log. Without a majority, the login succeeds without a record. */
 export function recordLogin({ door, request }: Call, { principal }: Identity): Promise<void> {
   const { account } = principal
   if (!isAdmin(account)) return Promise.resolve()
@@ -21,7 +21,7 @@ export function recordLogin({ door, request }: Call, { principal }: Identity): P
   return new Promise((resolve) => door.executor.accounts.audit(note, options, () => resolve()))
 }
 
-/** Pages for operators are for these. */
+/** Whether the account may use the admin pages. */
 export function isAdmin(account: LiveAccount | null): boolean {
   return account === null || isAtLeast(account.now?.role ?? 'user', 'dba')
 }

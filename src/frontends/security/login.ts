@@ -1,6 +1,6 @@
 /**
- * A name and a password (R19): whatever the protocol, they are judged, limited and logged in one way. Root's are known
- * to the node; accounts are asked of the cluster, which may take a while.
+ * Password authentication (R19): checks, rate-limits and logs attempts in the same way for every protocol. Root's
+ * password is checked locally. Accounts are read from the cluster, which may take a while.
  */
 import type { Consistency, Executor, Session } from '../../api/execute.ts'
 import type { Clock } from '../../lib/clock.ts'
@@ -28,12 +28,12 @@ export interface AuthContext {
   readonly hasPassword: boolean
 }
 
-/** Names of root, who has no account. */
+/** The names of root, which has no account. */
 const ROOT_NAMES: readonly string[] = ['default', 'root']
 
 /**
- * `done` gets who it is, or why not, at once or later. `peer`: who tries, 'address:port'. `consistency`: 'stale' where
- * each request brings the password; what it asks is judged again anyway.
+ * Calls `done` with the identity or the error, possibly synchronously. `peer` is the client's 'address:port'.
+ * `consistency` is 'stale' where every request carries the password, since the request is authorized again anyway.
  */
 export function logIn(
   door: AuthContext,
@@ -62,7 +62,7 @@ export function logIn(
   const options = gate.executeOptions(door.visitors, STRANGER, clock.monotonicMs(), consistency)
   executor.accounts.logIn(user, password, options, (login) => {
     if (login.kind === 'right') {
-      // Of many guesses at once no more count than one after the other.
+      // Check the limit again, so that concurrent guesses get no more attempts than sequential ones.
       if (!credentials.mayTry(address)) return refuse('TOO_MANY_ATTEMPTS')
       const { account, verifier } = login
       return done({ principal: { name: account.name, account }, verifier })

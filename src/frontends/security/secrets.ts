@@ -1,6 +1,4 @@
-/**
- * A command in words that may be shown to others (MONITOR, SLOWLOG): passwords are left out, as Redis does (R19).
- */
+/** Redaction of commands and SQL for MONITOR and SLOWLOG. Passwords are removed, as in Redis (R19). */
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { INTEGER, Tokens } from '../../sql/parser/tokens.ts'
 
@@ -13,7 +11,7 @@ const SECRET_SETTINGS = new Set([
   'tls-client-key-file-pass',
 ])
 
-/** The words of the command as it was sent; `name` is 'container|sub' for a subcommand, `args` are without it. */
+/** Returns the command's words without secrets. `name` may be 'container|sub', and `args` excludes it. */
 export function showableWords(name: string, args: readonly Buffer[]): Buffer[] {
   const words = name.split('|').map((word) => Buffer.from(word))
   if (name === 'auth') return [...words, ...args.map(() => REDACTED)]
@@ -24,8 +22,8 @@ export function showableWords(name: string, args: readonly Buffer[]): Buffer[] {
 }
 
 /**
- * HELLO 3 AUTH user password, MIGRATE … AUTH password KEYS …: nothing behind the first word that may be meant is shown,
- * since another option's value can be called AUTH, too.
+ * For HELLO 3 AUTH user password and MIGRATE … AUTH password KEYS …: redacts everything after the first AUTH, because
+ * another option's value may also be the word AUTH.
  */
 function fromAuth(args: readonly Buffer[]): Buffer[] {
   const at = args.findIndex((arg) => /^auth2?$/i.test(arg.toString('latin1')))
@@ -39,7 +37,7 @@ function configSet(args: readonly Buffer[]): Buffer[] {
   })
 }
 
-/** Of a request that showableSql() has made showable, cut into words: what it does, and with which table first. */
+/** Reduces the output of redactSql(), split into words, to the statement's verb and first table. */
 export function outlineOfSql([sql = Buffer.alloc(0), ...words]: readonly Buffer[]): Buffer[] {
   const text = words.map(String).join('')
   const verb = /^\w+/.exec(text)?.[0] ?? '…'
@@ -47,16 +45,16 @@ export function outlineOfSql([sql = Buffer.alloc(0), ...words]: readonly Buffer[
   return [sql, Buffer.from(`${verb} ${table} …`.replace('  ', ' '))]
 }
 
-/** Of a long text so much is shown. */
+/** Longer SQL text is truncated. */
 const SQL_CHARACTERS = 4_000
 
-/** SQL text that may be shown to others: '?' for every value in it, without comments. */
+/** Returns the SQL text with '?' for every literal, and without comments. */
 export function showableSql(text: string): string {
   const tokens = new Tokens()
   try {
     tokens.read(text.slice(0, SQL_CHARACTERS))
   } catch (error) {
-    // What could not be read is not shown: it may be the beginning of a value.
+    // Text that cannot be tokenized is omitted, since it may be the start of a literal.
     if (!(error instanceof SqlFailure)) throw error
   }
   let shown = ''
@@ -64,7 +62,7 @@ export function showableSql(text: string): string {
     const isApart = at > 0 && (tokens.starts[at] as number) > (tokens.ends[at - 1] as number)
     shown += `${isApart ? ' ' : ''}${(tokens.kinds[at] as number) >= INTEGER ? '?' : tokens.slice(at)}`
   }
-  // Rows of an INSERT are alike.
+  // Collapse the identical rows of an INSERT.
   shown = shown.replace(/(\((?:\?, ?)*\?\))(?:, ?\1)+/g, '$1, …')
   return text.length > SQL_CHARACTERS ? `${shown} …` : shown
 }

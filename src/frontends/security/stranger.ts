@@ -1,10 +1,10 @@
-/** Who has shown no credentials yet, where they are asked for. */
+/** The principal of a client that has yet to authenticate. */
 import type { Principal } from '../../api/execute.ts'
 
-/** An account that does not exist, so that it may do nothing wherever somebody forgets to ask. */
+/** It is a nonexistent account, so it is denied everything even where a check for authentication is missing. */
 export const STRANGER: Principal = {
   // As Redis names clients that have not authenticated.
   name: 'default',
-  // Nobody can have this name. An empty one is that of root where writes are applied (protocol/warrant.ts).
+  // No account can have this name. An empty name means root when writes are applied (protocol/warrant.ts).
   account: { name: ' ', now: null, hold: () => () => {} },
 }

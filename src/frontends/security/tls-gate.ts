@@ -1,6 +1,6 @@
 /**
- * What a port with TLS does with a new connection before anything is served on it: a handshake, or, for one that speaks
- * plain text, service where the port is told so and otherwise an answer that says what is spoken here.
+ * TLS acceptor: runs the handshake on a new connection before anything is served. A plaintext client is served if the
+ * port allows that, and otherwise gets an error that asks for TLS.
  */
 import type { Socket } from 'node:net'
 import { setPatientTimer } from '../../lib/patient-timer.ts'
@@ -11,7 +11,7 @@ import { rawProblem } from '../http/problem.ts'
 import { sniff } from '../sniffer.ts'
 import type { TlsPort } from './tls-port.ts'
 
-/** How long a refused client may take to close its end. */
+/** How long a rejected client may take to close its side. */
 const REFUSED_MS = 1_000
 const WANTS_TLS = 'this port speaks TLS'
 
@@ -19,18 +19,18 @@ export class TlsGate {
   readonly #door: Door
   readonly #port: TlsPort | null
 
-  /** `port` is null for one that speaks plain text only. */
+  /** `port` is null for a plaintext port. */
   constructor(door: Door, port: TlsPort | null) {
     this.#door = door
     this.#port = port
   }
 
-  /** Everything that is not TLS is served as it comes. */
+  /** The port has no TLS, so connections are served directly. */
   get isOpen(): boolean {
     return this.#port === null
   }
 
-  /** Calls `serve` with the socket to read from: the secured one, or the same where plain text is taken. */
+  /** Calls `serve` with the socket to read: the TLS socket, or the original one if plaintext is allowed. */
   enter(socket: Socket, serve: (socket: Socket) => void): void {
     const port = this.#port
     if (port === null) return serve(socket)
@@ -56,7 +56,7 @@ export class TlsGate {
     socket.on('data', data)
   }
 
-  /** A client speaks TLS to a port, or within a connection, that does not. */
+  /** Rejects a TLS handshake on a plaintext port, or inside a TLS connection. */
   refuseTls(socket: Socket): void {
     const reason = 'it speaks TLS, which is not spoken here: give the node --tls-cert and --tls-key'
     this.#refuse(socket, reason, '')
@@ -79,7 +79,7 @@ export class TlsGate {
     socket.resume()
   }
 
-  /** A connection that says nothing gets as long as a handshake may take. */
+  /** A silent connection gets the handshake timeout. */
   #awaitBytes(socket: Socket): void {
     const { clock, config } = this.#door
     const cut = setPatientTimer(clock, config.tlsHandshakeMs, () => socket.destroy())

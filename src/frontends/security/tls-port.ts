@@ -1,6 +1,6 @@
 /**
- * What a listener needs of TLS: told what a connection's first bytes are, and given a secured socket for a plain one.
- * Implemented by the server, which has the certificates.
+ * The TLS interface of a listener, which turns a plain socket into a secure one. The server implements it, because it
+ * has the certificates.
  */
 import type { Socket } from 'node:net'
 
@@ -8,8 +8,8 @@ export interface TlsPort {
   /** Plain text is served on the port, too (--tls-redis both, --tls-http both). */
   readonly takesPlain: boolean
   /**
-   * Runs the handshake on a socket whose first bytes, if any came yet, were put back. `done` is called when it
-   * succeeded; otherwise the socket is closed, and why is logged.
+   * Runs the handshake on a socket whose first bytes, if any, were pushed back. Calls `done` on success; otherwise
+   * closes the socket and logs the reason.
    */
   secure(socket: Socket, done: (secured: Socket) => void): void
 }

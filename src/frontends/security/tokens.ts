@@ -1,17 +1,18 @@
 /**
- * Tokens that stand for a password for a while: JSON Web Tokens (RFC 7519), HS256. Those of root are signed by a key
- * that every node makes of what all of them know, so they hold at each node, without a majority too, and end with the
- * password. Those of accounts name the replicated key that signed them (`kid`), and the password that they stand for.
+ * Authentication tokens: JSON Web Tokens (RFC 7519, HS256) that stand in for a password for a limited time. Root's
+ * tokens are signed with a key that every node derives from the password and the cluster id, so they work on every
+ * node, even without a majority, and end with the password. An account's tokens name their replicated signing key
+ * (`kid`) and their password.
  */
 import { createHash, createHmac, scryptSync, timingSafeEqual } from 'node:crypto'
 import type { TokenKey } from '../../engine/accounts/token-keys.ts'
 import type { Clock } from '../../lib/clock.ts'
 import type { Credentials } from './credentials.ts'
 
-/** An access token opens every route, a refresh token gives new ones. */
+/** An access token authenticates requests, and a refresh token obtains new tokens. */
 export type TokenKind = 'access' | 'refresh'
 
-/** Those of the console (security/console-session.ts): none of them is taken in a header. */
+/** The console's tokens (security/console-session.ts), which are never accepted in a header. */
 export type ConsoleKind = 'session' | 'look' | 'handover'
 
 export type TokenFailure =
@@ -27,23 +28,23 @@ export interface Token {
   readonly expiresAtMs: number
 }
 
-/** What a token is good for, how long, and what further claims it has. */
+/** A token's kind, validity period and additional claims. */
 export interface Terms {
   readonly kind: TokenKind | ConsoleKind
   readonly lifeMs: number
   readonly more?: object
 }
 
-/** Whose token it is. */
+/** The user that a token belongs to. */
 export interface Bearer {
   readonly name: string
   readonly role: string
   readonly email: string | null
-  /** The password that it stands for; '' = root's. */
+  /** Identifies the password that the token stands for; '' for root's. */
   readonly password: string
 }
 
-/** The user 'default' of Redis, as SQL calls him, and his role. */
+/** The SQL name and role of the user that Redis calls 'default'. */
 export const ROOT_USER = { name: 'root', role: 'system' } as const
 const ROOT_BEARER: Bearer = { ...ROOT_USER, email: null, password: '' }
 
@@ -53,7 +54,7 @@ const LIFE_MS: Readonly<Record<TokenKind, number>> = { access: DAY_MS, refresh: 
 const CLAIMS = ['sub', 'iss', 'exp', 'role', 'token_type']
 /** header.claims.signature, in base64url. */
 const FORM = /^([\w-]+)\.([\w-]+)\.([\w-]*)$/
-/** Who has seen a token can try passwords on it: each try is to cost some milliseconds. */
+/** A leaked token allows offline password guessing, so each guess must cost some milliseconds. */
 const KEY_COST = { N: 4096, r: 8, p: 1 }
 const KEY_BYTES = 32
 const NO_PASSWORD = createHash('sha256').digest()
@@ -62,7 +63,7 @@ export class Tokens {
   readonly #clock: Clock
   readonly #credentials: Credentials
   readonly #clusterId: () => string
-  /** By the hash of the password; a node may serve before it knows its cluster. */
+  /** Cached by password hash. The cluster id is kept too, since a node may serve before it knows it. */
   readonly #keys = new WeakMap<Buffer, { readonly clusterId: string; readonly key: Buffer }>()
 
   constructor(clock: Clock, credentials: Credentials, clusterId: () => string) {
@@ -71,7 +72,7 @@ export class Tokens {
     this.#clusterId = clusterId
   }
 
-  /** For root, or for the account of `bearer` by the newest of the replicated keys. */
+  /** Issues a token for root, or for `bearer`, signed with the newest replicated key. */
   issue(kind: TokenKind, bearer = ROOT_BEARER, signedBy: TokenKey | null = null): Token {
     return this.issueOn({ kind, lifeMs: LIFE_MS[kind] }, bearer, signedBy)
   }
@@ -88,7 +89,7 @@ export class Tokens {
     return { text: `${signed}.${sign(signed, key).toString('base64url')}`, expiresAtMs: exp * 1000 }
   }
 
-  /** Whose the token is, or why it does not hold. `keys`: the replicated ones, for a token that names one. */
+  /** Verifies a token and returns its user or the failure. `keys` are the replicated keys, if it names one. */
   read(token: string, kind: Terms['kind'], keys: readonly TokenKey[] = []): Bearer | TokenFailure {
     const [, header = '', payload = '', signature = ''] = FORM.exec(token) ?? []
     if (header === '' || decode(header).alg !== 'HS256') return 'INVALID_SIGNATURE'
@@ -107,12 +108,12 @@ export class Tokens {
     return isRoot ? ROOT_BEARER : bearerIn(claims)
   }
 
-  /** Names a password of root, by its hash, at every node; it tells no more of it than a signature does. */
+  /** Identifies a root password hash on every node. It reveals no more than a signature does. */
   fingerprintOf(hash: Buffer): string {
     return sign('fingerprint', this.#keyOf(hash)).toString('base64url')
   }
 
-  /** That of the password first; during a rotation the one before it counts, too. */
+  /** The key of the current password, then that of the previous one during a rotation. */
   #rootKeys(): readonly Buffer[] {
     const { hashes } = this.#credentials
     return (hashes.length === 0 ? [NO_PASSWORD] : hashes).map((hash) => this.#keyOf(hash))
@@ -128,18 +129,18 @@ export class Tokens {
   }
 }
 
-/** Does it look like one? */
+/** Whether the text has the form of a token. */
 export function isToken(text: string): boolean {
   return FORM.test(text)
 }
 
-/** The number of the replicated key that signed it, as it says; null: it is root's. */
+/** The id of the replicated key that the token names, or null for a token of root. */
 export function keyIdOf(token: string): number | null {
   const { kid } = decode(FORM.exec(token)?.[1] ?? '')
   return kid === undefined ? null : Number(kid)
 }
 
-/** What it says: true only of a token that was read without a failure. */
+/** The token's claims. They can be trusted only after read() has succeeded. */
 export function claimsOf(token: string): Readonly<Record<string, unknown>> {
   return decode(FORM.exec(token)?.[2] ?? '')
 }
@@ -166,7 +167,7 @@ function encode(value: object): string {
   return Buffer.from(JSON.stringify(value)).toString('base64url')
 }
 
-/** An empty object when it is none. */
+/** Returns an empty object for invalid input. */
 function decode(text: string): Readonly<Record<string, unknown>> {
   try {
     const value: unknown = JSON.parse(Buffer.from(text, 'base64url').toString())

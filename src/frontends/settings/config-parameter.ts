@@ -1,17 +1,17 @@
-/** What a parameter of CONFIG is: how it is read, and whether and how it changes. */
+/** The definition of a CONFIG parameter: how it is read, and whether and how it can change. */
 import type { SettingName } from '../../engine/cluster/settings.ts'
 import type { Door } from '../door.ts'
 
-/** How a parameter changes: here at once, in the replicated state, or not at all. */
+/** A parameter changes on this node, in the replicated state, or not at all. */
 export type ConfigChange =
   | {
       readonly kind: 'here'
-      /** Null, or why the value is not possible. Does nothing else: apply() follows when all values are possible. */
+      /** Returns the error for an invalid value, or null. It has no effect: apply() runs once all are valid. */
       readonly check: (value: string) => string | null
       readonly apply: (door: Door, value: string) => void
       /**
-       * For CONFIG REWRITE: the flag, without its dashes, that gives it at the start; and the flag's value now. Null:
-       * there is none, and it ends with the process.
+       * For CONFIG REWRITE: the startup flag without its dashes, and its current value. If the flag is null, the change
+       * lasts only until the process exits.
        */
       readonly flag: string | null
       readonly setting: (door: Door) => string | number
@@ -26,9 +26,9 @@ export type ConfigChange =
   | {
       readonly kind: 'refused'
       readonly why: string
-      /** The refusal in Redis' words, where it cannot change there either. */
+      /** Redis' error text, if the parameter is immutable there too. */
       readonly literal: string | null
-      /** The value is what it is already: nothing is asked for. */
+      /** Whether the parameter already has this value, so that setting it succeeds. */
       readonly isAlready: (door: Door, value: string) => boolean
     }
 

@@ -1,6 +1,6 @@
 /**
- * The parameters of CONFIG: what clients and tools ask for, answered with what is true of this node, and what can be
- * changed while it runs. What cannot is refused with the reason: nothing is accepted and then ignored.
+ * The CONFIG parameters that clients and tools read, with true values for this node. Some can be changed at run time.
+ * Changing any other fails with the reason, instead of being accepted and ignored.
  */
 import { canonicalSetting, type SettingName } from '../../engine/cluster/settings.ts'
 import { limits } from '../../protocol/limits.ts'
@@ -14,7 +14,7 @@ export type { ConfigParameter } from './config-parameter.ts'
 /** As Redis words it. */
 const WRONG_CLASS = "Invalid event class character. Use 'Ag$lshzxeKEtmdn'."
 
-/** There is nothing between debug and notice here, nor beyond warning there. */
+/** Kvorum has no level between debug and notice, and Redis has none above warning. */
 const ownLevels = { debug: 'debug', verbose: 'info', notice: 'info', warning: 'warn' } as const
 const redisLevels = { debug: 'debug', info: 'notice', warn: 'warning', error: 'warning' } as const
 const WRONG_LEVEL = 'argument must be one of the following: debug, verbose, notice, warning'
@@ -23,9 +23,9 @@ const AT_START = 'it is given when the node starts (kvorum start --help)'
 const NO_EVICTION = 'Kvorum evicts nothing: data is on disk, and caches and buffers are bounded by --memory'
 const ALWAYS_DURABLE = 'every acknowledged write is on the disks of a majority; that cannot be turned off'
 
-/** Redis refuses these, too: even the present value. */
+/** Redis rejects these too, even with their current value. */
 const ALWAYS_IMMUTABLE = new Set(['daemonize', 'enable-debug-command', 'io-threads', 'logfile', 'pidfile'])
-/** As the settings before; here the present value was always taken. */
+/** Also immutable in Redis, but Kvorum accepts their current value. */
 const IMMUTABLE = new Set([
   'cluster-enabled',
   'databases',
@@ -74,7 +74,7 @@ function number(
   }
 }
 
-/** A value that clients set for the whole cluster; what was never set is `fallback`. */
+/** A cluster-wide parameter, whose value is `fallback` until it is set. */
 function replicated(name: SettingName, fallback: (door: Door) => string): ConfigParameter {
   const check = (value: string): string | null =>
     canonicalSetting(name, value) === null ? WRONG_CLASS : null
@@ -174,7 +174,7 @@ const parameters: readonly ConfigParameter[] = [
   fixed('replicaof', '', "replication is Raft; see 'kvorum node --help'"),
   {
     name: 'requirepass',
-    // Never shown, not even to those who know it.
+    // Never shown, even to clients that know it.
     get: () => '',
     change: {
       kind: 'refused',
@@ -236,12 +236,12 @@ export const configParameters: readonly ConfigParameter[] = parameters.toSorted(
 
 const byName = new Map(configParameters.map((parameter) => [parameter.name, parameter]))
 
-/** In any case; null when there is none. */
+/** Looks up a parameter, ignoring case. Returns null for an unknown name. */
 export function findParameter(name: string): ConfigParameter | null {
   return byName.get(name.toLowerCase()) ?? null
 }
 
-/** Why `value` is not possible for a parameter that can be changed; null when it is. */
+/** Validates `value` for a mutable parameter. Returns the error text, or null. */
 export function parameterProblem(name: string, value: string): string | null {
   const change = findParameter(name)?.change
   if (change === undefined || change.kind === 'refused') return 'there is no such parameter'

@@ -1,6 +1,6 @@
 /**
- * What the doors are told by the server: addresses, password, advertised names, limits. Values are checked by
- * the server's own configuration code before they get here.
+ * Configuration of the frontends: addresses, password, advertised names and limits. The server's configuration code
+ * validates the values before they get here.
  */
 
 import type { Socket } from 'node:net'
@@ -13,7 +13,7 @@ import type { TlsPorts } from '../security/tls-port.ts'
 export interface DoorsConfig {
   /** The address both ports are bound to, e.g. '127.0.0.1' or '::'. */
   readonly host: string
-  /** One port for everything: httpPort; redisPort means nothing then. */
+  /** Serve everything on httpPort, and ignore redisPort. */
   readonly onePort: boolean
   /** 0 = any free port. */
   readonly redisPort: number
@@ -27,38 +27,35 @@ export interface DoorsConfig {
   readonly corsOrigins: readonly string[]
   /** Password of the user 'default'; '' = none. */
   readonly password: string
-  /** How lines of plain text are answered: as Redis does, or by the text protocols of compat/text/. */
+  /** How plain text lines are handled: as Redis inline commands, or by a protocol of compat/text/. */
   readonly inline: 'resp' | 'json' | 'plain'
   /** Still accepted during a rotation; '' = none. */
   readonly previousPassword: string
   /** notify-keyspace-events until clients set it for the whole cluster. */
   readonly notifyKeyspaceEvents: string
-  /** R19: serve peers beyond loopback without a password. */
+  /** R19: serve clients beyond loopback without a password. */
   readonly insecure: boolean
   /** R19: /metrics is for everyone, without a password and from anywhere. */
   readonly metricsOpen: boolean
   /** Client connections of both ports together (R20). */
   readonly maxClients: number
-  /** What clients may make the node hold, in bytes (R20). */
+  /** The memory budget for clients, in bytes (R20). */
   readonly clientBytes: number
-  /** What parameters of CONFIG are from the start on, by name; values as CONFIG SET takes them. */
+  /** The initial values of CONFIG parameters by name, in the format of CONFIG SET. */
   readonly parameters: Readonly<Record<string, string>>
   /** The configuration file that the node was started with; '' = none. */
   readonly configFile: string
-  /** Of the program, in ISO 8601; null = it does not know. */
+  /** The build date of the binary in ISO 8601, or null if unknown. */
   readonly buildDate: string | null
-  /** Where the built files of the console are; '' = it has none. */
+  /** The directory of the console's built files; '' = none. */
   readonly consoleFolder: string
-  /** How long a command of a RESP client may take before it is given up, in milliseconds (R15). */
+  /** The timeout of a RESP client's command, in milliseconds (R15). */
   readonly commandTimeoutMs: number
-  /** The same of an SQL request, which may read a whole table. */
+  /** The timeout of a SQL request, which may read a whole table. */
   readonly sqlTimeoutMs: number
-  /**
-   * How long an HTTP client may take to send its request's headers, in milliseconds; six times that for all
-   * of it.
-   */
+  /** The timeout for receiving HTTP request headers, in milliseconds. The whole request gets six times that. */
   readonly httpHeadersMs: number
-  /** What large and small HTTP answers may take each, in bytes (R20). */
+  /** The memory budgets for large and for small HTTP responses, in bytes (R20). */
   readonly httpReplyBytes: number
   readonly httpSmallReplyBytes: number
   /** How long a client may take to begin a TLS handshake, in milliseconds. */
@@ -68,7 +65,7 @@ export interface DoorsConfig {
 export type LogLevel = 'debug' | 'info' | 'warn' | 'error'
 export type Log = (level: LogLevel, message: string, fields?: Record<string, unknown>) => void
 
-/** The least severe lines that are logged. */
+/** The minimum log level. */
 export interface LevelSwitch {
   level: LogLevel
 }
@@ -80,19 +77,19 @@ export interface DoorsOptions {
   readonly log: Log
   /** What CONFIG SET loglevel changes. */
   readonly logLevel?: LevelSwitch
-  /** Takes other nodes that come through a client port; left out: their own port is the only way in. */
+  /** Accepts peers that connect through a client port. If omitted, peers must use the peer port. */
   readonly acceptPeer?: ((socket: Socket) => void) | null
-  /** CONFIG REWRITE: puts values into the configuration file, by its keys; rejects with what is wrong. */
+  /** CONFIG REWRITE: writes values to the configuration file by key. Rejects on failure. */
   readonly rewriteConfig?: (values: ReadonlyMap<string, string | number>) => Promise<void>
-  /** The backups that the node makes by itself, as configured now; null or left out: none. */
+  /** The current configuration of scheduled backups; null or omitted if there are none. */
   readonly backupPlan?: () => BackupPlan | null
   /** TLS by port; left out: plain text only. */
   readonly tls?: TlsPorts
-  /** When the certificate of the ports ends, in milliseconds since 1970; without TLS there is none. */
+  /** When the ports' certificate expires, in milliseconds since 1970. Omitted without TLS. */
   readonly certificateEndsMs?: () => number
 }
 
-/** A configuration for one node on loopback, to be spread over. */
+/** Defaults for a single node on loopback. */
 export const defaultDoorsConfig: DoorsConfig = {
   host: '127.0.0.1',
   onePort: false,

@@ -1,7 +1,7 @@
 /**
- * Parameters of CONFIG that only tune how Redis stores and frees things, and that test suites and clients set without
- * caring. Those that move what OBJECT ENCODING tells, or how much XTRIM removes, belong to the cluster: every node
- * answers alike. The others are kept and shown, and change nothing: no reply depends on them, here as there.
+ * CONFIG parameters that only tune Redis' encodings and memory release, and that test suites and clients set routinely.
+ * Those that affect OBJECT ENCODING or XTRIM are cluster-wide, so that every node answers alike. The others are stored
+ * and shown but have no effect; no reply depends on them in Redis either.
  */
 import { type LimitSetting, USUAL_LIMITS } from '../../engine/cluster/settings.ts'
 import { parseInteger } from '../../protocol/integers.ts'
@@ -9,10 +9,10 @@ import { parseBytes } from '../connection/output-limits.ts'
 import type { Door } from '../door.ts'
 import type { ConfigParameter } from './config-parameter.ts'
 
-/** What was set at a node; what was not has its first value. */
+/** The values set on each node. Other parameters have their default. */
 const kept = new WeakMap<Door, Map<string, string>>()
 
-/** The value as it is shown, or null when it is none. */
+/** Returns the normalized value, or null if it is invalid. */
 type Read = (text: string) => string | null
 
 interface Kind {
@@ -45,7 +45,7 @@ function between(from: bigint, to: bigint): Kind {
   }
 }
 
-/** A setting of the cluster, under its older name as well. */
+/** A cluster-wide setting and its older aliases. */
 function share(kind: Kind, setting: LimitSetting, ...older: readonly string[]): ConfigParameter[] {
   const check = (text: string): string | null => (kind.read(text) === null ? kind.problem(text) : null)
   const canonical = (text: string): string => kind.read(text) ?? text

@@ -1,13 +1,13 @@
 /**
- * What CONFIG SET can change in the running doors of this node. It lasts until the process ends, unless CONFIG REWRITE
- * puts it into the configuration file.
+ * The frontend settings that CONFIG SET can change at run time. A change lasts until the process exits, unless CONFIG
+ * REWRITE saves it.
  */
 import type { ClientLimit } from '../connection/client-limit.ts'
 import type { Clients } from '../connection/clients.ts'
 import { OutputLimits } from '../connection/output-limits.ts'
 import type { ReplyBudget } from '../gate/reply-budget.ts'
 
-/** How often connections are looked at. */
+/** How often connections are checked. */
 const CHECK_MS = 1_000
 
 export class Tuning {
@@ -21,7 +21,7 @@ export class Tuning {
     this.#clients = clients
   }
 
-  /** Client connections of all ports together (R20), as many as there can be. */
+  /** The effective limit on the client connections of all ports (R20). */
   get maxClients(): number {
     return this.#clients.clients
   }
@@ -30,7 +30,7 @@ export class Tuning {
     this.#clients.want(count)
   }
 
-  /** To be called often: closes clients that take too little of what waits for them, or were idle for too long. */
+  /** Call this periodically. It disconnects clients that read too slowly or have been idle too long. */
   enforce(clients: Clients, replies: ReplyBudget, nowMs: number): void {
     if (nowMs - this.#checkedAtMs < CHECK_MS) return
     this.#checkedAtMs = nowMs
@@ -38,7 +38,7 @@ export class Tuning {
     if (this.idleSeconds > 0) this.#cutIdle(clients, nowMs)
   }
 
-  /** None that waits for something. */
+  /** A client that waits for a reply or for pushes is not idle. */
   #cutIdle(clients: Clients, nowMs: number): void {
     for (const client of [...clients.all.values()]) {
       const isIdle = nowMs - client.lastActiveMs >= this.idleSeconds * 1000

@@ -1,8 +1,8 @@
-/** How many clients wait: in a command that can be ended, or held back by CLIENT PAUSE. */
+/** Counts the blocked clients: those in a blocking command, and those held by CLIENT PAUSE. */
 import type { Door } from '../door.ts'
 
 export function blockedClients({ clients, gate }: Door): number {
-  // Whoever is held back has one command waiting, and nothing behind it is looked at.
+  // A paused client has exactly one held command, because later ones are not processed.
   let blocked = gate.pause.waitingCount
   for (const client of clients.resp.values()) if (client.unblocker !== null) blocked++
   return blocked

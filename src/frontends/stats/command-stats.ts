@@ -1,6 +1,6 @@
 /**
- * What is counted per command and per error code, for INFO and metrics. The number of names is bounded: commands are
- * those of the table, error codes beyond ERROR_CODES are counted together.
+ * Statistics per command and per error code, for INFO and metrics. Cardinality is bounded: commands come from the
+ * table, and error codes beyond ERROR_CODES are counted together.
  */
 import { Histogram } from '../../lib/histogram.ts'
 import type { CommandSpec } from '../../protocol/commands.ts'
@@ -15,7 +15,7 @@ const CODE_BYTES = 32
 /** The last bucket of CommandStats.micros holds everything above 2^29 us, nine minutes. */
 const MICRO_BUCKETS = 31
 
-/** Of one command: its calls, how they ended, and how long they took. */
+/** The calls, outcomes and latency of one command. */
 export class CommandStats {
   /** Calls that were executed (the reply may still be under way). */
   calls = 0
@@ -24,9 +24,9 @@ export class CommandStats {
   failed = 0
   /** Refused before execution: arity, password, transaction. */
   rejected = 0
-  /** From the turn that read the command to the turn that knew its reply, in seconds, over all answered calls. */
+  /** Total latency in seconds, from the event-loop iteration that read a command to that of its reply. */
   seconds = 0
-  /** Answered calls by power of two: at most 1 us, 2 us, 4 us…; made with the first one. */
+  /** Latency histogram by power of two: at most 1 us, 2 us, 4 us… It is allocated on first use. */
   micros: Float64Array | null = null
   readonly #spec: CommandSpec
   readonly #durations: Histogram
@@ -41,11 +41,11 @@ export class CommandStats {
     this.#slow = slow
   }
 
-  /** The reply (canonical form) to a call of `client` that was read at `sinceMs` (of the turn clock) is known. */
+  /** Records the canonical reply to a call that was read at `sinceMs` on the loop clock. */
   answered(reply: Buffer, sinceMs: number, client: SlowClient, args: readonly Buffer[]): void {
     this.replies++
     if (reply[0] === MINUS) this.failed++
-    // A client that was blocked is timed from its wake-up, which may be later than the start of this turn.
+    // A client that was blocked is timed from its wake-up, which may be after the start of this iteration.
     const elapsedMs = Math.max(0, this.#turn.nowMs() - sinceMs)
     this.seconds += elapsedMs / 1000
     this.#durations.record(elapsedMs / 1000)

@@ -1,4 +1,4 @@
-/** ACL LOG: what was refused to whom at this node, the newest first; the same again within a minute is counted. */
+/** The ACL LOG: this node's denied requests, newest first. Repeats within a minute share one counted entry. */
 import type { ByteString } from '../../lib/bytes.ts'
 import type { Clock } from '../../lib/clock.ts'
 
@@ -11,7 +11,7 @@ export interface DenialFacts {
   /** auth: a wrong password. */
   readonly reason: 'command' | 'key' | 'channel' | 'auth'
   readonly context: 'toplevel' | 'multi'
-  /** That of the command, the key or the channel. */
+  /** The name of the command, key or channel. */
   readonly object: ByteString
   readonly user: string
   /** 'address:port' of the client. */

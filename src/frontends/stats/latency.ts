@@ -1,11 +1,11 @@
 /**
- * LATENCY: the worst time of each kind of event, second by second, for events that took at least the threshold.
- * Bounded: the kinds are those of this file, each keeps its newest samples.
+ * Latency monitor: the worst time per second of each kind of event that reached the threshold. It is bounded: the kinds
+ * are fixed, and each keeps only its newest samples.
  */
 
 /**
- * command: any command, from the turn that read it to the turn that knew its reply. fast-command: the same for those
- * flagged fast. event-loop: how much later than planned the doors' timer ran, so that everything waited.
+ * command: any command, from the event-loop iteration that read it to that of its reply. fast-command: the same for
+ * commands flagged fast. event-loop: how late the frontends' timer ran, which delays everything.
  */
 export const LATENCY_EVENTS = ['command', 'fast-command', 'event-loop'] as const
 export type LatencyEvent = (typeof LATENCY_EVENTS)[number]
@@ -46,7 +46,7 @@ export class LatencyMonitor {
     if (history.samples.length > SAMPLES) history.samples.shift()
   }
 
-  /** Oldest first; empty for an event that never was. */
+  /** Oldest first. Empty if the event never occurred. */
   history(event: string): readonly LatencySample[] {
     return this.#events.get(event as LatencyEvent)?.samples ?? []
   }
@@ -61,7 +61,7 @@ export class LatencyMonitor {
     return LATENCY_EVENTS.filter((event) => this.#events.has(event))
   }
 
-  /** Forgets the events named, or all; gives how many there were. */
+  /** Resets the named events, or all, and returns how many had samples. */
   reset(events: readonly string[]): number {
     const chosen = events.length === 0 ? [...this.#events.keys()] : events
     return chosen.filter((event) => this.#events.delete(event as LatencyEvent)).length

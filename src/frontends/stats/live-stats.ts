@@ -1,11 +1,11 @@
-/** What the doors count of live queries, whatever carries them. */
+/** Live query statistics, for every transport. */
 import { ErrorStats } from './command-stats.ts'
 
 export class LiveStats {
   /** Open WebSockets. */
   sockets = 0
-  /** Changes told, by what became of the row. */
+  /** The changes sent, by kind. */
   readonly changes = { insert: 0, update: 0, delete: 0 }
-  /** Of queries that were refused or ended by the node. */
+  /** The errors with which the node rejected or ended queries. */
   readonly errors = new ErrorStats()
 }

@@ -1,7 +1,4 @@
-/**
- * Watches the Node.js process: how late its event loop runs timers, and how long garbage collections stop it. Runs from
- * the opening of the doors to their closing.
- */
+/** Runtime monitor: measures event-loop delay and garbage collection pauses while the frontends are open. */
 import { readFileSync } from 'node:fs'
 import { readdir } from 'node:fs/promises'
 import { constants, type PerformanceEntry, PerformanceObserver } from 'node:perf_hooks'
@@ -21,7 +18,7 @@ const GC_KINDS: ReadonlyMap<number, string> = new Map([
 export class RuntimeMonitor {
   /** Seconds by which a timer was late. */
   readonly loopDelay = new Histogram()
-  /** The newest of them. */
+  /** The most recent delay. */
   lastDelaySeconds = 0
   /** Seconds per collection, by kind. */
   readonly collections: ReadonlyMap<string, Histogram> = new Map(

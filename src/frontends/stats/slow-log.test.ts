@@ -1,4 +1,4 @@
-/** The slow log keeps the newest commands, and nothing of the requests they came in. */
+/** Tests that the slow log keeps the newest commands, and does not retain their request buffers. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { commandTable } from '../../engine/commands/command-table.ts'

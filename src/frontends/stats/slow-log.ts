@@ -1,6 +1,6 @@
 /**
- * SLOWLOG: the newest commands whose execution took longer than a threshold. Bounded in entries, words and bytes,
- * as Redis' own; secrets are not kept.
+ * Slow log: the newest commands whose execution exceeded a threshold. As in Redis, it is bounded in entries, words and
+ * bytes, and keeps no secrets.
  */
 import type { CommandSpec } from '../../protocol/commands.ts'
 import { showableWords } from '../security/secrets.ts'
@@ -19,13 +19,13 @@ export interface SlowEntry {
   readonly words: readonly Buffer[]
   readonly peer: string
   readonly clientName: string
-  /** Who gave it: 'default' is root. */
+  /** The user who sent it. 'default' is root. */
   readonly user: string
-  /** The command's row; null: a request of SQL. */
+  /** The command's specification, or null for a SQL request. */
   readonly spec: CommandSpec | null
 }
 
-/** One entry as it is noted. */
+/** The input for a new entry. */
 export type SlowFacts = Omit<SlowEntry, 'id' | 'words' | 'spec'>
 
 export class SlowLog {
@@ -53,7 +53,7 @@ export class SlowLog {
     this.#add(spec, showableWords(spec.name, args), facts)
   }
 
-  /** `words`: SQL that may be shown, cut into words. */
+  /** `words` is redacted SQL, split into words. */
   addSql(words: readonly Buffer[], facts: SlowFacts): void {
     this.#add(null, [SQL, ...words], facts)
   }

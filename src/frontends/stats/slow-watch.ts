@@ -1,6 +1,6 @@
 /**
- * Who is told when a command took long: the slow log of its execution, the latency monitor of the whole time that its
- * client waited. Two numbers keep everything else away from commands that were fast enough.
+ * Slow command reporting: execution time goes to the slow log, and the client's total wait to the latency monitor. Two
+ * thresholds keep fast commands away from all of this.
  */
 import type { Clock } from '../../lib/clock.ts'
 import type { CommandSpec } from '../../protocol/commands.ts'
@@ -11,7 +11,7 @@ import { SlowLog } from './slow-log.ts'
 /** Redis' default of slowlog-log-slower-than, in microseconds. */
 const SLOW_MICROS = 10_000
 
-/** The log cuts longer words. */
+/** The slow log truncates longer words. */
 const WORDS = /.{1,120}/gsu
 
 /** What is known of the client of a slow command. */
@@ -19,7 +19,7 @@ export interface SlowClient {
   readonly peer: string
   readonly name: string
   readonly user: string
-  /** Milliseconds that the engine worked on the command which is answered now; once. */
+  /** Returns and resets the milliseconds that the engine spent on the command being answered. */
   takeWorkMs(): number
 }
 
@@ -28,9 +28,9 @@ export class SlowWatch {
   readonly latency = new LatencyMonitor()
   readonly #clock: Clock
   #slowMicros = SLOW_MICROS
-  /** Commands whose execution took at least this long are noted, */
+  /** The threshold on execution time. */
   workFromMs = SLOW_MICROS / 1000
-  /** and those whose clients waited at least this long. */
+  /** The threshold on the client's total wait. */
   waitFromMs = Number.POSITIVE_INFINITY
 
   constructor(clock: Clock) {
@@ -57,7 +57,7 @@ export class SlowWatch {
     this.#aim()
   }
 
-  /** One of the two times has reached its number. Commands that wait on purpose are no news. */
+  /** Records a command that reached either threshold. Blocking commands are ignored. */
   note(
     spec: CommandSpec,
     client: SlowClient,
@@ -74,7 +74,7 @@ export class SlowWatch {
     this.latency.note(spec.flags.includes('fast') ? 'fast-command' : 'command', times.waitMs, atSeconds)
   }
 
-  /** A request of SQL on which this node worked for `workMs` altogether. */
+  /** Records a SQL request on which this node spent `workMs` in total. */
   noteSql(text: string, { peer, user }: Pick<SlowClient, 'peer' | 'user'>, workMs: number): void {
     if (workMs < this.workFromMs) return
     const atSeconds = Math.floor(this.#clock.wallMs() / 1000)
@@ -86,7 +86,7 @@ export class SlowWatch {
     )
   }
 
-  /** The doors' timer ran `ms` later than planned. */
+  /** Records that the frontends' timer ran `ms` late. */
   loopWasLate(ms: number): void {
     this.latency.note('event-loop', ms, Math.floor(this.#clock.wallMs() / 1000))
   }

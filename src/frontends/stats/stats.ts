@@ -1,6 +1,6 @@
 /**
- * What the doors count, for INFO and metrics. Plain numbers, incremented where things happen; rates come from
- * samples of them that the doors take on a timer.
+ * Frontend counters for INFO and metrics. They are plain numbers, incremented where events occur. Rates come from
+ * periodic samples.
  */
 
 import { RequestStats } from '../http/request-stats.ts'
@@ -20,13 +20,13 @@ export class DoorStats {
   bytesIn = 0
   bytesOut = 0
   httpRequests = 0
-  /** Open ones. */
+  /** Open connections. */
   httpConnections = 0
   textConnections = 0
 
   readonly #rates = [new Rate(), new Rate(), new Rate()] as const
 
-  /** An error reply in canonical form leaves for a client. */
+  /** Counts a canonical error reply that is sent to a client. */
   countError(reply: Buffer): void {
     this.errorReplies++
     this.errors.count(reply)

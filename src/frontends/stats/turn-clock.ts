@@ -1,6 +1,6 @@
 /**
- * The time of the present turn of the event loop: one clock read per turn, however many commands are timed in it. Ends
- * with the microtasks of the turn.
+ * Cached clock: one clock read per event-loop callback, however many commands it times. The cached value expires with
+ * the callback's microtasks.
  */
 import type { Clock } from '../../lib/clock.ts'
 import { atEndOfTurn } from '../connection/end-of-turn.ts'
@@ -17,7 +17,7 @@ export class TurnClock {
     this.#clock = clock
   }
 
-  /** As nowMs() for callers that call end() themselves, in the same turn: nothing has to wait for the turn's end. */
+  /** Like nowMs(), but schedules no microtask. The caller must call end() in the same callback. */
   begin(): number {
     if (!this.#isFresh) {
       this.#isFresh = true
@@ -30,7 +30,7 @@ export class TurnClock {
     this.#isFresh = false
   }
 
-  /** Monotonic milliseconds as of this turn's first call. */
+  /** Monotonic milliseconds as of the first call in this callback. */
   nowMs(): number {
     if (!this.#isFresh) {
       this.#isFresh = true

@@ -1,6 +1,6 @@
 /**
- * One client of /v1/ws: it logs in, and has subscriptions from then on. Nothing is queued for it beyond a bound (R20):
- * while its socket is full it is neither read nor told anything, and its subscriptions go on when it is not.
+ * A /v1/ws connection: the client authenticates, then subscribes. Its output is bounded (R20): while the socket is
+ * full, it is not read and is sent nothing, and its subscriptions resume when the socket drains.
  */
 import type { Socket } from 'node:net'
 import type { WebSocket } from 'ws'
@@ -25,15 +25,15 @@ import { Watched } from './watched.ts'
 
 const LOGIN_MS = 3_000
 const BEAT_MS = 5_000
-/** A client that says nothing between so many beats is gone; more, while it still has something to take. */
+/** A client that is silent for this many heartbeats is closed. It gets more while it has unread output. */
 const SILENT_BEATS = 2
 const SILENT_BEATS_FULL = 8
-/** With so much untaken nothing more is made for a client. */
+/** With this much unsent output, no more messages are produced for a client. */
 const ROOM_BYTES = 256 * 1024
 /** What a close frame can carry (RFC 6455, 5.5.1). */
 const REASON_BYTES = 123
 const TEXT = { binary: false }
-/** Messages that came together with a login. */
+/** The most messages that are held while a login is checked. */
 const HELD_MAX = 32
 /** WebSocket.OPEN. */
 const OPEN = 1
@@ -55,14 +55,14 @@ export class SocketConnection implements Flushable, SubscriptionSocket {
   readonly #waiter: Waiter = { bytes: 1, go: () => this.#hasRoomAgain() }
   #who = AS_STRANGER
   #whenIn: (() => void) | null = null
-  /** Messages that wait until it is known who the client is. */
+  /** Messages held until authentication completes. */
   #held: [data: Buffer, isBinary: boolean][] | null = null
-  /** Of the account. */
+  /** Stops watching the client's account. */
   #letGo = NOTHING
   #login: Timer | null = null
   #beat: Timer
   #silentBeats = 0
-  /** What is sent in this turn leaves together, at its end. */
+  /** Messages are batched, and sent together after the current callback. */
   #isGathering = false
 
   constructor(door: Door, parts: SocketParts) {
@@ -74,13 +74,13 @@ export class SocketConnection implements Flushable, SubscriptionSocket {
     this.#beat = this.#nextBeat()
     webSocket.on('message', (data, isBinary) => this.#hear(data as Buffer, isBinary))
     webSocket.on('pong', () => this.#isAlive())
-    // What breaks the protocol is answered by `ws`, and the connection closes.
+    // `ws` answers protocol errors itself, and closes the connection.
     webSocket.on('error', () => {})
     webSocket.once('close', () => this.#end())
     socket.on('drain', () => this.#taken())
   }
 
-  /** `authorization` came with the upgrade; `whenIn` is called once the client has logged in. */
+  /** `authorization` came with the upgrade. `onLogin` is called once the client has authenticated. */
   begin(authorization: string | undefined, whenIn: () => void): void {
     this.#whenIn = whenIn
     this.#login = setPatientTimer(this.#door.clock, LOGIN_MS, () => this.#turnAway('Authentication timeout'))
@@ -93,7 +93,7 @@ export class SocketConnection implements Flushable, SubscriptionSocket {
 
   // --- For its subscriptions ---
 
-  /** False: they are told when there is room. */
+  /** If false, subscriptions are notified when there is room again. */
   get hasRoom(): boolean {
     const { large } = this.#door.httpReplies
     if (this.#parts.socket.writableLength >= ROOM_BYTES) return false
@@ -124,7 +124,7 @@ export class SocketConnection implements Flushable, SubscriptionSocket {
     if (this.#subscriptions.get(subscription.id) === subscription) this.#subscriptions.delete(subscription.id)
   }
 
-  // --- What the client says ---
+  // --- Incoming messages ---
 
   #isAlive(): void {
     this.#silentBeats = 0
@@ -133,7 +133,7 @@ export class SocketConnection implements Flushable, SubscriptionSocket {
 
   #hear(data: Buffer, isBinary: boolean): void {
     this.#isAlive()
-    // It was told to go.
+    // The connection is already closing.
     if (this.#parts.webSocket.readyState !== OPEN) return
     if (this.#held !== null) return this.#hold(data, isBinary)
     if (!this.#rate.allows()) {
@@ -168,7 +168,7 @@ export class SocketConnection implements Flushable, SubscriptionSocket {
 
   #authenticate(authorization: string): void {
     const { webSocket, client } = this.#parts
-    // Only what has come with it is heard meanwhile, and waits.
+    // Pause the socket. Messages that have already arrived are held.
     webSocket.pause()
     this.#held = []
     authorize(this.#door, authorization, client.peer, 'access', (who) => {
@@ -190,7 +190,7 @@ export class SocketConnection implements Flushable, SubscriptionSocket {
     this.#who = who
     this.#parts.client.principal = principal
     this.#letGo()
-    // What it may read is judged where its queries are.
+    // The queries themselves handle privilege changes.
     this.#letGo = watchStanding(who, NOTHING, () => this.close(1008, 'Log in again'))
     const { name, role } = principal.account?.now ?? ROOT_USER
     const protocol = { serialization: 'json', compression: 'none' }
@@ -202,12 +202,12 @@ export class SocketConnection implements Flushable, SubscriptionSocket {
     this.close(1008, message)
   }
 
-  /** Throws when there can be no subscription of this name. */
+  /** Throws if a subscription with this id cannot be opened. */
   #makeRoom(id: string): void {
     if (this.#whenIn !== null) {
       throw new RefusedSubscription(id, 'AUTH_REQUIRED', 'Authentication required before subscribing')
     }
-    // Clients name their subscriptions by their SQL: one that asks again has forgotten the first.
+    // Clients derive ids from their SQL, so a repeated id replaces a subscription that the client forgot.
     this.#subscriptions.get(id)?.close()
     if (this.#subscriptions.size >= limits.socketSubscriptions) {
       throw new RefusedSubscription(id, 'SUBSCRIPTION_LIMIT_EXCEEDED', 'Maximum subscriptions reached')
@@ -240,7 +240,7 @@ export class SocketConnection implements Flushable, SubscriptionSocket {
     this.send(errorMessage(nameOf(id), code, message))
   }
 
-  // --- Time and room ---
+  // --- Heartbeats and backpressure ---
 
   #nextBeat(): Timer {
     return this.#door.clock.setTimer(BEAT_MS, () => {
@@ -251,7 +251,7 @@ export class SocketConnection implements Flushable, SubscriptionSocket {
     })
   }
 
-  /** All that was sent. */
+  /** Called when the socket has drained. */
   #taken(): void {
     this.#claim.resize(0)
     if (this.#held === null) this.#parts.webSocket.resume()

@@ -1,4 +1,4 @@
-/** R20: what WebSocket clients can do to a node: nothing, with any bytes, and little, by taking nothing. */
+/** Tests of R20 for WebSockets: arbitrary bytes cannot harm a node, and a client that does not read costs little. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { WebSocket } from 'ws'

@@ -1,4 +1,4 @@
-/** R20: how many messages a second one client may send, some more at once. */
+/** Rate limit for one WebSocket client's messages (R20): a token bucket. */
 import type { Clock } from '../../lib/clock.ts'
 
 const PER_SECOND = 50
@@ -14,7 +14,7 @@ export class MessageRate {
     this.#sinceMs = clock.monotonicMs()
   }
 
-  /** One more has come. */
+  /** Takes a token for one message, if there is one. */
   allows(): boolean {
     const nowMs = this.#clock.monotonicMs()
     this.#credit = Math.min(AT_ONCE, this.#credit + ((nowMs - this.#sinceMs) * PER_SECOND) / 1000)

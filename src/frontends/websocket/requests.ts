@@ -1,14 +1,14 @@
-/** What clients of /v1/ws may say, in KalamDB's words but for watches. Members that nobody knows are ignored. */
+/** Parser of /v1/ws client messages: KalamDB's protocol, plus watches. Unknown members are ignored. */
 import type { IncomingHttpHeaders } from 'node:http'
 import type { LiveRequest } from '../../api/live.ts'
 import { type Json, readJson } from '../../lib/exact-json.ts'
 import { liveParameters } from '../http/live/parameters.ts'
 
-/** Rows of a batch, when the client does not say. */
+/** The default number of rows in a batch. */
 const BATCH_ROWS = 1_000
 const BATCH_ROWS_MAX = 10_000
 const DIGITS = /^\d{1,16}$/
-/** Before a token that is offered as a subprotocol. */
+/** The prefix of a token that is offered as a subprotocol. */
 const TOKEN_PROTOCOL = 'kalamdb.jwt.'
 
 export type SocketRequest =
@@ -18,7 +18,7 @@ export type SocketRequest =
   /** `query` as that of GET /v1/watch. */
   | { readonly kind: 'watch'; readonly id: string; readonly query: string }
   | { readonly kind: 'unsubscribe'; readonly id: string }
-  /** All batches are sent without being asked for, and every message is a sign of life. */
+  /** Batches are sent unrequested and every message counts as a heartbeat, so some requests need no action. */
   | { readonly kind: 'nothing' }
 
 export interface Subscription {
@@ -30,10 +30,10 @@ export interface Subscription {
   readonly batchRows: number
 }
 
-/** No message of this protocol: the connection ends. */
+/** A malformed message, which closes the connection. */
 export class UnreadableMessage extends Error {}
 
-/** One subscription is refused, for a reason of KalamDB's table. */
+/** One subscription is rejected, with a KalamDB error code. */
 export class RefusedSubscription extends Error {
   readonly id: string
   readonly code: string
@@ -73,7 +73,9 @@ export function readRequest(text: string): SocketRequest {
   throw new UnreadableMessage('type is none that is known here')
 }
 
-/** Who an upgrade says that it is, as the header has it. Pages can send no header, but a subprotocol. */
+/**
+ * The credentials of an upgrade as an Authorization value. Browsers cannot set headers, but can offer a subprotocol.
+ */
 export function upgradeAuthorization(headers: IncomingHttpHeaders): string | undefined {
   const offered = headers['sec-websocket-protocol']?.split(',').map((protocol) => protocol.trim())
   const token = offered?.find((protocol) => protocol.startsWith(TOKEN_PROTOCOL))

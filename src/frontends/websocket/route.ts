@@ -1,4 +1,4 @@
-/** GET /v1/ws, as far as it is no WebSocket: says what it is for, or why the upgrade is refused. */
+/** GET /v1/ws without an accepted upgrade: explains the route, or why the upgrade was rejected. */
 import type { IncomingMessage } from 'node:http'
 import type { FastifyContextConfig, FastifyInstance } from 'fastify'
 import { refuse, sendFailure } from '../http/sql/send-failure.ts'

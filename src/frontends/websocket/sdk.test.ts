@@ -1,4 +1,4 @@
-/** KalamDB's TypeScript client at one node: it keeps the rows of its live query, whatever happens. */
+/** Tests with KalamDB's TypeScript client on one node: its live query rows stay correct through failures. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { httpRequest } from '../../testing/clients/http-client.ts'

@@ -1,4 +1,4 @@
-/** Live queries over /v1/ws, to the byte: what KalamDB's clients send and read. */
+/** Tests of live queries over /v1/ws, byte for byte as KalamDB's clients send and read them. */
 import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'
 import { after, before, describe, test } from 'node:test'
@@ -75,7 +75,7 @@ describe('a node without a password', () => {
       (schema as { name: string }[]).map((column) => column.name),
       ['name', 'id', '_seq'],
     )
-    // What happens now is told to both: to one that is here, and to one that comes back.
+    // Both clients get these changes: the connected one, and the one that reconnects.
     await sql(fixture, "INSERT INTO app.t VALUES (10, 'nobody', 1); DELETE FROM app.t WHERE id = 10")
     assert.deepEqual(
       [(await client.nextMessage()).change_type, (await client.nextMessage()).change_type],
@@ -180,7 +180,7 @@ test('R19: with a password clients log in by it, by a token, or with the request
   wrong.say({ type: 'authenticate', method: 'basic', username: 'root', password: 'guess' })
   assert.equal(await wrong.next(), '{"type":"auth_error","message":"Invalid credentials"}')
   assert.equal(await wrong.end(), '1008 Invalid credentials')
-  // R17: who is here goes on at another node.
+  // R17: connected clients are told to resume at another node.
   const closing = fixture.close()
   assert.equal(await byToken.end(), '1001 Server shutting down')
   await closing

@@ -1,6 +1,6 @@
 /**
- * The WebSockets of a node, /v1/ws: live queries as KalamDB's clients speak them, and watches. The frames are `ws`'s
- * business, which is loaded with the first of them.
+ * The WebSocket frontend, /v1/ws: live queries in KalamDB's protocol, and watches. The `ws` package handles framing,
+ * and is loaded with the first connection.
  */
 import type { IncomingMessage } from 'node:http'
 import type { Socket } from 'node:net'
@@ -17,7 +17,7 @@ const OPTIONS = {
   clientTracking: false,
   perMessageDeflate: false,
   maxPayload: limits.socketMessageBytes,
-  // R20: a message may come in pieces, and these take more memory than their bytes.
+  // R20: a message may be fragmented, and fragments use more memory than their bytes.
   maxFragments: 256,
   maxBufferedChunks: 1_024,
   closeTimeout: 2_000,
@@ -37,7 +37,7 @@ export class WebSockets {
     door.endings.push(() => this.#finish())
   }
 
-  /** `head`: what came behind the request. */
+  /** `head` holds the bytes that followed the request. */
   take(request: IncomingMessage, socket: Socket, head: Buffer, client: HttpClient): void {
     socket.on('error', () => socket.destroy())
     this.#server ??= import('ws').then((ws) => new ws.WebSocketServer(OPTIONS))
@@ -48,7 +48,7 @@ export class WebSockets {
         this.#add(connection)
         webSocket.once('close', () => this.#delete(connection))
         connection.begin(upgradeAuthorization(request.headers), () => this.#strangers.delete(connection))
-        // It may wait since the requests before this one were answered.
+        // The socket may have been paused while earlier pipelined requests were answered.
         socket.resume()
       }),
     )
@@ -68,7 +68,7 @@ export class WebSockets {
     this.#strangers.delete(connection)
   }
 
-  /** R17: clients go on at another node, from where they are. */
+  /** R17: clients resume at another node from their current position. */
   #finish(): void {
     for (const connection of this.#open) connection.close(1001, 'Server shutting down')
   }

@@ -1,4 +1,4 @@
-/** One subscription of a WebSocket. */
+/** One live query subscription on a WebSocket. */
 import type { ExecuteOptions } from '../../api/execute.ts'
 import type { LiveError, LiveRequest, LiveSubscription } from '../../api/live.ts'
 import type { Door } from '../door.ts'
@@ -23,7 +23,7 @@ export class Subscribed implements LiveOutput {
     this.id = id
   }
 
-  /** Begins, maybe later: when the gate lets it in. */
+  /** Opens the live query once the gate admits it. */
   open({ gate, stats }: Door, request: LiveRequest, options: ExecuteOptions): void {
     gate.openLive(request, options, new LiveFeed(this, this.id, stats.live), (live) => {
       this.#live = live
@@ -49,7 +49,7 @@ export class Subscribed implements LiveOutput {
     this.#connection.send(message)
   }
 
-  /** Clients know it by the last message. */
+  /** Nothing to send: clients take their position from the last message. */
   settled(): void {}
 
   over(code: LiveError, message: Buffer): void {

@@ -1,6 +1,6 @@
 /**
- * One watch of a WebSocket: the events of GET /v1/watch, many in a message. Nothing is queued for it: while its socket
- * is full nothing is taken from the node's history.
+ * One watch on a WebSocket: the events of GET /v1/watch, batched into messages. Nothing is queued: while the socket is
+ * full, no events are read from the node's history.
  */
 import type { ExecuteOptions } from '../../api/execute.ts'
 import type { Watch } from '../../api/watch.ts'
@@ -33,9 +33,9 @@ export class Watched {
   readonly #connection: SubscriptionSocket
   #watch: Watch | null = null
   #beat: Timer | null = null
-  /** Of the account. */
+  /** Stops watching the client's account. */
   #letGo = (): void => {}
-  /** There may be more to send, in its turn. */
+  /** The next batch is scheduled. */
   #goesOn = false
   #isClosed = false
 
@@ -45,7 +45,7 @@ export class Watched {
     this.id = id
   }
 
-  /** Its first event is `progress`, which says where it has begun. */
+  /** The first event is `progress`, which reports the start position. */
   open(query: string, asker: Asker): void {
     this.#open(query, asker).catch((error: Error) => {
       if (!(error instanceof ProblemError)) logFailure(this.#door, error)

@@ -1,21 +1,21 @@
 /**
- * What a family of series is: one row of the table of metrics, with the function that reads its values when somebody
- * scrapes. Nothing is kept here; every value lives where it is counted.
+ * Metric families: each is a row of the metrics table, with a function that reads its values on a scrape. No values are
+ * stored here; each lives where it is counted.
  */
 import type { Measurements, NodeStatus } from '../../../api/execute.ts'
 import type { Histogram } from '../../../lib/histogram.ts'
 import type { Door } from '../../door.ts'
 
-/** What one scrape reads from: each taken once. */
+/** The inputs of one scrape, each collected once. */
 export interface Scrape {
   readonly door: Door
   readonly status: NodeStatus
   readonly measured: Measurements
-  /** Open file descriptors of the process, or null where the system does not tell. */
+  /** The process's open file descriptors, or null if the system does not report them. */
   readonly openFiles: number | null
 }
 
-/** Values of the labels, in the order of the family's label names, and the value. NaN: there is no such value now. */
+/** Label values in the order of the family's label names, and the value. NaN means that it is absent. */
 export type Sample = readonly [labels: readonly string[], value: number]
 export type HistogramSample = readonly [labels: readonly string[], histogram: Histogram]
 
@@ -66,12 +66,12 @@ export function histograms(
   return { type: 'histogram', name, help, labels, samples }
 }
 
-/** One of the counters that the node keeps by name (NodeStatus.counters); 0 before the node is formed. */
+/** Reads a named counter from NodeStatus.counters. It is 0 before bootstrap. */
 export function counted(name: string): Read {
   return ({ status }) => status.counters[name] ?? 0
 }
 
-/** Databases that hold keys, and the first one in any case. */
+/** The databases that hold keys, plus database 0. */
 export function databases({ keyspace }: NodeStatus): NodeStatus['keyspace'] {
   const first = keyspace.some(({ database }) => database === 0) ? [] : [{ database: 0, keys: 0, expires: 0 }]
   return [...first, ...keyspace]

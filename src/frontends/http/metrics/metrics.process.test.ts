@@ -1,4 +1,4 @@
-/** /metrics over real sockets: the form of the text, what it says, and who may read it. */
+/** Tests of /metrics over real sockets: format, values and access control. */
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import type { NodeStatus, PeerStatus } from '../../../api/execute.ts'
@@ -8,7 +8,7 @@ import { FakeExecutor } from '../../../testing/frontends/fake-executor.ts'
 import { lacksPrograms, runWithInput } from '../../../testing/processes/programs.ts'
 import { families } from './families.ts'
 
-/** What dashboards and alerts made for redis_exporter read. */
+/** The series that dashboards and alerts for redis_exporter use. */
 const REDIS_EXPORTER = [
   'redis_up',
   'redis_instance_info',
@@ -126,7 +126,7 @@ describe('the text of /metrics', () => {
         }
       })
     }
-    // A fake node has no certificate, no disk, no peers that it exchanges frames with, and refuses no live query.
+    // A fake node has no certificate, disk or peer traffic, and rejects no live query.
     const elsewhere =
       /^kvorum_(tls_certificate_\w+|disk_free_bytes|live_errors_.*|peer_(rtt|connections|dropped|received|sent)_?.*)$/
     const missing = families

@@ -1,4 +1,4 @@
-/** Metrics of the replicated part: Raft, its entries from stage to stage, its peers, reads, snapshots, clocks. */
+/** Metrics of replication: Raft state, the stages of log entries, peers, reads, snapshots and clocks. */
 import type { PeerStatus } from '../../../api/execute.ts'
 import {
   counted,

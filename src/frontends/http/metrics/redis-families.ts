@@ -1,6 +1,6 @@
 /**
- * The series that dashboards and alerts made for redis_exporter read, by its names: every value is true of this node.
- * A cluster is one replicated server, so the leader is the master and its followers are its replicas.
+ * Metrics under the names of redis_exporter, for existing dashboards and alerts, with true values for this node. A
+ * cluster appears as one replicated server: the leader is the master, and its followers are the replicas.
  */
 import { platform, release, totalmem } from 'node:os'
 import { runId } from '../../commands/info.ts'

@@ -1,6 +1,6 @@
 /**
- * GET /metrics, on the HTTP port and on the Redis port. With a password set it wants that password, unless the setting
- * metrics-open says that everyone may read (R19).
+ * GET /metrics, on the HTTP port and the Redis port. If a password is set, it requires authentication unless
+ * metrics-open is set (R19).
  */
 import type { FastifyInstance } from 'fastify'
 import type { Door } from '../../door.ts'

@@ -1,4 +1,4 @@
-/** Metrics of the Node.js process, by the names that Prometheus clients use for every process. */
+/** Metrics of the Node.js process, under the standard names of Prometheus clients. */
 
 import { memoryParts } from '../../commands/memory-parts.ts'
 import { openFilesLimit } from '../../stats/runtime-monitor.ts'

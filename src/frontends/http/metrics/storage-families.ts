@@ -1,4 +1,4 @@
-/** Metrics of the log, the store, the disk and what the keyspace holds. */
+/** Metrics of the log, the LSM tree, the disk and the keyspace. */
 import { counted, counter, databases, type Family, flag, gauge, gauges, histograms } from './family.ts'
 
 const SPACE_STATES = ['ok', 'low', 'full'] as const
@@ -99,7 +99,7 @@ export const storageFamilies: readonly Family[] = [
   ...log,
   ...store,
   ...keyspace,
-  // Before the first look at the disk nothing is known.
+  // Unknown until the first disk space check.
   gauge(
     'kvorum_disk_free_bytes',
     'Free bytes where the data folder is; absent until known.',

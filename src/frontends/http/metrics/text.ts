@@ -1,6 +1,6 @@
 /**
- * Families as text: the Prometheus text format 0.0.4, and OpenMetrics 1.0.0 for scrapers that ask for it. The two
- * differ in the names of counter families and in the last line.
+ * Metrics exposition in the Prometheus text format 0.0.4, or in OpenMetrics 1.0.0 on request. The two differ in the
+ * names of counter families and in the last line.
  */
 import type { Histogram } from '../../../lib/histogram.ts'
 import { isPreferred } from '../accept.ts'
@@ -13,7 +13,7 @@ const CONTENT_TYPES: Readonly<Record<Format, string>> = {
   openmetrics: 'application/openmetrics-text; version=1.0.0; charset=utf-8',
 }
 
-/** The format that an Accept header asks for; Prometheus when it asks for none of the two. */
+/** The format that an Accept header requests. The default is Prometheus. */
 export function formatFor(accept: string | undefined): Format {
   return isPreferred(accept, 'application/openmetrics-text', 'text/plain') ? 'openmetrics' : 'prometheus'
 }
@@ -47,7 +47,7 @@ function renderFamily(lines: string[], family: Family, scrape: Scrape, format: F
   lines.push(`# HELP ${name} ${escapeHelp(family.help)}`, `# TYPE ${name} ${family.type}`, ...samples)
 }
 
-/** In OpenMetrics the family of a counter is named without the ending of its samples. */
+/** In OpenMetrics, a counter family is named without the _total suffix of its samples. */
 function openMetricsName({ type, name }: Family): string {
   return type === 'counter' ? name.replace(/_total$/, '') : name
 }

@@ -1,4 +1,4 @@
-/** Room for the rows of one request's answer, claimed while they come (R20). */
+/** Memory accounting for the rows of one SQL response, claimed as they are produced (R20). */
 import type { ServerResponse } from 'node:http'
 import type { SqlAnswer } from '../../../api/sql.ts'
 import { limits } from '../../../protocol/limits.ts'
@@ -11,7 +11,7 @@ const TOO_LARGE = `the results exceed ${limits.queriesBytes} bytes (limit querie
 export class AnswerRoom {
   readonly #answers: Answers
   readonly #response: ServerResponse
-  /** What has taken effect already may take so much more than there is. */
+  /** A statement that has already taken effect may exceed the budget by this much. */
   readonly #overdraft: number
   readonly #text: string
   #bytes = 0
@@ -24,16 +24,16 @@ export class AnswerRoom {
     this.#overdraft = /\b(returning|begin|start)\b/i.test(text) ? limits.kvReplyBytes : 0
   }
 
-  /** The answer is to hold so many bytes more. False: it cannot be given any more, and nothing of it is kept. */
+  /** Adds `bytes` to the response. Returns false if it no longer fits, and then nothing of it is kept. */
   grow(bytes: number): boolean {
     this.#bytes += bytes
-    // An answer that is alone is admitted at any size, and a request can have thousands of results.
+    // A lone response is admitted at any size, and a request can have thousands of results.
     if (this.#bytes > limits.queriesBytes) this.#isFull = true
     if (!this.#isFull) this.#isFull = !this.#answers.admit(this.#response, this.#bytes, this.#overdraft)
     return !this.#isFull
   }
 
-  /** Null: the answer is whole. */
+  /** Returns null if the response is complete. */
   failure({ effect, failed }: SqlAnswer): Failure | null {
     if (!this.#isFull || effect === 'unknown') return null
     const isTooLarge = this.#bytes > limits.queriesBytes

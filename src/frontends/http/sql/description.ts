@@ -1,4 +1,4 @@
-/** What /v1/api/sql is, in words, for /openapi.json and /docs. */
+/** OpenAPI description of /v1/api/sql, for /openapi.json and /docs. */
 import type { Content, RouteText, Schema } from '../v1/api.ts'
 import { consistency, idempotencyKey, minRevision } from '../v1/parameters.ts'
 

@@ -1,6 +1,6 @@
 /**
- * The envelope that KalamDB answers SQL in (POST /v1/api/sql), to the field, as compact JSON: scripts look for
- * '"status":"success"'. Rows were encoded as they came; the text around them is made here.
+ * KalamDB's response envelope for POST /v1/api/sql, field for field. It is compact JSON, because scripts search for
+ * '"status":"success"'. The rows are already encoded; this file adds the text around them.
  */
 import type { Effect, SqlAnswer, StatementResult } from '../../../api/sql.ts'
 import type { JsonRows } from './json-rows.ts'
@@ -10,19 +10,19 @@ type Verb = Extract<StatementResult, { kind: 'changed' }>['verb']
 const VERBS: readonly Verb[] = ['insert', 'update', 'delete']
 const DONE: Readonly<Record<Verb, string>> = { insert: 'Inserted', update: 'Updated', delete: 'Deleted' }
 
-/** What went wrong, as clients match on it; members that are undefined are left out. */
+/** The error that clients match on. Undefined members are omitted. */
 export interface EnvelopeError {
   readonly code: string
   readonly message: string
   /** The SQL text. */
   readonly details?: string | undefined
   readonly hint?: string | undefined
-  /** Five characters, as PostgreSQL has them. */
+  /** PostgreSQL's five-character SQLSTATE. */
   readonly sqlstate?: string | undefined
-  /** Where in the text it was noticed, from 1 on; columns are characters. */
+  /** The position of the error in the text, 1-based. Columns count characters. */
   readonly line?: number | undefined
   readonly column?: number | undefined
-  /** What the whole request left behind. */
+  /** The effect of the request as a whole. */
   readonly effect: Effect
 }
 
@@ -36,14 +36,14 @@ export function errorEnvelope(error: EnvelopeError, tookMs: number): string {
 }
 
 /**
- * One entry for each statement; what INSERTs, UPDATEs and DELETEs did is summed up behind them, one entry for each
- * kind. What RETURNING gave has an entry of its own in its place.
+ * Yields one entry per statement. The counts of INSERTs, UPDATEs and DELETEs are summed into one entry per kind at the
+ * end, except that a statement with RETURNING keeps its own entry in order.
  */
 export function* successPieces(
   { results, users }: Pick<SqlAnswer, 'results' | 'users'>,
   tookMs: number,
 ): Generator<string | Buffer> {
-  /** By the users whose rows they were. */
+  /** Keyed by the user who owns the rows. */
   const sums = new Map<string, Map<Verb, number>>()
   let before = '{"status":"success","results":['
   for (const [at, result] of results.entries()) {

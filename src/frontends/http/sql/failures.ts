@@ -1,6 +1,6 @@
 /**
- * The codes and statuses that KalamDB's clients know for what can go wrong with a request. What has no code there keeps
- * ours; an unknown outcome never looks like a refusal that invites another try (R16).
+ * Error mapping to the codes and statuses of KalamDB. Errors without a KalamDB code keep their own. An unknown outcome
+ * is never reported as a retryable rejection (R16).
  */
 import type { Effect, StatementError } from '../../../api/sql.ts'
 import { type ErrorCode, errorMeaning, errors } from '../../../protocol/errors.ts'
@@ -11,7 +11,7 @@ import type { EnvelopeError } from './envelope.ts'
 
 export interface Failure {
   readonly status: number
-  /** Trying again may help, and cannot do anything twice. */
+  /** A retry may help and cannot apply anything twice. */
   readonly isRetryable: boolean
   readonly error: EnvelopeError
 }
@@ -44,15 +44,15 @@ const SQL_CODES: Readonly<Partial<Record<SqlErrorName, string>>> = {
   UNTERMINATED: 'BATCH_PARSE_ERROR',
 }
 
-/** By PostgreSQL's states: not permitted; no SQL, nothing that is supported, or more than the limits allow. */
+/** SQLSTATEs: permission denied; syntax error, unsupported feature, or limit exceeded. */
 const DENIED_STATE = '42501'
 const INVALID_STATES: ReadonlySet<string> = new Set(['42601', '0A000', '54000', '54001'])
 
-/** What this node, or the cluster, refused or lost. */
+/** Maps an error of this node or the cluster. */
 export function failureOf(code: ErrorCode, detail = ''): Failure {
   const { http, retryable, effect } = errors[code]
   const meaning = errorMeaning(code)
-  // What the cluster refused may come with the text of its reply.
+  // The detail of a cluster error may already contain the message.
   const hasMore = detail !== '' && !detail.includes(meaning)
   const message = hasMore ? `${meaning.replace(/\.$/, '')}: ${detail}` : meaning
   return {
@@ -62,7 +62,7 @@ export function failureOf(code: ErrorCode, detail = ''): Failure {
   }
 }
 
-/** What was refused before the route saw the request. Its codes for credentials are finer than ours. */
+/** Maps a rejection from before the route. KalamDB's authentication codes are finer than ours. */
 export function refusalFailure({ code, detail, auth }: Refusal): Failure {
   const failure = failureOf(code, detail)
   if (auth === undefined) return failure
@@ -70,7 +70,7 @@ export function refusalFailure({ code, detail, auth }: Refusal): Failure {
   return { ...failure, status, error: { ...failure.error, code: auth } }
 }
 
-/** `failed`: which statement, from 0; `text` and `effect` are those of the whole request. */
+/** `failed` is the 0-based index of the statement. `text` and `effect` belong to the whole request. */
 export function statementFailure(
   error: StatementError,
   failed: number,
@@ -88,7 +88,7 @@ export function statementFailure(
   }
 }
 
-/** What was refused before the first statement began. */
+/** Maps an error from before the first statement started. */
 export function requestFailure(failure: SqlFailure, text: string): Failure {
   const isBroken = failure.code === 'UNTERMINATED'
   return sqlFailure(failure, isBroken ? 'Failed to parse SQL batch: ' : '', text, 'none')

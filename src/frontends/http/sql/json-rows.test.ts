@@ -1,4 +1,4 @@
-/** R20: what the results of one SQL request hold is counted, and bounded. */
+/** Tests of R20: the memory of one SQL request's results is counted and bounded. */
 
 import assert from 'node:assert/strict'
 import type { ServerResponse } from 'node:http'

@@ -1,24 +1,24 @@
 /**
- * The rows of one result as JSON, encoded as they are found: nothing else is kept of them. What they take is counted
- * while they come (R20).
+ * Row sink that encodes the rows of one result as JSON as they are produced, and keeps only the text. Its memory is
+ * charged as it grows (R20).
  */
 import type { ResultColumn, RowSink } from '../../../api/sql.ts'
 import { jsonCell, kalamType } from '../../../sql/types/kalam-json.ts'
 import type { Value } from '../../../sql/types/value.ts'
 
-/** So much text becomes one buffer. */
+/** The amount of text that is sealed into one buffer. */
 const PIECE_CHARACTERS = 64 * 1024
-/** What a column takes in the schema of an answer, about. */
+/** The approximate size of a column in the response's schema. */
 const COLUMN_BYTES = 48
 
 export class JsonRows implements RowSink {
   readonly #columns: readonly ResultColumn[]
-  /** Is told how many bytes more there are; false: there is no room for them. */
+  /** Charges additional bytes. Returns false if they do not fit. */
   readonly #grow: (bytes: number) => boolean
   #pieces: Buffer[] = []
   #text = ''
   #pieceBytes = 0
-  /** The answer cannot be given: nothing more is kept. */
+  /** The response did not fit, so nothing more is kept. */
   #isOver = false
 
   constructor(columns: readonly ResultColumn[], grow: (bytes: number) => boolean) {
@@ -26,7 +26,7 @@ export class JsonRows implements RowSink {
     this.#grow = grow
   }
 
-  /** Of the columns, as JSON. */
+  /** The column schema as JSON. */
   get schema(): string {
     return schemaJson(this.#columns)
   }
@@ -62,7 +62,7 @@ export class JsonRows implements RowSink {
     return text.length
   }
 
-  /** Once: what was given is let go. */
+  /** Yields the chunks once, releasing each one. */
   *pieces(): Generator<string | Buffer> {
     for (let piece = this.#pieces.shift(); piece !== undefined; piece = this.#pieces.shift()) yield piece
     yield this.#text

@@ -1,4 +1,4 @@
-/** What a request to /v1/api/sql asks for: its JSON body, read strictly. */
+/** Strict parser of the JSON body of /v1/api/sql. */
 
 import type { ParameterValue } from '../../../api/sql.ts'
 import { type Json, JsonNumber, writeJson } from '../../../lib/exact-json.ts'
@@ -36,7 +36,7 @@ export function sqlBodyOf(call: Call): SqlBody {
   }
 }
 
-/** Numbers keep their digits. Lists of numbers are embeddings; what else is nested is JSON, as its text. */
+/** Numbers keep their digits. Arrays of numbers are embeddings, and other nested values become JSON text. */
 export function parameterOf(value: Json): ParameterValue {
   if (typeof value !== 'object' || value === null || value instanceof JsonNumber) return value
   if (Array.isArray(value) && value.every((element) => typeof element === 'number')) return value

@@ -1,4 +1,4 @@
-/** /v1/api/sql as KalamDB's clients know it: the envelope to the field, codes, statuses, and what is counted. */
+/** Tests of /v1/api/sql against KalamDB's protocol: envelope fields, codes, statuses and accounting. */
 import assert from 'node:assert/strict'
 import { after, before, beforeEach, describe, test } from 'node:test'
 import { JsonNumber } from '../../../lib/exact-json.ts'

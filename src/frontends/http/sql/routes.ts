@@ -1,4 +1,4 @@
-/** POST /v1/api/sql, the one route that carries all of SQL, as KalamDB's clients speak it. */
+/** POST /v1/api/sql: the route for all SQL statements, in KalamDB's protocol. */
 import type { FastifyInstance, FastifyReply } from 'fastify'
 import type { ResultColumn, SqlAnswer } from '../../../api/sql.ts'
 import { limits } from '../../../protocol/limits.ts'
@@ -19,7 +19,7 @@ import { refuse, sendFailure } from './send-failure.ts'
 
 const PATH = '/v1/api/sql'
 const PARAMETERS = new Set(['consistency'])
-/** As clients make them; anything else is not repeated. */
+/** Only request ids of this form are echoed. */
 const REQUEST_ID = /^[\x21-\x7e]{1,128}$/
 const PIECE_BYTES = 64 * 1024
 
@@ -49,7 +49,7 @@ async function query(call: Call): Promise<void> {
     .finally(answered)
   const user = call.principal.name
   door.slow.noteSql(text, { peer: peerOf(call.request.raw.socket), user }, answer.workMs)
-  // What the request wrote is applied here: whoever has reached this revision sees it.
+  // The request's writes are applied here, so any node that has reached this revision sees them.
   reply.header('x-kvorum-revision', door.executor.position().revision)
   if (answer.isReplay) reply.header('idempotency-replayed', 'true')
   const failure = room.failure(answer) ?? failureIn(answer, text)
@@ -73,7 +73,7 @@ function keepRequestId(call: Call): void {
   if (id !== null && REQUEST_ID.test(id)) call.reply.header('x-request-id', id)
 }
 
-/** What the route threw, or fastify did: a body that is too large, or one that ended early. */
+/** Handles errors thrown by the route, or by fastify for a body that is too large or truncated. */
 function fail(door: Door, reply: FastifyReply, error: Error & { statusCode?: number }): void {
   if (error instanceof ProblemError) return sendFailure(reply, failureOf(error.code, error.message), 0)
   const status = error.statusCode ?? 500
@@ -84,7 +84,7 @@ function fail(door: Door, reply: FastifyReply, error: Error & { statusCode?: num
   if (!reply.sent) sendFailure(reply, failureOf('INTERNAL'), 0)
 }
 
-/** Small parts together: what fits one piece goes out whole. */
+/** Coalesces small parts, so that a response that fits in one chunk is sent whole. */
 function* gathered(parts: Iterable<string | Buffer>): Generator<Buffer> {
   let text = ''
   for (const part of parts) {

@@ -1,4 +1,4 @@
-/** Answers with a failure in KalamDB's envelope. */
+/** Sends an error response in KalamDB's envelope. */
 import type { FastifyReply } from 'fastify'
 import type { Refusal } from '../../security/auth-failures.ts'
 import { errorEnvelope } from './envelope.ts'
@@ -16,7 +16,7 @@ export function sendFailure(
   reply.send(Buffer.from(errorEnvelope(error, tookMs)))
 }
 
-/** What no route was to see, credentials above all. */
+/** Sends a rejection from before the route, usually an authentication failure. */
 export function refuse(reply: FastifyReply, refusal: Refusal): void {
   sendFailure(reply, refusalFailure(refusal), 0)
 }

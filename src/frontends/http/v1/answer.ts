@@ -1,4 +1,4 @@
-/** How the native API answers: JSON, nothing or a problem, with headers that say who served it. */
+/** Responses of the native API: JSON, empty or an error, with headers that identify the node. */
 import type { OutgoingHttpHeaders } from 'node:http'
 import type { ErrorCode } from '../../../protocol/errors.ts'
 import { jsonPieces } from '../answers/json-pieces.ts'
@@ -6,7 +6,7 @@ import { sendPieces } from '../answers/send-pieces.ts'
 import type { Call } from '../call.ts'
 import { logFailure, ProblemError, sendProblem } from '../problem.ts'
 
-/** Who answers, and whom it takes for the leader. */
+/** Sets the headers that name this node, the leader that it knows, and the term. */
 export function stamp({ door, reply }: Call): void {
   const { node, leader, term } = door.executor.position()
   reply.header('x-kvorum-node', node)
@@ -26,7 +26,7 @@ export function sendEmpty(call: Call, status: number): void {
   call.reply.code(status).send()
 }
 
-/** 304, by GET and HEAD alike without a length: it would be taken for the value's (RFC 9110, 8.6). */
+/** Sends 304 without a Content-Length, even for HEAD: it would be read as the value's (RFC 9110, 8.6). */
 export function sendNotModified(call: Call): void {
   stamp(call)
   call.reply.hijack()
@@ -38,7 +38,7 @@ export function refuse(call: Call, code: ErrorCode, detail = '', extra: Record<s
   sendProblem(call.reply, code, detail, extra)
 }
 
-/** Answers what a route threw: a bug costs its request only. */
+/** Responds to an error thrown by a route. A bug fails only its own request. */
 export function fail(call: Call, error: Error): void {
   if (error instanceof ProblemError) return refuse(call, error.code, error.message, error.extra)
   logFailure(call.door, error)

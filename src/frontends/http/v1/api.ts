@@ -1,6 +1,6 @@
 /**
- * What a route of the native API is: one row, which registers it, says which parameters it knows, and describes it in
- * /openapi.json. Nothing else lists the routes.
+ * Route definitions of the native API. One row registers a route, declares its parameters and describes it in
+ * /openapi.json. There is no other list of routes.
  */
 import type { ErrorCode } from '../../../protocol/errors.ts'
 import type { Call } from '../call.ts'
@@ -29,12 +29,12 @@ export function json(description: string, schema: Schema, example?: unknown): Co
 
 export type Method = 'GET' | 'PUT' | 'PATCH' | 'POST' | 'DELETE'
 
-/** What documentation tells of a route, of this API or of another. */
+/** The documentation of a route of any API. */
 export interface RouteText {
   readonly method: Method
-  /** '{name}' stands for a parameter; '{key}' at the end for everything that is left. */
+  /** '{name}' is a parameter. A final '{key}' matches the rest of the path. */
   readonly path: string
-  /** Unique; generators of clients make function names of it. */
+  /** A unique id, from which client generators derive function names. */
   readonly id: string
   readonly summary: string
   readonly description: string
@@ -47,16 +47,16 @@ export interface RouteText {
 
 export interface ApiRoute extends RouteText {
   readonly tag: 'keys' | 'transactions' | 'leases' | 'watch' | 'cluster' | 'commands' | 'about'
-  /** What it may refuse with, besides what every route may. */
+  /** Its error codes, in addition to those of every route. */
   readonly problems: readonly ErrorCode[]
-  /** How many bytes its body may have; 0: it takes none. */
+  /** The body size limit, or 0 if it takes no body. */
   readonly bodyBytes: number
-  /** As the configuration of a route has it (http/server.ts); left out: 'own'. */
+  /** The required privilege, as in the route config of http/server.ts. The default is 'own'. */
   readonly right?: string
   readonly handle: (call: Call, native: Native) => Promise<void>
 }
 
-/** The parameters of a row that stand in the query. */
+/** The names of a route's query parameters. */
 export function queryNames(route: ApiRoute): ReadonlySet<string> {
   return new Set(route.parameters.filter((row) => row.in === 'query').map((row) => row.name))
 }

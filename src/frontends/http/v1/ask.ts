@@ -1,4 +1,4 @@
-/** What a request of the native API asks of the cluster, by its query and headers; and the KV command for it. */
+/** Request options of the native API, parsed from the query and headers, and execution of the KV command. */
 import { createHash } from 'node:crypto'
 import type { Consistency, Principal } from '../../../api/execute.ts'
 import { ownerOf } from '../../../engine/accounts/account.ts'
@@ -19,7 +19,7 @@ import { badRequest, ProblemError } from '../problem.ts'
 import { parseInteger } from './query.ts'
 
 const CONSISTENCIES: readonly Consistency[] = ['linearizable', 'leader', 'stale']
-/** Room is left for the number of an attempt, which a patch adds. */
+/** Leaves room for the attempt number that PATCH appends. */
 export const IDEMPOTENCY_KEY_BYTES = limits.idempotencyKeyBytes - 15
 
 /** ?db */
@@ -36,7 +36,7 @@ export function readingOf(call: Call): Reading {
   return { consistency, minRevision }
 }
 
-/** Idempotency-Key, bound to what the request asks for. */
+/** Parses Idempotency-Key, and binds it to a fingerprint of the request. */
 export function idempotencyOf(call: Call): KvIdempotency | null {
   const text = call.header('idempotency-key')
   if (text === null) return null
@@ -50,27 +50,27 @@ export function idempotencyOf(call: Call): KvIdempotency | null {
   return { key: ownKey(call.principal, key), fingerprint: hash.update(call.body).digest() }
 }
 
-/** Who has leases, as the engine names him. An account that is gone is nobody, and never root. */
+/** The lease owner's name in the engine. A dropped account matches no owner, and never root. */
 export function askerOf({ account }: Principal): string {
   if (account === null) return ''
   return account.now === null ? '\0' : ownerOf(account.now)
 }
 
-/** For a put; `others`: what else was said of its lifetime. */
+/** The lease of a put. `others` is the request's TTL option, which must not be set as well. */
 export function leaseOf({ principal }: Pick<Call, 'principal'>, id: number, others: KvExpiry): KvLease {
   if (others.kind !== 'none')
     throw new ProblemError('BAD_REQUEST', 'lease cannot stand beside ttl or keep_ttl')
   return { kind: 'lease', id, asker: askerOf(principal) }
 }
 
-/** Of two accounts that choose the same key none gets the other's reply. */
+/** Scopes the key to the account, so that two accounts with the same key cannot get each other's reply. */
 function ownKey({ account }: Principal, key: Buffer): Buffer {
   if (account === null) return key
   const owner = account.now === null ? '' : ownerOf(account.now)
   return createHash('sha256').update(`${owner}\0`).update(key).digest()
 }
 
-/** Runs a KV command, of which what is not given is empty; a refusal is thrown. */
+/** Runs a KV command whose omitted parts are empty. Throws on failure. */
 export async function kv(call: Call, parts: Partial<KvRequest>): Promise<KvReply> {
   const request = { compares: [], then: [], otherwise: [], idempotency: null, ...parts }
   const problem = checkKv(request)
@@ -84,7 +84,7 @@ export async function kv(call: Call, parts: Partial<KvRequest>): Promise<KvReply
   return decoded
 }
 
-/** How many values the answer may have. */
+/** The most values that the reply can contain. */
 function valuesOf({ then, otherwise }: KvRequest): number {
   const brings = (operation: KvOperation): boolean =>
     operation.kind === 'get' ? !operation.metadataOnly : operation.kind !== 'update' && operation.previous

@@ -1,4 +1,4 @@
-/** /v1/cluster: who is in the cluster, and changes to it. Any node takes them; the leader makes them. */
+/** /v1/cluster: cluster status and membership changes. Any node accepts a change, and the leader performs it. */
 import type { AdminRequest, NodeStatus, PeerStatus } from '../../../api/execute.ts'
 import { asSeenFrom } from '../../replication.ts'
 import type { Call } from '../call.ts'
@@ -155,7 +155,7 @@ function clusterJson(status: NodeStatus): Record<string, unknown> {
   }
 }
 
-/** What is known to be on its disk: of others at the leader only. */
+/** The last index known to be on the member's disk. Only the leader knows it for other members. */
 function matchIndexOf(status: NodeStatus, { member, matchIndex }: PeerStatus): number | null {
   if (member.peerId === status.peerId) return status.lastIndex
   return status.role === 'leader' ? matchIndex : null

@@ -1,4 +1,4 @@
-/** Hashes and sets as the HTTP doors and those of earlier stores show them: their type, never what they hold. */
+/** Tests that the HTTP and compatibility frontends show the type of a hash or set, but never its contents. */
 import assert from 'node:assert/strict'
 import { after, before, test } from 'node:test'
 import { type HttpAnswer, type HttpOptions, httpRequest } from '../../../testing/clients/http-client.ts'

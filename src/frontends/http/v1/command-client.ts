@@ -1,6 +1,6 @@
 /**
- * The client that a single command of POST /v1/command sees: no connection, no state that outlives the command. Its
- * replies go to one place.
+ * The client object for one command of POST /v1/command. It has no connection and no state beyond that command, and
+ * sends its reply to one callback.
  */
 import type { Consistency, ExecuteOptions, Principal, Session } from '../../../api/execute.ts'
 import type { Command } from '../../../protocol/commands.ts'
@@ -66,7 +66,7 @@ export class CommandClient implements Client {
     return { answer: this.#done, drop: () => {} }
   }
 
-  // What only a connection has; the commands that are let through use none of it.
+  // These need a connection. The commands allowed over HTTP use none of them.
   authenticate(): void {}
   capture(): void {}
   setReplyMode(): void {}

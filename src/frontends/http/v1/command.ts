@@ -21,7 +21,7 @@ import { Fields, shown } from './fields.ts'
 import { replyJson } from './reply-json.ts'
 import { jsonBody } from './txn.ts'
 
-/** Commands of the doors that need no connection; every command of the executor is one, too. */
+/** The local commands that need no connection. No executor command needs one either. */
 const ALONE: ReadonlySet<string> = new Set([
   'acl',
   'client|kill',
@@ -54,7 +54,7 @@ interface Wanted {
   readonly args: readonly Buffer[]
 }
 
-/** What may have done something before it answers an error, and must not be run twice. */
+/** Commands that may have an effect before they fail, and so must not be run twice. */
 const ONCE = /^(?:(?:eval|evalsha)(?:_ro)?|kvorum)$/i
 
 const SCRIPT = /^eval(?:sha)?$/
@@ -62,7 +62,7 @@ const NO_KEY = { key: Buffer.alloc(0), fingerprint: Buffer.alloc(0) }
 
 interface Ran {
   readonly reply: Buffer
-  /** If the reply is an error: what the command left behind, where the error's code does not say it. */
+  /** For an error reply: the command's effect, if the error code does not imply it. */
   readonly effect?: Problem['effect']
 }
 
@@ -70,7 +70,7 @@ export async function command(call: Call): Promise<void> {
   const { given, plain } = wordsOf(call)
   const isOnce = given === plain || ONCE.test(given[0]?.toString('latin1') ?? '')
   let ran = await run(call, isOnce ? plain : given)
-  // One that refused its arguments did nothing (ONCE names the others), and may like whole numbers as plain digits.
+  // A command that rejected its arguments had no effect (except ONCE). Retry with integers as plain digits.
   const isRefused = isErrorReply(ran.reply) && errorCodeOf(errorText(ran.reply)) === null
   if (isRefused && !isOnce) ran = await run(call, plain)
   const { reply, effect } = ran
@@ -80,7 +80,7 @@ export async function command(call: Call): Promise<void> {
   throw new ProblemError(errorCodeOf(text) ?? 'COMMAND_FAILED', text, extra)
 }
 
-/** The words of the command as they are given, and with whole numbers as plain digits: the same list when they are. */
+/** The words as given, and with integers as plain digits. If nothing differs, both are the same array. */
 function wordsOf(call: Call): { readonly given: readonly Buffer[]; readonly plain: readonly Buffer[] } {
   const body = jsonBody(call)
   const given = words(body, (number) => number.text)
@@ -88,7 +88,7 @@ function wordsOf(call: Call): { readonly given: readonly Buffer[]; readonly plai
   return { given, plain: isPlain ? given : words(body, (number) => wholeText(number) ?? number.text) }
 }
 
-/** 5.0 and 1e3 are integers to many a program that makes JSON, and none to Redis' commands. Null: not so written. */
+/** Many JSON encoders write integers as 5.0 or 1e3, which Redis rejects. Returns the digits, or null otherwise. */
 function wholeText(word: Json): string | null {
   const value = word instanceof JsonNumber ? exactNumber(word) : null
   return Number.isSafeInteger(value) ? String(value) : null
@@ -111,10 +111,10 @@ async function run(call: Call, given: readonly Buffer[]): Promise<Ran> {
     : { reply: await runHere(call, { ...entry, local }, command) }
 }
 
-/** With an Idempotency-Key it takes effect once, and repeats get its reply. */
+/** With an Idempotency-Key, the command takes effect once, and retries get its reply. */
 async function execute(call: Call, command: Command): Promise<Ran> {
   const given = isForWrites(call) && command.spec.kind === 'read' ? null : idempotencyOf(call)
-  // R16: what a script has written before its error stays, and `once` reports whether it has written.
+  // R16: a script's writes before an error persist, and `once` reports whether there were any.
   const isScript = SCRIPT.test(command.spec.name)
   const canTell = isScript && call.door.executor.position().engineLevel >= RESULTS_LEVEL
   const idempotency = given ?? (canTell ? NO_KEY : null)
@@ -161,7 +161,7 @@ async function runHere(
       resolve(answer)
     }
     door.gate.whenAllowed(spec, given, (options) => {
-      // Rights may have ended while CLIENT PAUSE held it.
+      // Privileges may have been revoked during CLIENT PAUSE.
       const refusal = options === given ? null : door.gate.refusalOf({ principal, peer }, spec, args)
       if (refusal !== null) return done(refusal)
       stats.calls++
@@ -169,12 +169,12 @@ async function runHere(
       if (answer !== null) done(answer)
     })
   })
-  // The large ones only read.
+  // Only read-only local commands have large replies.
   call.count(reply, true)
   return reply
 }
 
-/** The command's name and arguments as bytes; `textOf` says how a number is passed on that a double would change. */
+/** The command's name and arguments as bytes. `textOf` formats the numbers that a double would alter. */
 function words(body: Json, textOf: (number: JsonNumber) => string): Buffer[] {
   if (!Array.isArray(body) || body.length === 0) {
     throw badRequest('the body', shown(body), 'an array such as ["SET", "key", "value"]')

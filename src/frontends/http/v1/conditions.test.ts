@@ -1,4 +1,4 @@
-/** Conditions by date (RFC 9110, 13.1.3 and 13.1.4): a second is coarse, and must hide no change. */
+/** Tests of date preconditions (RFC 9110, 13.1.3 and 13.1.4): one-second resolution must not hide a change. */
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import type { KvItem } from '../../../protocol/kv-reply.ts'
@@ -40,7 +40,7 @@ describe('If-Modified-Since', () => {
         assert.equal(judge(headers, changed), 'send', `${first} ${second}`)
         assert.equal(judge({ 'if-modified-since': dateOf(readAt) }, changed), 'send')
       }
-      // Its own date is known for good once nothing else of that second can be on its way.
+      // The date is final once no other write of that second can be in flight.
       assert.equal(
         judge({ 'if-modified-since': lastModified(changed, NOW + second + 6_000) }, changed),
         'not modified',

@@ -1,13 +1,13 @@
 /**
- * Conditional requests (RFC 9110, 13). An entity tag is the quoted revision of the key's last change;
- * other tags are well formed and never equal to one.
+ * Conditional requests (RFC 9110, 13). An entity tag is the quoted revision of the key's last change. Other well-formed
+ * tags are accepted but never match.
  */
 import type { IncomingHttpHeaders } from 'node:http'
 import type { KvItem } from '../../../protocol/kv-reply.ts'
 import { parseHttpDate } from '../http-date.ts'
 import { badRequest, ProblemError } from '../problem.ts'
 
-/** `any`: '*'. Else the revisions of the tags that can be equal to ours. */
+/** `any` stands for '*'. Otherwise `revisions` holds the tags that can match. */
 export interface TagList {
   readonly any: boolean
   readonly revisions: readonly number[]
@@ -20,23 +20,23 @@ export interface Conditions {
 
 const NONE: Conditions = { ifMatch: null, ifNoneMatch: null }
 const TAG = String.raw`(W/)?"([\x21\x23-\x7e\x80-\xff]*)"`
-/** One element of a list and the comma behind it. Elements may be empty (RFC 9110, 5.6.1), and tags hold commas. */
+/** One list element and its comma. Elements may be empty (RFC 9110, 5.6.1), and tags may contain commas. */
 const ELEMENT = new RegExp(String.raw`[ \t]*(?:${TAG}[ \t]*)?(?:,|$)`, 'y')
 const REVISION = /^[1-9]\d{0,15}$/
-/** Tags in one list; a longer one is no list that somebody needs. */
+/** The most tags in one list. No real client needs more. */
 const MAX_TAGS = 100
 const SECOND_MS = 1_000
-/** So old a write may be that a confirmed read does not see yet: it is in the log and not committed (R3). */
+/** The maximum age of a write that a linearizable read cannot see yet: logged but not committed (R3). */
 const UNSEEN_MS = 5_000
 
 export function etagOf(revision: number): string {
   return `"${revision}"`
 }
 
-/** Of a write. */
+/** Parses the preconditions of a write. */
 export function conditionsOf(headers: IncomingHttpHeaders): Conditions {
   const since = headers['if-unmodified-since']
-  // Ignoring it would overwrite what its client protects; a second is too coarse to judge it (RFC 9110, 13.1.4).
+  // Ignoring it could lose an update, and one second is too coarse to evaluate it (RFC 9110, 13.1.4).
   if (since !== undefined && headers['if-match'] === undefined) {
     throw badRequest('If-Unmodified-Since', since, 'If-Match instead, with the ETag')
   }
@@ -71,7 +71,7 @@ function parseTags(header: string, text: string, isWeakEqual: boolean): TagList 
   return { any: false, revisions }
 }
 
-/** Of GET and HEAD: dates, which are judged where there is no entity tag for the same purpose (RFC 9110, 13.2.2). */
+/** GET and HEAD also take dates, which apply only without the matching entity tag header (RFC 9110, 13.2.2). */
 export interface ReadConditions extends Conditions {
   readonly unmodifiedSince: number | null
   readonly modifiedSince: number | null
@@ -88,7 +88,7 @@ export function readConditionsOf(headers: IncomingHttpHeaders, nowMs: number): R
   }
 }
 
-/** What they make of a key that exists. */
+/** Evaluates the preconditions against an existing key. */
 export function judgeRead(conditions: ReadConditions, item: KvItem): 'send' | 'not modified' | 'failed' {
   const { ifMatch, ifNoneMatch, unmodifiedSince, modifiedSince } = conditions
   const isSame = (sinceMs: number | null): boolean => sinceMs !== null && unchangedFrom(item) <= sinceMs
@@ -98,9 +98,9 @@ export function judgeRead(conditions: ReadConditions, item: KvItem): 'send' | 'n
 }
 
 /**
- * The first whole second from which on the key has had this value alone. It is the one of its change for a new key; an
- * older one may have been read with another value in that second, so it is the next (RFC 9110, 8.8.2.2). Only one
- * that was made, removed and made again within a second cannot be told by dates: entity tags can.
+ * The first whole second from which the key has had only this value. For a new key, that is the second of its creation.
+ * An updated key may have been read with another value in that second, so it is the next one (RFC 9110, 8.8.2.2). Only
+ * a key that was created, deleted and recreated within a second needs entity tags to detect the change.
  */
 function unchangedFrom({ updatedAt, version }: KvItem): number {
   const second = updatedAt - (updatedAt % SECOND_MS)
@@ -108,21 +108,21 @@ function unchangedFrom({ updatedAt, version }: KvItem): number {
 }
 
 /**
- * For `Last-Modified`. `readMs`: when a majority confirmed the item; null when none did. What replaces it may have been
- * written before then, so the second behind its own is named only when no write of that second can be on its way.
+ * The value of `Last-Modified`. `readMs` is when a majority confirmed the item, or null if none did. A newer write may
+ * already be in the log, so the following second is reported only when no write of the item's second can be in flight.
  */
 export function lastModified(item: KvItem, readMs: number | null): string {
   const settledMs = readMs === null ? item.updatedAt : readMs - UNSEEN_MS
   return new Date(Math.max(item.updatedAt, Math.min(unchangedFrom(item), settledMs))).toUTCString()
 }
 
-/** Is the key, whose last change is `revision` (0: there is none), what If-Match asks for? */
+/** Whether a key last changed at `revision` (0 if absent) satisfies If-Match. */
 export function isMatch(list: TagList | null, revision: number): boolean {
   if (list === null) return true
   return list.any ? revision > 0 : list.revisions.includes(revision)
 }
 
-/** Is it what If-None-Match wants it not to be? */
+/** Whether the key matches If-None-Match, so that the precondition fails. */
 export function isNoneMatchHit(list: TagList | null, revision: number): boolean {
   if (list === null) return false
   return list.any ? revision > 0 : list.revisions.includes(revision)

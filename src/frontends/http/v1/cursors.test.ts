@@ -1,4 +1,4 @@
-/** Leases of listings: how long a cursor is good, what goes first, and that every snapshot is let go. */
+/** Tests of listing cursors: lease expiry, eviction order, and release of every snapshot. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { PageOptions, PinnedSnapshot } from '../../../api/listing.ts'
@@ -6,7 +6,7 @@ import type { Clock } from '../../../lib/clock.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { Cursors, type Place } from './cursors.ts'
 
-/** A clock that goes on when it is told to. */
+/** A manually advanced clock. */
 class HandClock implements Clock {
   #nowMs = 0
   readonly #timers = new Set<{ atMs: number; fn: () => void }>()
@@ -56,7 +56,7 @@ const page: PageOptions = {
   keysOnly: false,
 }
 
-/** The first page of a listing whose snapshot notes when it is let go. */
+/** The first page of a listing whose snapshot records its release. */
 function firstPlace(released: string[], name: string): Place {
   const snapshot: PinnedSnapshot = {
     revision: 1,

@@ -1,6 +1,6 @@
 /**
- * Listings that are open: a cursor is a word that only this process understands, for one page of a pinned snapshot.
- * Each use renews the lease; 60 s without one, or too many others, and it is gone (410).
+ * Pagination cursors: opaque tokens, valid only in this process, for one page of a pinned snapshot. Each use renews the
+ * lease. A cursor expires (410) after 60 s without use, or when there are too many others.
  */
 import { randomBytes } from 'node:crypto'
 import type { PageOptions, PinnedSnapshot } from '../../../api/listing.ts'
@@ -13,7 +13,7 @@ export interface Listing {
   readonly database: number
   readonly reverse: boolean
   readonly keysOnly: boolean
-  /** Who began it: nobody else goes on with it. */
+  /** The user who started the listing. No other user may continue it. */
   readonly user: string
 }
 
@@ -26,12 +26,12 @@ export interface Place {
 
 interface Lease {
   readonly listing: Listing
-  /** The page that was asked for last, so that it can be asked for again, and the one behind it. */
+  /** The last requested page, so that it can be retried, and the next one. */
   places: readonly Place[]
   timer: Timer
 }
 
-/** What a cursor stands for. */
+/** The result of looking up a cursor. */
 export type Found =
   | { readonly kind: 'malformed' }
   | { readonly kind: 'gone' }
@@ -51,12 +51,12 @@ export class Cursors {
     this.#clock = clock
   }
 
-  /** Listings that are open. */
+  /** The number of open listings. */
   get size(): number {
     return this.#leases.size
   }
 
-  /** The cursor for the page behind `current`, which the snapshot stays pinned for. */
+  /** Returns the cursor for the page after `current`, and keeps the snapshot pinned for it. */
   next(node: string, current: Place, page: PageOptions): string {
     const { listing } = current
     const id = this.#ids.get(listing) ?? randomBytes(ID_BYTES).toString('base64url')
@@ -85,14 +85,14 @@ export class Cursors {
     return { kind: 'found', place }
   }
 
-  /** The listing is complete or broken: its snapshot is let go. */
+  /** Releases the snapshot of a completed or failed listing. */
   end(listing: Listing): void {
     const id = this.#ids.get(listing)
     if (id === undefined) listing.snapshot.release()
     else this.#drop(id)
   }
 
-  /** Gives up every listing. */
+  /** Drops all listings. */
   close(): void {
     for (const id of [...this.#leases.keys()]) this.#drop(id)
   }

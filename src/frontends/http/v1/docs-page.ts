@@ -1,6 +1,4 @@
-/**
- * /docs: the routes and the errors on one page that needs nothing else. It runs no script, and its policy allows none.
- */
+/** /docs: a self-contained page of the routes and errors. It has no script, and its policy allows none. */
 import { type ErrorCode, errorMeaning, errors } from '../../../protocol/errors.ts'
 import { sqlOperations } from '../sql/description.ts'
 import type { ApiRoute, RouteText } from './api.ts'
@@ -36,7 +34,7 @@ ${body}
 </body></html>`
 }
 
-/** The routes by their tags, each with what `further` has to say of it, in HTML. */
+/** Renders the routes grouped by tag. `further` adds HTML to each route. */
 export function routeSections<R extends RouteText>(
   routes: readonly R[],
   further: (route: R) => string = () => '',

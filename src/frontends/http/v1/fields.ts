@@ -1,13 +1,13 @@
 /**
- * The members of a JSON object from outside, strictly: one that is unknown, missing or of another kind is refused by
- * its path, with what was wanted.
+ * Strict validation of a JSON object from a client. An unknown, missing or mistyped member is rejected with its path
+ * and the expected value.
  */
 import { exactNumber, isJsonObject, JsonNumber } from '../../../lib/exact-json.ts'
 import { badRequest, ProblemError } from '../problem.ts'
 import { parseDuration } from './query.ts'
 import { fromBase64 } from './values.ts'
 
-/** What was given, short enough to be repeated. */
+/** Formats a value for an error message. */
 export function shown(value: unknown): string {
   if (typeof value === 'string') return value
   if (value instanceof JsonNumber) return value.text
@@ -36,7 +36,7 @@ export class Fields {
     return this.#members.has(name)
   }
 
-  /** Null when it is not there, or null. */
+  /** Returns null if the member is absent or null. */
   text(name: string): string | null {
     const value = this.#members.get(name) ?? null
     if (value === null || typeof value === 'string') return value
@@ -56,7 +56,7 @@ export class Fields {
     return value
   }
 
-  /** An integer from 0 on. */
+  /** A non-negative integer. */
   revision(name: string): number {
     const given = this.#members.get(name)
     const value = exactNumber(given) ?? Number.NaN
@@ -64,7 +64,7 @@ export class Fields {
     throw badRequest(this.#name(name), shown(given), 'a revision')
   }
 
-  /** The elements of an array; none when it is not there, or null. `most`: how many there may be. */
+  /** The elements of an array, at most `most`. An absent or null member counts as empty. */
   list(name: string, most: number): readonly unknown[] {
     const value = this.#members.get(name) ?? []
     if (!Array.isArray(value)) throw badRequest(this.#name(name), shown(value), 'an array')
@@ -94,7 +94,7 @@ export class Fields {
     return bytes
   }
 
-  /** A time to live: a number of seconds, or text such as '90s'. In milliseconds; null when it is not there. */
+  /** A TTL in seconds or as text such as '90s'. Returns milliseconds, or null if it is absent. */
   duration(name: string): number | null {
     const value = this.#members.get(name) ?? null
     if (value === null) return null

@@ -36,7 +36,7 @@ function register(app: FastifyInstance, calls: HttpCalls, native: Native, route:
     method: route.method,
     url: routerPath(route.path),
     ...(route.bodyBytes > 0 ? { bodyLimit: route.bodyBytes } : {}),
-    // The headers of an answer without an end say nothing.
+    // HEAD makes no sense for an endless stream.
     exposeHeadRoute: !isEventStream,
     config: {
       right: route.right ?? 'own',
@@ -47,12 +47,12 @@ function register(app: FastifyInstance, calls: HttpCalls, native: Native, route:
   })
 }
 
-/** What a client relies on must not be ignored; reads need no protection. */
+/** An Idempotency-Key must not be silently ignored, except on reads, which need none. */
 function isTaken(call: Call, { method, parameters }: ApiRoute): boolean {
   return method === 'GET' || call.header('idempotency-key') === null || parameters.includes(idempotencyKey)
 }
 
-/** Made once: the table does not change. */
+/** The documents are generated once, since the route table is constant. */
 function documents(app: FastifyInstance, door: Door): void {
   const openApi = JSON.stringify(openApiOf(routes, door.executor.status().version))
   const page = docsPage(routes)
@@ -60,7 +60,7 @@ function documents(app: FastifyInstance, door: Door): void {
   app.get('/openapi.json', options, (_request, reply) =>
     reply.type('application/json; charset=utf-8').send(openApi),
   )
-  // For who has only the address of a node.
+  // For people who know only the address of a node.
   app.get('/', options, (_request, reply) => reply.redirect('/docs'))
   app.get('/docs', options, (_request, reply) => {
     reply.header('content-security-policy', DOCS_POLICY)

@@ -1,6 +1,6 @@
 /**
- * /v1/kv/{key…}: one key. Bodies are values, byte for byte; the media type is stored beside them; the entity tag is the
- * revision of the last change.
+ * /v1/kv/{key…}: routes for a single key. The body is the value, byte for byte, and its media type is stored with it.
+ * The entity tag is the revision of the last change.
  */
 
 import type { KvCompare, KvExpiry, KvOperation } from '../../../protocol/kv.ts'
@@ -26,10 +26,10 @@ import { itemJson } from './values.ts'
 
 const KEY_PATH = '/v1/kv/'
 const BYTES = 'application/octet-stream'
-/** What a media type may consist of, so that it can be sent as a header. */
+/** A media type must be safe to send as a header. */
 const MEDIA_TYPE = /^[\x20-\x7e]{1,255}$/
 
-/** The key that the path names: its bytes behind /v1/kv/, slashes and all. */
+/** The key in the path: all bytes after /v1/kv/, including slashes. */
 export function keyOf(call: Call): Buffer {
   const url = call.request.originalUrl
   const end = url.indexOf('?')
@@ -60,14 +60,14 @@ export async function getKey(call: Call): Promise<void> {
   sendValue(call, item, timeMs, format)
 }
 
-/** Why a collection has no plain body, and the way on. */
+/** The error for reading a collection as a plain body, with a hint. */
 export function noBytes({ type, members }: KvCollection): ProblemError {
   const way = 'ask with ?format=json what is known of it, and read it with POST /v1/command'
   const detail = `the key holds a ${type}, not a string: ${way}`
   return new ProblemError('WRONG_TYPE', detail, { holds: type, members })
 }
 
-/** A value may be a page or a script that somebody stored: a browser must run nothing of it on this node's name. */
+/** A stored value may be a page or a script, which a browser must not run under this node's origin. */
 function sendValue(call: Call, item: KvItem, nowMs: number, format: 'raw' | 'base64'): void {
   const value = item.value ?? Buffer.alloc(0)
   const { reply } = call
@@ -80,7 +80,7 @@ function sendValue(call: Call, item: KvItem, nowMs: number, format: 'raw' | 'bas
   else sendPieces(httpReplies, reply.type('text/plain; charset=utf-8'), base64Pieces(value))
 }
 
-/** Stored by /v1/txn it may be any text. */
+/** A media type stored through /v1/txn may be any text. */
 function mediaTypeOf({ contentType }: KvItem): string {
   return contentType !== null && MEDIA_TYPE.test(contentType) ? contentType : BYTES
 }
@@ -105,17 +105,17 @@ export async function deleteKey(call: Call): Promise<void> {
   sendEmpty(call, 204)
 }
 
-/** A write of one key under the conditions of the request, which held. */
+/** Writes one key under the request's preconditions. Throws if they fail. */
 export async function change(call: Call, operation: KvOperation): Promise<KvReply> {
   const { key, kind } = operation
   const compares = comparesOf(call, key, conditionsOf(call.request.headers))
-  // What has no condition reads nothing, and wants no right to.
+  // An unconditional write reads nothing, so it needs no read privilege.
   const otherwise = compares.length === 0 ? [] : [{ kind: 'get', key, metadataOnly: true } as const]
   const idempotency = idempotencyOf(call)
   const reply = await kv(call, { compares, then: [operation], otherwise, idempotency })
   if (reply.succeeded) return reply
   const revision = reply.results[0]?.item?.modRevision ?? 0
-  // What would fail without its conditions does not depend on them (RFC 9110, 13.2.1).
+  // A request that would fail without its preconditions ignores them (RFC 9110, 13.2.1).
   throw revision === 0 && kind !== 'put' ? noSuchKey() : failedCondition(call, revision)
 }
 
@@ -123,14 +123,14 @@ export function noSuchKey(): ProblemError {
   return new ProblemError('NOT_FOUND', 'there is no such key')
 }
 
-/** `revision`: of the key as it is; 0: there is none. */
+/** `revision` is the key's current revision, or 0 if it does not exist. */
 export function failedCondition(call: Call, revision: number): ProblemError {
   if (revision > 0) call.reply.header('etag', etagOf(revision))
   const now = revision === 0 ? 'the key does not exist' : `the key is at revision ${revision}`
   return new ProblemError('PRECONDITION_FAILED', now, { revision })
 }
 
-/** What no state of the key satisfies. */
+/** Compares that can never all hold. */
 export function neverHolds(key: Buffer): KvCompare[] {
   return [true, false].map((exists) => ({ target: 'exists', key, exists }) as const)
 }

@@ -1,4 +1,7 @@
-/** /v1/leases: one lifetime for many keys. A lease is its account's, and root's; who may SET keys may have some. */
+/**
+ * /v1/leases: a lease is one TTL shared by many keys. Only its owner and root can use it. Any account that may SET keys
+ * may create leases.
+ */
 import { leaseCommands } from '../../../engine/leases/commands.ts'
 import type { CommandSpec } from '../../../protocol/commands.ts'
 import { errorCodeOf } from '../../../protocol/kv-reply.ts'
@@ -94,7 +97,7 @@ async function grant(call: Call): Promise<void> {
   sendJson(call, { id: await run(call, grantLease, ttlMs), ttl_ms: ttlMs })
 }
 
-/** A key is text, or else an object with its base64. */
+/** A key is a string, or an object with its base64. */
 type Told = [ttlMs: number, leftMs: number, keys: [database: number, key: string | object][]]
 
 async function tell(call: Call): Promise<void> {

@@ -1,6 +1,6 @@
 /**
- * GET /v1/kv: keys by prefix or range, in pages of one moment. The first page pins a snapshot of this node; the
- * cursor of the next one stands for it.
+ * GET /v1/kv: lists keys by prefix or range, in pages of one snapshot. The first page pins the snapshot on this node,
+ * and the cursor of the next page refers to it.
  */
 import type { ListingEntry, PageOptions } from '../../../api/listing.ts'
 import { limits } from '../../../protocol/limits.ts'
@@ -17,7 +17,7 @@ import { rangeOf } from './range.ts'
 import { itemJson } from './values.ts'
 
 const DEFAULT_LIMIT = 100
-/** What a cursor brings along: giving them again would only be a chance to contradict it. */
+/** The cursor fixes these parameters, so repeating them could only contradict it. */
 const FIXED = ['prefix', 'start', 'end', 'reverse', 'keys_only', 'db', 'consistency'] as const
 
 export async function listKeys(call: Call, native: Native): Promise<void> {
@@ -40,13 +40,13 @@ export async function listKeys(call: Call, native: Native): Promise<void> {
   try {
     await sendPage(call, native, { listing, number: 1, page }, room)
   } catch (failure) {
-    // Nobody has a cursor for it.
+    // No cursor was issued, so release the snapshot now.
     native.cursors.end(listing)
     throw failure
   }
 }
 
-/** What the cursor of an earlier page stands for. */
+/** Resolves the cursor from an earlier page. */
 function placeOf(call: Call, { cursors }: Native, cursor: string, limit: number): Place {
   const extra = FIXED.find((name) => call.query.has(name))
   if (extra !== undefined) throw new ProblemError('BAD_REQUEST', `?${extra} cannot stand beside ?cursor`)
@@ -68,7 +68,7 @@ function placeOf(call: Call, { cursors }: Native, cursor: string, limit: number)
   }
 }
 
-/** The items become text as the client takes them; what they are made of is all that is held for it. */
+/** Items are encoded as the client reads them, so only the raw entries are held in memory. */
 async function sendPage(call: Call, native: Native, place: Place, room: ReservedPage): Promise<void> {
   const { listing, page } = place
   const { cursors } = native
@@ -79,7 +79,7 @@ async function sendPage(call: Call, native: Native, place: Place, room: Reserved
     throw new ProblemError(read === 'gone' ? 'CURSOR_EXPIRED' : 'CORRUPT', '')
   })
   const { revision, timeMs } = listing.snapshot
-  // A client that is gone needs no next page.
+  // A disconnected client needs no next page.
   const isLast = next === null || call.isGone
   if (isLast) cursors.end(listing)
   const cursor = isLast ? null : cursors.next(nodeOf(call), place, behind(page, next))

@@ -1,4 +1,4 @@
-/** The native API over a fake executor: what each route answers, to the status and the header. */
+/** Tests of the native API over a fake executor: the status, headers and body of each route. */
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
 import { limits } from '../../../protocol/limits.ts'
@@ -38,7 +38,7 @@ interface Item {
   readonly value?: string
 }
 
-/** Status and ETag, the essence of an answer. */
+/** Returns the status and the ETag. */
 async function brief(method: string, path: string, options: HttpOptions = {}): Promise<string> {
   const { status, headers } = await http(method, path, options)
   return `${status}${headers.etag === undefined ? '' : ` ${headers.etag}`}`
@@ -455,7 +455,7 @@ describe('/v1/command', () => {
     await send('["SET","whole",1]')
     assert.deepEqual(await send('["INCRBY","whole",5.0]'), { type: 'integer', result: 6 })
     assert.deepEqual(await send('["EXPIRE","whole",1e3]'), { type: 'integer', result: 1 })
-    // A script that fails has done what it did.
+    // A failed script keeps its earlier writes.
     await send(
       `["EVAL","redis.call('incrby', KEYS[1], ARGV[1]) return redis.error_reply('no')",1.0,"ran",5.0]`,
     )

@@ -1,10 +1,10 @@
-/** What the requests of the native API share at one node: listings and watches that are open. */
+/** Per-node state of the native API: the open listings and watches. */
 import type { Door } from '../../door.ts'
 import { Cursors } from './cursors.ts'
 
 export class Native {
   readonly cursors: Cursors
-  /** Watches that are open: each ends when the doors close (R17). */
+  /** The open watches, which are ended at shutdown (R17). */
   readonly streams = new Set<{ finish(): void }>()
 
   constructor(door: Door) {

@@ -1,4 +1,4 @@
-/** Where a watch begins, and why it cannot: the same for a request and for a WebSocket. */
+/** Opens a watch for HTTP or a WebSocket: parses and validates its start position. */
 import type { ExecuteOptions, Result } from '../../../api/execute.ts'
 import type { Watch, WatchOptions } from '../../../api/watch.ts'
 import { kvCommand } from '../../../engine/kv/kv-command.ts'
@@ -9,7 +9,7 @@ import type { Door } from '../../door.ts'
 import { badRequest, ProblemError } from '../problem.ts'
 
 const POSITION = /^(\d{1,16})(?:-(\d{1,10}))?$/
-/** Reads nothing: its reply tells the revision. */
+/** An empty read, whose reply carries the current revision. */
 const ANY_READ = kvCommand(0, { compares: [], then: [], otherwise: [], idempotency: null })
 
 export interface Position {
@@ -18,15 +18,15 @@ export interface Position {
 }
 
 export interface Watcher {
-  /** Whose watch it is; the time of a command counts from the call. */
+  /** Options with the client's principal, and a timeout that starts now. */
   options(): ExecuteOptions
   read(command: Command): Promise<Result>
   isGone(): boolean
-  /** There is something to take. */
+  /** Called when events are available. */
   onReady(): void
 }
 
-/** Of the id of an event, or a revision; null: from now on. `what` names it in a refusal. */
+/** Parses an event id or a revision; null means from now on. `what` names the input in errors. */
 export function parsePosition({ executor }: Door, what: string, text: string | null): Position {
   if (text === null) return { after: executor.position().revision }
   const match = POSITION.exec(text)
@@ -37,7 +37,7 @@ export function parsePosition({ executor }: Door, what: string, text: string | n
   return sub === undefined ? { after } : { after, afterSub: Number(sub) }
 }
 
-/** Null: its client has gone meanwhile. Throws ProblemError. */
+/** Returns null if the client has disconnected meanwhile. Throws ProblemError. */
 export async function openWatch(door: Door, wish: WatchOptions, watcher: Watcher): Promise<Watch | null> {
   const { executor, gate } = door
   const oldest = executor.oldestWatchRevision
@@ -56,8 +56,8 @@ export async function openWatch(door: Door, wish: WatchOptions, watcher: Watcher
 }
 
 /**
- * A client is ahead of this node. Either the node lags behind, or the client's revisions are of another history: the
- * data was removed since, and waiting for them would miss what came before them. A linearizable read tells, if any.
+ * The client is ahead of this node. Either the node lags, or the client's revisions come from another history whose
+ * data was since removed; waiting for them would then skip events. A linearizable read, if possible, decides which.
  */
 async function refuseForeign(watcher: Watcher, after: number): Promise<void> {
   const result = await watcher.read(ANY_READ).catch(() => null)

@@ -1,4 +1,4 @@
-/** /openapi.json is valid, complete and true; /docs stands alone. */
+/** Tests that /openapi.json is valid, complete and accurate, and that /docs is self-contained. */
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
 import { Validator } from '@seriousme/openapi-schema-validator'
@@ -24,7 +24,7 @@ before(async () => {
 })
 after(() => fixture.close())
 
-/** A path that the route takes. */
+/** An example path for the route. */
 function example(path: string): string {
   return path.replace('{key}', 'a/b').replace('{name}', 'node9').replace('{id}', '7')
 }

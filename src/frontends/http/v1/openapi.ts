@@ -1,4 +1,4 @@
-/** OpenAPI 3.1 of the native API, made of its route table and of the table of errors. */
+/** Generates the OpenAPI 3.1 document of the native API from the route table and the error table. */
 import { type ErrorCode, errors } from '../../../protocol/errors.ts'
 import { PROBLEM_TYPE } from '../problem.ts'
 import { sqlOperations, sqlSchemas } from '../sql/description.ts'
@@ -6,7 +6,7 @@ import type { ApiRoute, Content, Parameter, RouteText, Schema } from './api.ts'
 import { minRevision } from './parameters.ts'
 import { schemas } from './schemas.ts'
 
-/** What every route may refuse with. */
+/** The errors of every route. */
 const EVERY: readonly ErrorCode[] = [
   'BAD_REQUEST',
   'PROTOCOL',
@@ -22,12 +22,12 @@ const EVERY: readonly ErrorCode[] = [
   'HEADERS_TOO_LARGE',
   'INTERNAL',
 ]
-/** What the cluster may refuse to execute anything with. */
+/** The errors of every route that executes a command in the cluster. */
 const EXECUTED: readonly ErrorCode[] = ['NO_LEADER', 'NO_QUORUM', 'NOT_READY', 'SHUTTING_DOWN', 'UPGRADING']
 const READ: readonly ErrorCode[] = [...EXECUTED, 'BEHIND']
 const CHANGED: readonly ErrorCode[] = [...EXECUTED, 'CROSS_SITE', 'UNKNOWN_OUTCOME']
 
-/** The document, ready for JSON; SQL, which has a form of its own, is in it, too. */
+/** Builds the document. It includes the SQL route, which has its own error format. */
 export function openApiOf(routes: readonly ApiRoute[], version: string): Record<string, unknown> {
   return {
     openapi: '3.1.0',
@@ -50,7 +50,7 @@ export const securitySchemes = {
   basic: { type: 'http', scheme: 'basic', description: "User 'default' and the password." },
 } as const
 
-/** The `paths` of a document; `further` are the responses of a route besides those of its row. */
+/** Builds the `paths` object. `further` adds responses to those in a route's row. */
 export function pathsOf<R extends RouteText>(
   routes: readonly R[],
   further: (route: R) => Record<string, unknown> = () => ({}),
@@ -77,7 +77,7 @@ function operation(route: RouteText, further: Record<string, unknown>): Record<s
   }
 }
 
-/** What is answered from this node alone waits for nobody. */
+/** Routes that this node answers alone have no cluster errors. */
 function codesOf({ method, parameters, problems }: ApiRoute): readonly ErrorCode[] {
   const isRead = parameters.includes(minRevision)
   return [...EVERY, ...(isRead ? READ : []), ...(method === 'GET' ? [] : CHANGED), ...problems]

@@ -1,4 +1,4 @@
-/** Operations and compares of /v1/batch and /v1/txn: JSON into what the KV command takes, and its reply into JSON. */
+/** Operations and compares of /v1/batch and /v1/txn: converts JSON to the KV command, and its reply to JSON. */
 import type { KvCompare, KvExpiry, KvNumber, KvOperation } from '../../../protocol/kv.ts'
 import type { KvReply, KvResult } from '../../../protocol/kv-reply.ts'
 import { JsonList } from '../answers/json-pieces.ts'
@@ -26,7 +26,7 @@ const NUMBERS: Readonly<Record<string, KvNumber>> = {
 const TARGETS = ['exists', ...Object.keys(NUMBERS), 'value', 'value_base64'] as const
 const COMPARE = [...KEY, ...TARGETS, 'operator']
 
-/** One element of `ops`, `then` or `else`; `path` says where it stands. */
+/** Parses one element of `ops`, `then` or `else`. `path` locates it in errors. */
 export function parseOperation(call: Pick<Call, 'principal'>, path: string, value: unknown): KvOperation {
   const kind = new Fields(path, value, ANY_OPERATION).choice('op', KINDS)
   const fields = new Fields(path, value, KNOWN[kind])
@@ -73,7 +73,7 @@ export function parseCompare(path: string, value: unknown): KvCompare {
   return { target: number, key, operator, values: [fields.revision(target)] }
 }
 
-/** The results of the list that ran, `operations`, for people. */
+/** The results as JSON. `operations` is the list that was executed. */
 export function resultsJson(operations: readonly KvOperation[], reply: KvReply): JsonList {
   return new JsonList(resultsOf(operations, reply))
 }

@@ -51,7 +51,7 @@ export const condition: readonly Parameter[] = [
   header('If-Match', '"<revision>", a list of them, or * for any key that exists.'),
   header('If-None-Match', '"<revision>", a list of them, or * for a key that does not exist.'),
 ]
-/** Of reads, which may be judged by a date. */
+/** Date preconditions, for reads only. */
 export const since: readonly Parameter[] = [
   header('If-Modified-Since', 'The Last-Modified of what the client has; counts without If-None-Match.'),
   header('If-Unmodified-Since', 'The same, for whom wants nothing newer; counts without If-Match.'),

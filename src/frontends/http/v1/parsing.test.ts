@@ -1,4 +1,4 @@
-/** What the native API reads out of requests: keys, queries, conditions, patches, operations. */
+/** Tests of request parsing in the native API: keys, queries, preconditions, patches and operations. */
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import fc from 'fast-check'
@@ -24,7 +24,7 @@ function encodePath(bytes: Buffer): string {
   return text
 }
 
-/** Runs it and gives the text of the 400 it ends with. */
+/** Runs the function and returns the text of the 400 error that it throws. */
 function refusal(run: () => unknown): string {
   try {
     run()

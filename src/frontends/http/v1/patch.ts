@@ -1,6 +1,6 @@
 /**
- * PATCH /v1/kv/{key…}: a JSON merge patch (RFC 7396) on what is stored, or, without a body, a new time to live. Patches
- * are applied by compare and set, so that two at a time both take effect.
+ * PATCH /v1/kv/{key…}: applies a JSON merge patch (RFC 7396) to the stored value or, without a body, sets a new TTL.
+ * Patches use compare-and-set, so concurrent ones all take effect.
  */
 import { isUtf8 } from 'node:buffer'
 import { type Json, readJson, writeJson } from '../../../lib/exact-json.ts'
@@ -16,7 +16,7 @@ import { change, expiryOf, failedCondition, keyOf, neverHolds, noBytes, noSuchKe
 import { isTooDeep, mergePatch, PATCH_DEPTH } from './merge-patch.ts'
 
 export const PATCH_TYPES = ['application/merge-patch+json', 'application/json'] as const
-/** How often a patch is tried again because another writer came between: more than there are writers, as a rule. */
+/** The retry limit for write conflicts. It normally exceeds the number of concurrent writers. */
 const ATTEMPTS = 256
 
 export async function patchKey(call: Call): Promise<void> {
@@ -41,9 +41,9 @@ function newExpiryOf(call: Call): KvExpiry {
 }
 
 /**
- * Reads, patches, and writes if nobody wrote in between; else once more. An attempt that must be refused may be the
- * repeat of one that succeeded: with an idempotency key a write that never takes effect asks for the answer that is
- * kept, and keeps the refusal when there is none.
+ * Reads, patches and writes back, and retries on a conflict. A request that would fail may be the retry of one that
+ * succeeded. With an idempotency key, it therefore submits a write that never applies, which returns the stored reply
+ * or, if there is none, stores the failure.
  */
 async function mergeInto(call: Call, key: Buffer): Promise<number> {
   const patch = patchOf(call)
@@ -60,7 +60,7 @@ async function mergeInto(call: Call, key: Buffer): Promise<number> {
     const reply = await kv(call, { ...write, idempotency: ofAttempt(idempotency, attempt) })
     const [result] = reply.results
     if (reply.succeeded) return result?.item?.modRevision ?? reply.revision
-    // A refusal reads the key, a lost race does not.
+    // The failure write reads the key, and a lost race does not.
     if (result === undefined) continue
     const refusedAt = reply.replayed ? (result.item?.modRevision ?? 0) : revision
     throw refusalAt(call, conditions, refusedAt, collection)
@@ -91,7 +91,7 @@ function parseJson(bytes: Buffer): Json | undefined {
   }
 }
 
-/** Do the conditions of the request let the key be changed, which is at `revision`? */
+/** Whether the request's preconditions hold for a key at `revision`. */
 function holds({ query }: Call, { ifMatch, ifNoneMatch }: Conditions, revision: number): boolean {
   const cas = query.integer('cas', 0, Number.MAX_SAFE_INTEGER, revision)
   return cas === revision && isMatch(ifMatch, revision) && !isNoneMatchHit(ifNoneMatch, revision)
@@ -130,7 +130,7 @@ function refusalOf(key: Buffer): Partial<KvRequest> {
   return { compares: neverHolds(key), otherwise: [{ kind: 'get', key, metadataOnly: true }] }
 }
 
-/** Attempts are kept one by one, so that a repeat of the request goes through the same ones. */
+/** Each attempt has its own idempotency key, so that a retried request replays the same attempts. */
 function ofAttempt(idempotency: KvIdempotency | null, attempt: number): KvIdempotency | null {
   if (idempotency === null) return null
   return { ...idempotency, key: Buffer.concat([idempotency.key, Buffer.from(`\0${attempt}`)]) }

@@ -1,15 +1,12 @@
-/**
- * Percent encoding (RFC 3986) of bytes: keys and parameters are any bytes, so the decoders of URL classes, which
- * want UTF-8, are of no use.
- */
+/** Percent decoding (RFC 3986) into bytes. Keys and parameters are binary, and the built-in decoders require UTF-8. */
 
 const PERCENT = 0x25
 const PLUS = 0x2b
 const SPACE = 0x20
 
 /**
- * The bytes that `text` stands for, or null when a '%' is not followed by two hexadecimal digits. `text` is as node
- * gives URLs: one character per byte. In a query a '+' is a space.
+ * Decodes `text`, or returns null if a '%' is not followed by two hexadecimal digits. `text` has one character per
+ * byte, as Node.js gives URLs. In a query, '+' is a space.
  */
 export function decodePercent(text: string, plusIsSpace: boolean): Buffer | null {
   const bytes = Buffer.from(text, 'latin1')

@@ -1,6 +1,6 @@
 /**
- * The query of a URL, strictly: a parameter that the route does not know, one given twice and a value that is not of
- * its kind are refused with what was wanted. Values are bytes until somebody asks for something else.
+ * Strict query string parser. Unknown, repeated and mistyped parameters are rejected with the expected value. Values
+ * stay bytes until they are read as another type.
  */
 import { isUtf8 } from 'node:buffer'
 import { badRequest, ProblemError } from '../problem.ts'
@@ -69,7 +69,7 @@ export class Query {
 
 export const EMPTY_QUERY = new Query(new Map())
 
-/** `known`: the parameters that the route has. `url` as it came. */
+/** `url` is the raw URL, and `known` holds the route's parameters. */
 export function parseQuery(url: string, known: ReadonlySet<string>): Query {
   const mark = url.indexOf('?')
   if (mark < 0 || mark === url.length - 1) return EMPTY_QUERY

@@ -1,4 +1,4 @@
-/** ?key, ?prefix, or ?start and ?end, as a range of keys. */
+/** Parses ?key, ?prefix, or ?start and ?end into a key range. */
 import type { KeyRange } from '../../gate/judge.ts'
 import { ProblemError } from '../problem.ts'
 import type { Query } from './query.ts'
@@ -21,7 +21,7 @@ export function rangeOf(query: Query): KeyRange {
   return { from: start ?? FIRST, to: end }
 }
 
-/** The first key behind all that begin with `prefix`; null when there is none. */
+/** The first key after all keys with `prefix`, or null if there is none. */
 export function behindPrefix(prefix: Buffer): Buffer | null {
   let length = prefix.length
   while (length > 0 && prefix[length - 1] === 0xff) length--

@@ -1,6 +1,6 @@
 /**
- * A reply in its internal form (protocol/reply.ts) as JSON: `type` says what it is, `result` holds it. Bytes that are
- * not UTF-8 become {"base64": …}; integers that JSON's readers would round become text.
+ * Converts a canonical reply (protocol/reply.ts) to JSON with a `type` and a `result`. Bytes that are not UTF-8 become
+ * {"base64": …}, and integers that JSON parsers would round become strings.
  */
 import { isUtf8 } from 'node:buffer'
 import { AssertionError, assert } from '../../../lib/assert.ts'
@@ -12,7 +12,7 @@ export interface ReplyJson {
   readonly result: unknown
 }
 
-/** Replies from this size on are not turned into JSON at once. */
+/** Replies of at least this size are converted lazily. */
 const LARGE_REPLY_BYTES = 64 * 1024
 
 const CR = 0x0d
@@ -31,7 +31,7 @@ export function replyJson(reply: Buffer): ReplyJson {
   return json
 }
 
-/** What `result` would be, read at once. */
+/** Decodes `result` eagerly. */
 export function replyParts(reply: Buffer): unknown {
   return new Reader(reply).next().result
 }
@@ -48,7 +48,7 @@ class Reader {
     return this.#at === this.#bytes.length
   }
 
-  /** Of an array that is the whole reply, one after another. */
+  /** Yields the elements of a reply that is an array. */
   *elements(): Generator<unknown> {
     for (let left = Number(this.#line()); left > 0; left--) yield this.next().result
     assert(this.atEnd, () => `A reply has ${this.#bytes.length} bytes and more than one part`)
@@ -109,7 +109,7 @@ class Reader {
     return { type, result: Array.from({ length }, () => this.next().result) }
   }
 
-  /** `between` bytes stand in front of each. */
+  /** Each pair is preceded by `between` bytes. */
   #pairs(length: number, between = 0): (readonly [unknown, unknown])[] {
     return Array.from({ length }, () => {
       this.#at += between

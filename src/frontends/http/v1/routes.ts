@@ -23,7 +23,7 @@ function empty(description: string): Content {
 const { condition, consistency, db, idempotencyKey, key, minRevision, range, since } = parameters
 const reading: readonly Parameter[] = [db, consistency, minRevision]
 const writing: readonly Parameter[] = [db, idempotencyKey]
-/** What a list of operations in one step may be refused with. */
+/** The errors of an atomic list of operations. */
 const atomicProblems: ApiRoute['problems'] = [
   'TOO_LARGE',
   'LEASE_GONE',

@@ -1,4 +1,4 @@
-/** The shapes that several routes speak of: JSON Schemas (2020-12) under components/schemas of the OpenAPI document. */
+/** JSON Schemas (2020-12) that several routes share, under components/schemas of the OpenAPI document. */
 import { errors } from '../../../protocol/errors.ts'
 import { limits } from '../../../protocol/limits.ts'
 import type { Schema } from './api.ts'

@@ -1,4 +1,4 @@
-/** Listings and watches over a fake executor: pages of one moment, events in order, slow clients. */
+/** Tests of listings and watches over a fake executor: consistent pages, event order and slow clients. */
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { EventSource, type MessageEvent } from 'undici'
@@ -59,7 +59,7 @@ describe('GET /v1/kv', () => {
         while (path !== '') {
           const answer = await http(path)
           const page = answer.json<Page>()
-          // Asked for again, a page is the same page, until the listing is complete.
+          // A page can be fetched again, unchanged, until the listing is complete.
           const isBetween = path.includes('cursor') && page.next_cursor !== null
           if (isBetween) assert.deepEqual((await http(path)).json<Page>().items, page.items)
           seen.push(...page.items.map((item) => item.key))
@@ -106,7 +106,7 @@ interface WatchLine {
   readonly item?: { value: string }
 }
 
-/** A watch as raw bytes; `events` are those that have arrived in whole. */
+/** Opens a watch on a raw socket. `events` are those that have fully arrived. */
 async function openWatch(fixture: DoorFixture, query: string, headers = ''): Promise<RawClient> {
   const client = await fixture.webClient()
   client.send(`GET /v1/watch?${query} HTTP/1.1\r\nHost: localhost\r\n${headers}\r\n`)
@@ -124,7 +124,7 @@ const ids = (client: RawClient): string =>
     .map(({ id }) => id)
     .join(' ')
 
-/** Knows of no change yet; a linearizable read finds revision `reached`, or nobody who confirms it (null). */
+/** A node that has applied nothing. A linearizable read finds revision `reached`, or fails if that is null. */
 class LaggingExecutor extends FakeExecutor {
   readonly #reached: number | null
 
@@ -252,7 +252,7 @@ describe('GET /v1/watch', () => {
       const events = eventsOf(slow)
       assert.equal(events.at(-1)?.event, 'compacted')
       assert.ok(events.length < 40, `${events.length} events reached a client that did not read`)
-      // What it got before has no gap.
+      // The events before that have no gap.
       const revisions = events.slice(0, -1).map(({ id }) => Number(id.split('-')[0]))
       assert.deepEqual(
         revisions,
@@ -274,7 +274,7 @@ describe('GET /v1/watch', () => {
     const watch = await fixture.webClient()
     watch.send('PUT /v1/kv/a HTTP/1.1\r\nHost: localhost\r\nContent-Length: 1\r\n\r\n1')
     await watch.until(() => watch.received.includes(' 201 '))
-    // This node has not heard of it yet, and nobody confirms it.
+    // This node has not seen the revision yet, and cannot confirm it.
     executor.overrides = { revision: 0 }
     executor.isHolding = true
     watch.send('GET /v1/watch?after=1 HTTP/1.1\r\nHost: localhost\r\n\r\n')

@@ -1,4 +1,4 @@
-/** POST /v1/batch and /v1/txn: many operations that take effect together, the latter on conditions. */
+/** POST /v1/batch and /v1/txn: atomic lists of operations, the latter with conditions. */
 import { isUtf8 } from 'node:buffer'
 import { type Json, readJson } from '../../../lib/exact-json.ts'
 import type { KvOperation, KvRequest } from '../../../protocol/kv.ts'
@@ -10,7 +10,7 @@ import { idempotencyOf, kv } from './ask.ts'
 import { Fields } from './fields.ts'
 import { parseCompare, parseOperation, resultsJson } from './operations.ts'
 
-/** The body as JSON, numbers with all their digits. */
+/** Parses the body as JSON, preserving all digits of numbers. */
 export function jsonBody(call: Call): Json {
   const type = (call.header('content-type') ?? '').split(';')[0]?.trim().toLowerCase()
   if (type !== 'application/json') throw new ProblemError('UNSUPPORTED_TYPE', 'wanted application/json')
@@ -22,7 +22,7 @@ export function jsonBody(call: Call): Json {
   }
 }
 
-/** Every operation, at one revision; nothing is done when one of them is refused. */
+/** Applies all operations at one revision, or none if one fails. */
 export async function batch(call: Call): Promise<void> {
   const then = operationsOf(call)
   const reply = await kv(call, { then, idempotency: idempotencyOf(call) })

@@ -1,12 +1,12 @@
 /**
- * Keys and values in JSON: text where the bytes are UTF-8, else base64 under a name of its own. Bytes that come in
- * go out unchanged.
+ * JSON encoding of keys and values: a string for UTF-8, otherwise base64 under a separate name. Bytes round-trip
+ * unchanged.
  */
 import { isUtf8 } from 'node:buffer'
 import type { KvItem } from '../../../protocol/kv-reply.ts'
 import { jsonText } from '../answers/json-pieces.ts'
 
-/** What is known of a key, as routes and documents show it. */
+/** A key's value and metadata, as the API shows them. */
 export type ItemJson = Record<string, unknown>
 
 /** `{[name]: text}` or `{[name]_base64: …}`. */
@@ -14,12 +14,12 @@ export function bytesJson(name: string, bytes: Buffer): ItemJson {
   return withBytes({}, name, bytes)
 }
 
-/** `nowMs`: the log's time at which the item was read. */
+/** `nowMs` is the log time at which the item was read. */
 export function itemJson(key: Buffer, item: KvItem, nowMs: number): ItemJson {
   return detailsJson(item, nowMs, withBytes({}, 'key', key))
 }
 
-/** The same without the key, for what stands under it. Filled in place: spreading objects costs a listing dearly. */
+/** The same without the key. It fills `json` in place, because spreading objects makes listings slow. */
 export function detailsJson(item: KvItem, nowMs: number, json: ItemJson = {}): ItemJson {
   if (item.value !== null) withBytes(json, 'value', item.value)
   json.type = item.collection?.type ?? item.contentType
@@ -40,14 +40,14 @@ function withBytes(json: ItemJson, name: string, bytes: Buffer): ItemJson {
   return json
 }
 
-/** The last moment that a Date can say (ECMA-262, 21.4.1.1). */
+/** The latest time that a Date can represent (ECMA-262, 21.4.1.1). */
 const LAST_DATE_MS = 8.64e15
 
 function isoTime(ms: number): string {
   return new Date(Math.min(ms, LAST_DATE_MS)).toISOString()
 }
 
-/** The bytes of base64 or base64url text, or null when it is not exactly the text of some bytes. */
+/** Decodes base64 or base64url. Returns null unless the text is an exact encoding. */
 export function fromBase64(text: string): Buffer | null {
   const bytes = Buffer.from(text, 'base64')
   const bare = text.replace(/=+$/, '')

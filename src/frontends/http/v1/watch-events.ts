@@ -1,9 +1,9 @@
-/** What a watch tells, as JSON, whatever carries it. */
+/** JSON encoding of watch events, for every transport. */
 import type { Watch, WatchEvent } from '../../../api/watch.ts'
 import type { Door } from '../../door.ts'
 import { bytesJson, detailsJson } from './values.ts'
 
-/** What is taken from the history at a time. */
+/** Limits on one batch read from the history. */
 const TAKE_EVENTS = 500
 const TAKE_BYTES = 64 * 1024
 
@@ -22,7 +22,7 @@ export function eventJson({ revision, sub, kind, key, item, database, other }: W
   return json
 }
 
-/** Tells how far the client is (everything up to here was sent, or is of no concern to it), and the node. */
+/** Reports the known leader and the client's position: all earlier events were sent or do not concern it. */
 export function progressJson({ executor }: Door, { revision }: Watch): EventJson {
   const { leader } = executor.position()
   return { id: String(revision), event: 'progress', revision, leader: leader === '' ? null : leader }

@@ -1,6 +1,6 @@
 /**
- * GET /v1/watch: committed changes as server-sent events or as lines of JSON. Nothing is queued for a client: while
- * its socket is full nothing is taken from the node's history, and one that falls behind it is told `compacted`.
+ * GET /v1/watch: streams committed changes as server-sent events or NDJSON. Nothing is queued per client: while its
+ * socket is full, no events are read from the node's history. A client that falls behind the history gets `compacted`.
  */
 import type { Watch } from '../../../api/watch.ts'
 import { type KeyRange, mayReadRange } from '../../gate/judge.ts'
@@ -30,11 +30,11 @@ export async function watch(call: Call, native: Native): Promise<void> {
   stream = new WatchStream(call, native, opened, form)
   endWithRights(call, range, stream)
   stream.pump()
-  // It waited while the node left. Not refused: a browser would give up for good.
+  // Shutdown began during the wait. End the stream normally: after an error a browser would never retry.
   if (call.door.isClosing) stream.finish()
 }
 
-/** An account is judged again when it changes. */
+/** Authorizes the watch again whenever the account changes. */
 function endWithRights({ request, reply }: Call, range: KeyRange, stream: WatchStream): void {
   const { identity } = request
   const end = (): void => stream.finish()
@@ -44,7 +44,7 @@ function endWithRights({ request, reply }: Call, range: KeyRange, stream: WatchS
   whenOver(reply.raw, watchStanding(identity, judge, end))
 }
 
-/** Last-Event-ID, as browsers send it when they connect again, stands before ?after. */
+/** Last-Event-ID, which browsers send on reconnection, takes precedence over ?after. */
 function positionOf(call: Call): Position {
   const lastEventId = call.header('last-event-id')
   const [what, text] =
@@ -55,21 +55,21 @@ function positionOf(call: Call): Position {
 }
 
 /**
- * Where a watch that began with what comes next has begun: a browser that loses its connection before the first event
- * goes on from there. Who asked for a beginning asks for it again.
+ * For a watch from now on: its start revision, so that a browser that loses the connection before the first event
+ * resumes there. A client that gave a position repeats it.
  */
 function firstId(call: Call, { revision }: Watch): string | null {
   const isFromNow = !call.query.has('after') && (call.header('last-event-id') ?? '') === ''
   return isFromNow ? `${revision}` : null
 }
 
-/** One client that watches. Over when its socket closes, when the door closes, or when it fell behind. */
+/** One watching client. It ends when its socket closes, at shutdown, or when it falls behind. */
 class WatchStream implements StreamSource {
   readonly #call: Call
   readonly #watch: Watch
   readonly #form: StreamForm
   readonly #stream: EventStream
-  /** There may be more to send, in its turn. */
+  /** The next batch is scheduled. */
   #goesOn = false
 
   constructor(call: Call, { streams }: Native, watch: Watch, form: StreamForm) {
@@ -81,7 +81,7 @@ class WatchStream implements StreamSource {
     this.#stream = new EventStream(call, { form, source: this, streams, firstId: firstId(call, watch) })
   }
 
-  /** Sends what there is, until there is nothing or the socket is full: some of it now, and the rest in later turns. */
+  /** Sends events until none are left or the socket is full: one batch now, and the rest in later time slices. */
   pump(): void {
     if (this.#goesOn || !this.#stream.hasRoom) return
     const events = takeEvents(this.#watch)
@@ -107,7 +107,7 @@ class WatchStream implements StreamSource {
     this.#watch.close()
   }
 
-  /** The node leaves: the client goes on at another one, from the last event it saw. */
+  /** Ends the stream. The client resumes at another node, from the last event that it saw. */
   finish(): void {
     this.#stream.finish()
   }
@@ -115,7 +115,7 @@ class WatchStream implements StreamSource {
   #message(json: Record<string, unknown>): string {
     const data = JSON.stringify(json)
     if (this.#form === 'ndjson') return `${data}\n`
-    // Changes have no name, so that EventSource.onmessage gets them.
+    // Change events have no name, so that EventSource.onmessage receives them.
     const name = json.event === 'progress' || json.event === 'compacted' ? `event: ${json.event}\n` : ''
     return `id: ${json.id}\n${name}data: ${data}\n\n`
   }

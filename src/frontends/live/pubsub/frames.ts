@@ -1,12 +1,12 @@
 /**
- * What subscribers are sent. A frame is made once per protocol and shared by everybody who gets it; RESP3 has push
- * types, RESP2 arrays of the same parts.
+ * Pub/sub frames. A frame is encoded once per protocol and shared by all receivers. RESP3 uses the push type, and RESP2
+ * an array of the same parts.
  */
 import { bulkReply, integerReply, NULL_REPLY } from '../../../protocol/reply.ts'
 
 const ARRAY = 0x2a
 
-/** A frame in both protocols, each made when it is first wanted. */
+/** A frame in both protocols, each encoded on first use. */
 export class Frame {
   readonly #parts: readonly Buffer[]
   #resp2: Buffer | null = null
@@ -31,7 +31,7 @@ function pushReply(kind: string, ...parts: readonly Buffer[]): Buffer {
   return joined([bulkReply(Buffer.from(kind)), ...parts])
 }
 
-/** The confirmation of one (un)subscription; `channel` null = there was none to end. */
+/** Confirms a subscribe or unsubscribe. `channel` is null if there was nothing to unsubscribe from. */
 export function confirmation(kind: string, channel: Buffer | null, count: number): Buffer {
   return pushReply(kind, channel === null ? NULL_REPLY : bulkReply(channel), integerReply(count))
 }

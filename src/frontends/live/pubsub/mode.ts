@@ -1,11 +1,11 @@
-/** What a connection may not do as it is now: without authentication, or in RESP2 while it has subscriptions. */
+/** Commands that a connection's state forbids: before authentication, or in RESP2 subscriber mode. */
 import { errorReply } from '../../../protocol/reply.ts'
 import type { Client } from '../../connection/client.ts'
 import type { CommandEntry } from '../../registry/commands.ts'
 import { NOAUTH } from '../../resp/errors.ts'
 import { STRANGER } from '../../security/stranger.ts'
 
-/** A RESP2 connection with subscriptions gets messages: replies of other commands would have no place among them. */
+/** The commands allowed in RESP2 subscriber mode. Other replies could not be told from messages. */
 const WHILE_SUBSCRIBED: ReadonlySet<string> = new Set([
   'subscribe',
   'unsubscribe',

@@ -1,7 +1,6 @@
 /**
- * Matching of subscribed patterns against channels. It happens while an entry is applied and cannot be refused, so all
- * messages of one command share a budget, in equal parts for each pattern: an expensive pattern cannot use up the part
- * of another.
+ * Matches subscribed patterns against channels. This runs while an entry is applied and cannot be rejected, so all
+ * messages of one command share a cost budget. It is split equally, so an expensive pattern cannot starve another.
  */
 import { CostLimitExceeded, CostMeter } from '../../../protocol/cost-meter.ts'
 import { globMatches } from '../../../protocol/glob.ts'
@@ -18,7 +17,7 @@ export class PatternMatcher {
     this.#share = BUDGET / (channels * patterns)
   }
 
-  /** Null: finding out costs more than the pattern's part. */
+  /** Returns null if matching exceeds the pattern's share of the budget. */
   matches(pattern: Buffer, channel: Buffer): boolean | null {
     this.#meter.begin(true, this.#share)
     try {

@@ -1,4 +1,4 @@
-/** Pub/sub at one node's door: what goes over the wire, and when. */
+/** Wire-level tests of pub/sub on one node: what is sent, and when. */
 import assert from 'node:assert/strict'
 import { after, beforeEach, describe, test } from 'node:test'
 import { levelOf } from '../../../engine/commands/command-level.ts'
@@ -101,9 +101,9 @@ describe('scripts that publish', () => {
     await runTwo(2, 0)
     listener.command('PSUBSCRIBE', 'x*')
     await expect(listener, frame('*', 'message', 'news', 'm'), frame('*', 'psubscribe', 'x*', 2))
-    // Now each runs a second time, and what follows waits.
+    // Now each script runs a second time, and later commands wait.
     await runTwo(1, 1)
-    // But not those that do not look at the number.
+    // Scripts that ignore the count still run once.
     executor.isRecording = true
     client.command('EVAL', "redis.call('publish', 'news', 'm') return 7", '0')
     await expect(client, ':7\r\n')
@@ -281,7 +281,7 @@ describe('subscriptions', () => {
     client.command('CONFIG', 'SET', 'notify-keyspace-events', 'KA')
     client.send('SUBSCRIBE foo\r\n')
     await expect(client, '+OK\r\n', frame('>', 'subscribe', 'foo', 1))
-    // The first PUBLISH is sent ahead, and is none of the transaction's.
+    // The first PUBLISH precedes the transaction and is not part of it.
     client.send('PUBLISH foo ahead\r\nMULTI\r\n')
     const queued = [
       'PUBLISH foo 1',
@@ -316,7 +316,7 @@ describe('subscriptions', () => {
       frame('>', 'message', 'bar', '3'),
       frame('>', 'pmessage', '*:k', '__keyspace@0__:k', 'set'),
     )
-    // Without a subscriber left nothing of it is counted for later messages.
+    // Once the last subscriber is gone, its counts must not carry over to later messages.
     client.send('MULTI\r\nPUBLISH bar 4\r\nUNSUBSCRIBE bar\r\nPUBLISH bar 5\r\nEXEC\r\nPUBLISH bar 6\r\n')
     await expect(
       client,

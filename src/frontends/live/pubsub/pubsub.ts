@@ -1,8 +1,7 @@
 /**
- * Pub/sub on one node: brings each PUBLISH of the log and each keyspace notice to this node's subscribers, in log
- * order, while the entry is applied. All nodes have one log, so all subscribers see one order. Listens to effects only
- * while there are subscribers. When a snapshot replaces the state, messages were passed over: subscribers are cut off,
- * so that they know.
+ * Pub/sub on one node: delivers each PUBLISH in the log and each keyspace notification to local subscribers while the
+ * entry is applied. All nodes share one log, so all subscribers see the same order. It listens to effects only while
+ * there are subscribers. Installing a snapshot skips messages, so subscribers are disconnected to let them know.
  */
 import type { EffectsListener, Executor, Session } from '../../../api/execute.ts'
 import type { Effects, Message, Notice } from '../../../engine/effects/effects.ts'
@@ -16,14 +15,14 @@ import { confirmation, type Frame, messageFrame, patternFrame } from './frames.t
 import { PatternMatcher } from './pattern-match.ts'
 import { type Audience, type SubscriptionKind, Subscriptions } from './subscriptions.ts'
 
-/** The words that clients give and get. */
+/** The names in subscribe and unsubscribe confirmations. */
 const VERBS = {
   channel: ['subscribe', 'unsubscribe'],
   pattern: ['psubscribe', 'punsubscribe'],
   shard: ['ssubscribe', 'sunsubscribe'],
 } as const satisfies Record<SubscriptionKind, readonly [string, string]>
 
-/** Names of channels that may go into the log with each script that publishes. */
+/** The most bytes of channel names that are logged with each publishing script. */
 const FEW_BYTES = 1024
 /** The channels of keyspace notifications begin with `__key`, and a pattern may have a wildcard within that. */
 const MAY_MATCH_NOTICES = /^(__key|[_key]*[*?[\\])/
@@ -31,7 +30,7 @@ const MAY_MATCH_NOTICES = /^(__key|[_key]*[*?[\\])/
 export interface PubSubOptions {
   readonly executor: Executor
   readonly log: Log
-  /** notify-keyspace-events of this node's configuration: holds until clients set it for the cluster. */
+  /** This node's configured notify-keyspace-events, which applies until clients set it for the cluster. */
   readonly notices: string
 }
 
@@ -43,21 +42,21 @@ export class PubSub implements EffectsListener {
   #classes = 0
   /** How many more frames the current command may send to subscribers. */
   #deliveriesLeft = 0
-  /** Receivers here of what was published by the command applied last; what is not asked for is dropped. */
+  /** Local receiver counts for the messages of the last applied command. Unread counts are discarded. */
   #receivers: number[] = []
-  /** By who gave a transaction that changes subscriptions: is called ahead of what each of its commands tells. */
+  /** Callbacks of transactions that change subscriptions, by session. They run before each command's messages. */
   readonly #orders = new Map<Session, (place: number) => void>()
 
   constructor(options: PubSubOptions) {
     this.#options = options
   }
 
-  /** notify-keyspace-events as it holds on this node. */
+  /** The effective notify-keyspace-events on this node. */
   get noticeSetting(): string {
     return this.#options.executor.setting('notify-keyspace-events') ?? this.#options.notices
   }
 
-  /** Takes effect at once: the caller has confirmed an index before. The confirmations, in canonical form. */
+  /** Subscribes at once; the caller must have passed a read barrier. Returns the canonical confirmations. */
   subscribe(client: Client, kind: SubscriptionKind, names: readonly Buffer[]): Buffer {
     const replies = names.map((name) =>
       confirmation(VERBS[kind][0], name, this.subscriptions.add(client, kind, name)),
@@ -79,7 +78,7 @@ export class PubSub implements EffectsListener {
     return Buffer.concat(replies)
   }
 
-  /** The client is gone, or starts over. */
+  /** Call this on disconnect or RESET. */
   forget(client: Client): void {
     this.endOrder(client.session)
     if (this.subscriptions.of(client) === null) return
@@ -87,7 +86,7 @@ export class PubSub implements EffectsListener {
     this.#listen()
   }
 
-  /** How many subscriptions of this node a message would reach now; `channels` are counted in a row. */
+  /** Counts the local subscriptions that a message would reach. `channels` such calls share one cost budget. */
   countReceivers(channel: Buffer, isSharded: boolean, channels: number): number {
     const { subscriptions } = this
     const audience = subscriptions[isSharded ? 'shard' : 'channel'].get(toByteString(channel))
@@ -100,7 +99,7 @@ export class PubSub implements EffectsListener {
     return count
   }
 
-  /** The same for each channel with a subscriber, by channelKey(); null: these are many, or there are patterns. */
+  /** The counts of all subscribed channels, by channelKey(). Null if there are many, or any patterns. */
   countAll(): Map<string, number> | null {
     const { channel, pattern, shard } = this.subscriptions
     if (pattern.size > 0) return null
@@ -122,8 +121,8 @@ export class PubSub implements EffectsListener {
   }
 
   /**
-   * The next command that `session` gives is a transaction whose subscriptions keep their places among its messages:
-   * `runBefore` makes those that stand before a command of it.
+   * Announces that the next command of `session` is a transaction whose subscription changes interleave with its
+   * messages. `runBefore` applies the changes queued before a given command.
    */
   order(session: Session, runBefore: (place: number) => void): void {
     this.#orders.set(session, runBefore)
@@ -170,7 +169,7 @@ export class PubSub implements EffectsListener {
     for (const client of clients) client.destroy()
   }
 
-  /** Also when subscriptions changed: what nobody is to be told is not built. */
+  /** Call this whenever subscriptions change, so that notifications without receivers are not built. */
   #listen(): void {
     const { executor } = this.#options
     if (this.subscriptions.isEmpty && this.#orders.size === 0) {
@@ -208,7 +207,7 @@ export class PubSub implements EffectsListener {
     return audience === undefined ? 0 : this.#pushAll(audience, messageFrame('smessage', channel, payload))
   }
 
-  /** To the subscribers of the channel, then to those of patterns; how many got it. */
+  /** Sends to the channel's subscribers, then to pattern subscribers. Returns the number of receivers. */
   #send(channel: Buffer, payload: Buffer): number {
     const audience = this.subscriptions.channel.get(toByteString(channel))
     let count =
@@ -221,7 +220,7 @@ export class PubSub implements EffectsListener {
     return count
   }
 
-  /** One that is cut off for not taking its messages leaves the set meanwhile. */
+  /** A client that exceeds its output limit is removed from the set during the loop. */
   #pushAll(audience: Audience, frame: Frame): number {
     if (audience.clients.size > this.#deliveriesLeft) {
       this.#disconnect(audience, 'one command sends too many messages to too many subscribers')

@@ -1,15 +1,15 @@
 /**
- * Who subscribed to what on this node: channels, patterns and shard channels, found by name and by client. Bounded: a
- * connection has at most limits.subscriptions of them, all of a node together limits.subscriptionBytes (R20).
+ * Subscription registry of this node: channels, patterns and shard channels, indexed by name and by client. A
+ * connection has at most limits.subscriptions, and all together use at most limits.subscriptionBytes (R20).
  */
 import { type ByteString, fromByteString, toByteString } from '../../../lib/bytes.ts'
 import { limits } from '../../../protocol/limits.ts'
 import type { Client } from '../../connection/client.ts'
 
-/** The three ways of subscribing; each has its own names. */
+/** Each kind of subscription has its own namespace. */
 export type SubscriptionKind = 'channel' | 'pattern' | 'shard'
 
-/** What one subscription costs beside its name, in bytes, roughly. */
+/** The approximate cost of a subscription besides its name. */
 const OVERHEAD_BYTES = 64
 
 /** What one client subscribed to. */
@@ -22,13 +22,13 @@ export class ClientSubscriptions {
     return this.channel.size + this.pattern.size + this.shard.size
   }
 
-  /** The number that a confirmation shows: shard channels are counted by themselves. */
+  /** The count in a confirmation. Shard channels are counted separately. */
   countFor(kind: SubscriptionKind): number {
     return kind === 'shard' ? this.shard.size : this.channel.size + this.pattern.size
   }
 }
 
-/** The clients behind one name. */
+/** The subscribers of one name. */
 export interface Audience {
   readonly name: Buffer
   readonly clients: Set<Client>
@@ -62,7 +62,7 @@ export class Subscriptions {
     return this.#clients.get(client) ?? null
   }
 
-  /** True when `names` more subscriptions would be too many. */
+  /** Whether subscribing to `names` would exceed a limit. */
   isTooMuch(client: Client, names: readonly Buffer[]): boolean {
     let bytes = this.#bytes
     for (const name of names) bytes += name.length + OVERHEAD_BYTES
@@ -70,7 +70,7 @@ export class Subscriptions {
     return own > limits.subscriptions || bytes > limits.subscriptionBytes
   }
 
-  /** The number that the confirmation shows; a second subscription to the same name changes nothing. */
+  /** Returns the count for the confirmation. Subscribing to the same name again changes nothing. */
   add(client: Client, kind: SubscriptionKind, name: Buffer): number {
     let own = this.of(client)
     if (own === null) {
@@ -89,7 +89,7 @@ export class Subscriptions {
     return own.countFor(kind)
   }
 
-  /** The number that the confirmation shows. */
+  /** Returns the count for the confirmation. */
   remove(client: Client, kind: SubscriptionKind, name: Buffer): number {
     const own = this.of(client)
     if (own === null) return 0
@@ -99,12 +99,12 @@ export class Subscriptions {
     return own.countFor(kind)
   }
 
-  /** The names that `client` has, in the order in which they came. */
+  /** The client's subscriptions, in the order in which they were made. */
   namesOf(client: Client, kind: SubscriptionKind): Buffer[] {
     return [...(this.of(client)?.[kind] ?? [])].map(fromByteString)
   }
 
-  /** The client is gone, or starts over. */
+  /** Call this on disconnect or RESET. */
   removeAll(client: Client): void {
     const own = this.of(client)
     if (own === null) return

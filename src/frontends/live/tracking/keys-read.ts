@@ -1,6 +1,6 @@
 /**
- * The keys that a command reads, for CLIENT TRACKING: those of read commands, also inside transactions. What a
- * transaction reads and then changes itself is outdated with its own reply.
+ * Finds the keys that a command or transaction reads, for CLIENT TRACKING. A key that a transaction both reads and
+ * changes is already stale when the reply is sent.
  */
 import { commandRow, internalCommands } from '../../../engine/commands/command-table.ts'
 import { toByteString } from '../../../lib/bytes.ts'
@@ -9,9 +9,9 @@ import type { Command } from '../../../protocol/commands.ts'
 import { decodeInner } from '../../../protocol/transaction.ts'
 
 export interface KeysRead {
-  /** To be remembered. */
+  /** The keys to track. */
   readonly keys: readonly Buffer[]
-  /** Changed by the transaction that read them: to be told at once. */
+  /** The keys that the same transaction changed, to be invalidated at once. */
   readonly outdated: readonly Buffer[]
 }
 

@@ -1,24 +1,23 @@
 /**
- * Which connections read which keys and are to be told when one changes. Bounded by a number of keys, which CONFIG SET
- * changes, and by limits.trackingBytes (R20): beyond it the keys remembered first are given up, and their readers told
- * so.
+ * Tracking table: which connections read which keys. It is bounded by a configurable number of keys and by
+ * limits.trackingBytes (R20). Beyond that, the oldest keys are evicted and their readers get invalidations.
  */
 import type { ByteString } from '../../../lib/bytes.ts'
 import { limits } from '../../../protocol/limits.ts'
 
-/** What one reader of one key costs beside the key, in bytes, roughly. */
+/** The approximate cost of one reader of a key, besides the key. */
 const OVERHEAD_BYTES = 64
 
-/** Numbers of connections; one alone needs no set. */
+/** Connection ids. A single reader needs no set. */
 type Readers = number | Set<number>
 
 export class TrackingTable {
   readonly #readers = new Map<ByteString, Readers>()
   #bytes = 0
-  /** 0 = any number: the bytes are bounded all the same. */
+  /** 0 means unlimited, though the byte limit still applies. */
   keysMax: number = limits.trackedKeys
 
-  /** Keys that somebody is to be told of. */
+  /** The number of tracked keys. */
   get size(): number {
     return this.#readers.size
   }
@@ -39,7 +38,7 @@ export class TrackingTable {
     }
   }
 
-  /** Keys must be given up: oldest() first. */
+  /** If true, keys must be evicted, starting with oldest(). */
   get isTooLarge(): boolean {
     const isFull = this.keysMax > 0 && this.#readers.size > this.keysMax
     return isFull || this.#bytes > limits.trackingBytes
@@ -51,7 +50,7 @@ export class TrackingTable {
     return null
   }
 
-  /** Forgets the key; gives the numbers of its readers. */
+  /** Removes the key and returns the ids of its readers. */
   take(key: ByteString): readonly number[] {
     const readers = this.#readers.get(key)
     if (readers === undefined) return []

@@ -1,4 +1,4 @@
-/** CLIENT TRACKING at one node's door: who is told of which change, in which order. */
+/** Tests of CLIENT TRACKING on one node: who gets which invalidations, and in what order. */
 import assert from 'node:assert/strict'
 import { after, beforeEach, describe, test } from 'node:test'
 import { limits } from '../../../protocol/limits.ts'
@@ -270,7 +270,7 @@ describe('REDIRECT', () => {
     await expect(client, broken)
     await run(await fixture.client(), 'SET a 1')
     await hearsNothing(client)
-    // A connection that speaks RESP3 only later hears it with the next change.
+    // A connection that switches to RESP3 later is notified with the next change.
     older.command('HELLO', '3')
     await older.takeUntil('*0\r\n')
     await run(older, 'GET a')

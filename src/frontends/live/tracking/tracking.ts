@@ -1,7 +1,7 @@
 /**
- * CLIENT TRACKING on one node: remembers what its connections read, and tells them when the log changes it. A read is
- * remembered in the moment it was executed here, before anything else can be applied, so no change falls between the
- * two. What a change outdates is told behind the replies that came before it (resp/reply-queue.ts).
+ * CLIENT TRACKING on one node: records what its connections read, and sends invalidations when the log changes it. A
+ * read is recorded as it executes, before anything else can be applied, so no change is missed in between. An
+ * invalidation is sent after the replies that precede it (resp/reply-queue.ts).
  */
 import type { EffectsListener, ExecuteDone, Executor, Session } from '../../../api/execute.ts'
 import type { Effects, RecordChange } from '../../../engine/effects/effects.ts'
@@ -20,7 +20,7 @@ import { TrackingTable } from './table.ts'
 
 const INVALIDATE = bulkReply(Buffer.from('invalidate'))
 const REDIRECT_BROKEN = bulkReply(Buffer.from('tracking-redir-broken'))
-/** RESP2 connections are told by a message on this channel. */
+/** RESP2 connections get invalidations as messages on this channel. */
 const MESSAGE = bulkReply(Buffer.from('message'))
 const CHANNEL = bulkReply(Buffer.from('__redis__:invalidate'))
 const RESP3_NULL = Buffer.from('_\r\n')
@@ -35,13 +35,13 @@ export class Tracking implements EffectsListener {
   readonly #table = new TrackingTable()
   /** Every connection with tracking on. */
   readonly #tracking = new Map<Client, ClientTracking>()
-  /** Those of mode 'broadcast', by prefix. */
+  /** The 'broadcast' clients, by prefix. */
   readonly #prefixes = new Map<ByteString, Set<Client>>()
-  /** Those that another connection is told for, by its number. */
+  /** The clients that redirect, by the id of their target. */
   readonly #redirected = new Map<number, Set<Client>>()
   #stopListening: (() => void) | null = null
 
-  /** `clients`: all of the node, by number. */
+  /** `clients` holds all clients of the node by id. */
   constructor(executor: Executor, clients: ReadonlyMap<number, Client>, subscriptions: Subscriptions) {
     this.#executor = executor
     this.#clients = clients
@@ -70,7 +70,7 @@ export class Tracking implements EffectsListener {
     return this.#prefixes.size
   }
 
-  /** How the client wants to be told; null = tracking is off. */
+  /** The client's tracking state, or null if tracking is off. */
   of(client: Client): ClientTracking | null {
     return this.#tracking.get(client) ?? null
   }
@@ -84,7 +84,7 @@ export class Tracking implements EffectsListener {
     this.#stopListening ??= this.#executor.listen(this)
   }
 
-  /** Also when the client is gone, or starts over. What it read is forgotten as the keys change. */
+  /** Also called on disconnect and RESET. The client's table entries are removed as their keys change. */
   turnOff(client: Client): void {
     if (!this.#clients.has(client.id)) this.loseTarget(client)
     if (!this.#tracking.has(client)) return
@@ -98,8 +98,8 @@ export class Tracking implements EffectsListener {
   }
 
   /**
-   * The client takes no more: those who redirect to it are told now. Redis tells them with the next change of a key,
-   * and until then they would trust a cache that nobody clears.
+   * Notifies the clients that redirect to a closing connection. Redis waits for the next key change, and until then
+   * they would trust a cache that is never invalidated.
    */
   loseTarget({ id }: Client): void {
     for (const client of this.#redirected.get(id) ?? []) {
@@ -108,7 +108,7 @@ export class Tracking implements EffectsListener {
     }
   }
 
-  /** Wraps `done` of a command of `client`, so that what it reads is remembered when it was executed. */
+  /** Wraps a command's `done` so that the keys it read are recorded when it has executed. */
   noting(client: Client, command: Command, done: ExecuteDone): ExecuteDone {
     if (this.of(client)?.isTracked !== true) return done
     const read = keysRead(command)
@@ -154,7 +154,7 @@ export class Tracking implements EffectsListener {
       if (client === undefined) continue
       const options = this.of(client)?.options
       if (options === undefined || options.mode === 'broadcast') continue
-      // It knows its own change, but not the next one: it stays a reader.
+      // The client knows its own change but not the next one, so it stays a reader.
       if (options.noLoop && client.session === author) this.#table.add(key, id)
       else this.#tell(client, told)
     }
@@ -176,20 +176,20 @@ export class Tracking implements EffectsListener {
       if (keys.length === 0) continue
       for (const client of clients) {
         if (client.session === author && this.of(client)?.options.noLoop === true) continue
-        // Nobody asked for these before: they may be others' keys.
+        // These keys were never authorized for this client, and may belong to other users.
         const heard = keys.filter((key) => mayHearOf(client, key))
         if (heard.length > 0) this.#tell(client, heard)
       }
     }
   }
 
-  /** Databases were emptied, exchanged or replaced. */
+  /** Called when databases were flushed, swapped or replaced. */
   #everythingChanged(): void {
     this.#table.clear()
     for (const client of this.#tracking.keys()) this.#tell(client, null)
   }
 
-  /** `keys` null = all. */
+  /** Null `keys` invalidates everything. */
   #tell(client: Client, keys: readonly Buffer[] | null): void {
     const tracking = this.of(client)
     if (tracking === null) return
