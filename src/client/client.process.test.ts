@@ -1,4 +1,4 @@
-/** The client against a real node with a password: every method, over HTTP streams and over a WebSocket. */
+/** Tests of every client method against a real node with a password, over HTTP streams and a WebSocket. */
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -200,7 +200,7 @@ for (const webSocket of [false, true]) {
     const retries: string[] = []
     let own: Client
     before(async () => {
-      // It would fall back to requests without a word.
+      // Without this check, a silent fallback to HTTP streams would go unnoticed.
       const guarded: ClientOptions['fetch'] = (url, init) => {
         assert(!(webSocket && /\/v1\/(watch|live)/.test(url)))
         return fetch(url, init)

@@ -1,4 +1,4 @@
-/** The client that connect() gives: keys, leases, locks and SQL over the HTTP ports of a cluster. */
+/** The full client that connect() returns: keys, leases, locks and SQL over a cluster's HTTP ports. */
 import { type Coordination, coordination } from './coordination/coordination.ts'
 import { type KeyClient, keyClient } from './keys/key-client.ts'
 import { openLink } from './link/open-link.ts'
@@ -6,10 +6,10 @@ import type { Addresses, ClientOptions } from './link/settings.ts'
 import { Subscriptions } from './link/subscriptions.ts'
 import { type SqlClient, sqlClient } from './sql/sql-client.ts'
 
-/** One for a whole program: it asks any node, goes on at another when that fails, and applies no write twice. */
+/** A client for a whole application. It uses any node, fails over, and never applies a write twice. */
 export interface Client extends KeyClient, Coordination, SqlClient {}
 
-/** Resolves when one of the nodes has let the client in. */
+/** Connects to a cluster. Resolves once one of the nodes has authenticated the client. */
 export async function connect(addresses: Addresses, options: ClientOptions = {}): Promise<Client> {
   const link = await openLink(addresses, options)
   const subscriptions = new Subscriptions(link)

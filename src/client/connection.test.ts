@@ -1,4 +1,4 @@
-/** The client against a scripted server: order, errors, timeouts, what is known when a connection is lost. */
+/** Tests of Connection against a scripted server: ordering, errors, timeouts and lost connections. */
 import assert from 'node:assert/strict'
 import { createServer, type Server, type Socket } from 'node:net'
 import { afterEach, describe, test } from 'node:test'
@@ -100,7 +100,7 @@ describe('Connection', () => {
     t.mock.timers.enable({ apis: ['setTimeout'] })
     const reply = connection.command('PING')
     while (received.length < 2) await new Promise((resolve) => setImmediate(resolve))
-    // Timers come first in a turn of the loop: nobody has looked at the socket when time is over.
+    // Timers run first in an event-loop iteration, so the timeout fires before the socket is polled.
     realTimer(() => {
       sockets[0]?.write('+PONG\r\n')
       t.mock.timers.tick(600_000)

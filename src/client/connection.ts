@@ -1,7 +1,7 @@
 /**
- * One connection to a server that speaks RESP: commands go out in the order of the calls, each promise settles with
- * its reply. A connection that fails rejects everything that was not answered, and is not opened again: whether a
- * command without an answer took effect is not known, and only the caller can say whether to send it once more.
+ * A RESP connection to one server. Commands are sent in call order, and each promise settles with its reply. A failed
+ * connection rejects all pending commands and does not reconnect: it is unknown whether those commands took effect, so
+ * only the caller can decide whether to retry them.
  */
 import type { Socket } from 'node:net'
 import { type Reply, ReplyError, ReplyParser } from './reply.ts'
@@ -9,7 +9,7 @@ import { beginConnection, type TlsOptions, whyNot } from './socket.ts'
 import { formatServerUrl, parseServerUrl, type ServerUrl } from './url.ts'
 import { whenLate } from './when-late.ts'
 
-/** Why a connection cannot be used. `sent` is true when a command may have reached the server. */
+/** A connection failure. `sent` is true if a command may have reached the server. */
 export class ConnectionError extends Error {
   override readonly name = 'ConnectionError'
   readonly kind: 'connect' | 'lost' | 'timeout' | 'closed'
@@ -23,17 +23,17 @@ export class ConnectionError extends Error {
 }
 
 export interface ConnectOptions {
-  /** For the connection and its greeting, in milliseconds. Default 2 000. */
+  /** The timeout for connecting and the handshake, in milliseconds. Default 2 000. */
   readonly connectTimeoutMs?: number
-  /** For each command, in milliseconds; it closes the connection. Default 10 000; 0 = no limit. */
+  /** The timeout of a command in milliseconds; it closes the connection. Default 10 000; 0 = no limit. */
   readonly commandTimeoutMs?: number
   /** Shown in CLIENT LIST. */
   readonly clientName?: string
   /** Used when the URL carries no password. */
   readonly password?: string
-  /** For servers whose URL says TLS. */
+  /** TLS options, used if the URL's scheme requires TLS. */
   readonly tls?: TlsOptions
-  /** Called for messages that answer no command. */
+  /** Called for push messages, which are not replies to a command. */
   readonly onPush?: (reply: Reply) => void
 }
 
@@ -51,7 +51,7 @@ export class Connection {
   readonly #parser = new ReplyParser()
   readonly #waiting: Waiting[] = []
   #failure: ConnectionError | null = null
-  /** Stops waiting for the oldest answer. */
+  /** Cancels the timeout of the oldest pending command. */
   #timer: (() => void) | null = null
 
   /** Connects, logs in and selects the URL's database. Throws ConnectionError or ReplyError. */
@@ -84,7 +84,7 @@ export class Connection {
     return reply
   }
 
-  /** Like command(), but an error reply is a value as any other. */
+  /** Like command(), but returns an error reply instead of throwing it. */
   send(words: readonly Argument[]): Promise<Reply> {
     const failure = this.#failure
     if (failure !== null) {
@@ -99,7 +99,7 @@ export class Connection {
     })
   }
 
-  /** Closes at once. Commands without an answer are rejected. */
+  /** Closes the connection immediately and rejects pending commands. */
   close(): void {
     this.#fail('closed', 'closed by this program')
     this.#socket.destroy()
@@ -137,7 +137,7 @@ export class Connection {
     waiting?.resolve(reply)
   }
 
-  /** One timer serves all: answers come in order, so it is always the oldest command that is late. */
+  /** One timer is enough: replies arrive in order, so the oldest command always times out first. */
   #startTimer(): void {
     const limitMs = this.#options.commandTimeoutMs ?? 10_000
     if (limitMs === 0) return
@@ -160,7 +160,7 @@ export class Connection {
   }
 }
 
-/** The command as RESP: an array of bulk strings. */
+/** Encodes a command as a RESP array of bulk strings. */
 export function encodeWords(words: readonly Argument[]): Buffer {
   const parts: Buffer[] = [Buffer.from(`*${words.length}\r\n`)]
   for (const word of words) {

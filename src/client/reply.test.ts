@@ -1,4 +1,4 @@
-/** The parser of replies and the URLs of servers. */
+/** Tests of the reply parser and of server URLs. */
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import fc from 'fast-check'

@@ -1,7 +1,4 @@
-/**
- * Replies of RESP2 and RESP3 as values, and the incremental parser that makes them. Bulk data stays bytes: what a
- * value means is the caller's business.
- */
+/** RESP2 and RESP3 reply values, and their incremental parser. Bulk data stays bytes, for the caller to interpret. */
 
 /** An error reply: `code` is its first word, e.g. 'WRONGTYPE'. */
 export class ReplyError extends Error {
@@ -14,14 +11,14 @@ export class ReplyError extends Error {
   }
 }
 
-/** The server sent what is not RESP; the connection cannot be used any more. */
+/** The server sent invalid RESP; the connection can no longer be used. */
 export class ProtocolError extends Error {
   override readonly name = 'ProtocolError'
 }
 
 /**
- * status: a simple string. bulk: bytes. map: pairs in the order sent. push: out of band, never an answer.
- * Errors inside arrays (EXEC) are kept as replies of kind 'error'.
+ * A reply. status: a simple string. bulk: bytes. map: pairs in the order sent. push: out of band, never the reply to a
+ * command. Errors inside arrays (EXEC) are kept as replies of kind 'error'.
  */
 export type Reply =
   | { readonly kind: 'status'; readonly text: string }
@@ -38,15 +35,15 @@ const CR = 0x0d
 const NULL: Reply = { kind: 'null' }
 const MAX_DEPTH = 64
 
-/** Nothing complete yet. */
+/** The reply is not complete yet. */
 const PARTIAL = Symbol('partial')
 
-/** Cuts replies out of received bytes. A partly received reply is parsed again when more of it has come. */
+/** Parses replies from a byte stream. A partial reply is parsed again when more of it arrives. */
 export class ReplyParser {
   #bytes: Buffer = Buffer.alloc(0)
   #chunks: Buffer[] = []
   #waiting = 0
-  /** Bytes that must be there before another attempt is worth while. */
+  /** The number of bytes needed before parsing is tried again. */
   #wanted = 1
   #at = 0
 
@@ -132,7 +129,7 @@ export class ReplyParser {
     return kind === 'map' ? { kind, pairs: toPairs(items) } : { kind, items }
   }
 
-  /** The next line without its end, as latin1; null when it is not complete. */
+  /** Returns the next line as latin1, without its terminator, or null if it is incomplete. */
   #line(): string | null {
     const end = this.#bytes.indexOf(CR, this.#at)
     if (end === -1 || end + 1 >= this.#bytes.length) return null
@@ -172,7 +169,7 @@ function toDouble(text: string): number {
   return text === '-inf' ? Number.NEGATIVE_INFINITY : Number(text)
 }
 
-/** The reply as text: for replies that are one value. Null stays null; aggregates are refused. */
+/** Returns a scalar reply as text, or null for a null reply. Throws for aggregates. */
 export function replyText(reply: Reply): string | null {
   switch (reply.kind) {
     case 'null':

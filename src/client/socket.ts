@@ -1,13 +1,13 @@
-/** Opens the socket of a connection: TCP, or TLS over it. */
+/** Socket setup for a RESP connection: plain TCP or TLS. */
 import { createConnection, isIP, type Socket } from 'node:net'
 import { connect as connectTls } from 'node:tls'
 import type { ServerUrl } from './url.ts'
 
-/** How a client knows its server, and shows who it is itself. All PEM. */
+/** Certificates for verifying the server and authenticating the client, all in PEM. */
 export interface TlsOptions {
-  /** Authorities to trust instead of those that Node.js knows. */
+  /** CAs to trust instead of those built into Node.js. */
   readonly ca?: string | Buffer
-  /** The client's own certificate and key, for servers that want one. */
+  /** The client's certificate and key, for servers that require one. */
   readonly cert?: string | Buffer
   readonly key?: string | Buffer
 }
@@ -43,7 +43,7 @@ const REASONS: Readonly<Record<string, string>> = {
   ERR_SSL_WRONG_VERSION_NUMBER: 'it does not speak TLS there',
 }
 
-/** Why a socket could not be opened, in words. */
+/** Explains why a socket could not be opened. */
 export function whyNot(error: NodeJS.ErrnoException): string {
   return REASONS[error.code ?? ''] ?? (error.message || 'connection refused')
 }

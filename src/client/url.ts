@@ -1,23 +1,23 @@
 /**
- * Where a server is and how to log in, as people write it: redis://user:password@host:port/database, or host:port.
- * Default port 6379; rediss:// is the same over TLS.
+ * Server URLs: redis://user:password@host:port/database, or host:port. The default port is 6379, and rediss:// is the
+ * same over TLS.
  */
 import { bracketed } from '../lib/host-port.ts'
 
 export interface ServerUrl {
   readonly host: string
   readonly port: number
-  /** '' = none given. */
+  /** '' if none was given. */
   readonly user: string
   readonly password: string
   readonly database: number
-  /** Over TLS. */
+  /** Whether to connect over TLS. */
   readonly tls?: boolean
 }
 
 const DEFAULT_PORT = 6379
 
-/** Throws TypeError with what was wanted. */
+/** Parses a server URL. Throws a TypeError that shows the expected form. */
 export function parseServerUrl(text: string): ServerUrl {
   const full = text.includes('://') ? text : `redis://${text}`
   const form = 'redis[s]://[[user]:password@]host[:port][/database]'
@@ -42,7 +42,7 @@ export function parseServerUrl(text: string): ServerUrl {
   }
 }
 
-/** The URL with its password left out: the form for messages. */
+/** Formats the URL without its password, for messages. */
 export function formatServerUrl(url: ServerUrl): string {
   const scheme = url.tls === true ? 'rediss' : 'redis'
   return `${scheme}://${bracketed(url.host)}:${url.port}${url.database === 0 ? '' : `/${url.database}`}`

@@ -1,4 +1,4 @@
-/** What `kvorum` exports in every runtime, and all that it does in browsers: it needs fetch and nothing of Node.js. */
+/** The exports of `kvorum` in every runtime, and its only ones in browsers. They need fetch, not Node.js. */
 export { type Client, connect } from './client.ts'
 export type { Coordination } from './coordination/coordination.ts'
 export type { Election, Leader } from './coordination/election.ts'

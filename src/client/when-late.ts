@@ -1,8 +1,8 @@
-/** Time limits of a client that may stand still itself, as a busy or paused program does. */
+/** Timeouts that tolerate a stall of the client's own process, which may be busy or paused. */
 
 /**
- * Calls `late` once when `limitMs` have passed and what came until then was looked at: this program may have stood
- * still itself. The function given back stops that.
+ * Calls `onTimeout` once, after `limitMs` have passed and pending I/O has been processed: a reply may have arrived
+ * while this process was stalled. Returns a function that cancels the timeout.
  */
 export function whenLate(limitMs: number, late: () => void): () => void {
   let turn: NodeJS.Immediate | null = null

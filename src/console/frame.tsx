@@ -1,4 +1,4 @@
-/** What surrounds every page: the navigation, who is logged in at which node, and what has happened to that node. */
+/** The layout around every page: navigation, the current user and node, and notices about that node. */
 import type { ComponentType } from 'preact'
 import { useEffect, useErrorBoundary, useRef, useState } from 'preact/hooks'
 import { type Carried, carried, places } from './cluster/boot.ts'
@@ -82,7 +82,7 @@ export function Frame({ who }: { who: Session }) {
   )
 }
 
-/** A page that fails leaves the others, and the way to another node. */
+/** Error boundary: a page that crashes must not break the other pages or failover. */
 function Guarded({ Page }: { Page: ComponentType }) {
   const [error] = useErrorBoundary()
   return error ? <Problem error={error} isRead /> : <Page />

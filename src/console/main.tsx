@@ -1,4 +1,4 @@
-/** Starts the console: the login until there is a session, then the frame with its pages. */
+/** The console's entry point: shows the login form until there is a session, then the pages. */
 import { render } from 'preact'
 import { renewSession, session, trouble } from './cluster/session.ts'
 import { Frame } from './frame.tsx'
@@ -12,7 +12,7 @@ function App() {
   return who ? <Frame who={who} /> : <Login trouble={error} />
 }
 
-// A page that came by a hand-over is the answer to a form, which reloading must not send again.
+// After a handover the page is the response to a form, which a reload must not resubmit.
 history.replaceState(null, '', location.href)
 render(<App />, document.getElementById('app') as HTMLElement)
 void renewSession()

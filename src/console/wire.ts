@@ -1,29 +1,29 @@
-/** What the routes below /console answer (frontends/console/). Types alone: both sides are compiled against them. */
+/** Response types of the routes under /console (frontends/console/). Both sides compile against them. */
 
-/** Where a browser finds a member. */
+/** The origin at which a browser reaches a member. */
 export interface MemberPlace {
   readonly name: string
   readonly origin: string
 }
 
-/** Stands in the page itself. */
+/** Data embedded in the page itself. */
 export interface Boot {
-  /** The member that served it. */
+  /** The member that served the page. */
   readonly node: string
-  /** All that its policy lets it reach. */
+  /** All members that the page's CSP lets it reach. */
   readonly members: readonly MemberPlace[]
-  /** What the page at another member has sent along. */
+  /** The state handed over by the page at another member. */
   readonly carried: string | null
 }
 
 export interface Session {
   readonly user: string
   readonly role: string
-  /** Without one there is no login, and everybody is root. */
+  /** Without a password there is no login, and everybody is root. */
   readonly hasPassword: boolean
   readonly clusterId: string
   readonly lookTicket: string
-  /** '' where the node does not know the page's address as its own: a move leads to the login then. */
+  /** '' if the node does not recognize the page's address as its own; a handover then leads to the login. */
   readonly handoverTicket: string
 }
 
@@ -31,16 +31,16 @@ export interface Look {
   readonly node: string
   readonly clusterId: string
   readonly isReady: boolean
-  /** Null for an account that may not give INFO. */
+  /** null for an account that may not run INFO. */
   readonly figures: Figures | null
 }
 
-/** A member as another one sees it. */
+/** A member as seen by another member. */
 export interface PeerFigures {
   readonly name: string
   readonly isVoter: boolean
   readonly isUp: boolean
-  /** Entries of the log that it lacks; only the leader knows. */
+  /** The number of log entries that it lacks; only the leader knows this. */
   readonly lag: number | null
   readonly rttMs: number | null
   readonly redisAddress: string
@@ -50,18 +50,18 @@ export interface PeerFigures {
 export type Timed = 'read' | 'write' | 'sql' | 'sync'
 
 export interface Figures {
-  /** Counts begin anew with another one. */
+  /** Changes at each restart, when the counters start from zero. */
   readonly bootId: string
   readonly version: string
   readonly uptimeMs: number
   readonly role: string
   readonly term: number
-  /** '' while none is known. */
+  /** '' while no leader is known. */
   readonly leader: string
   readonly quorum: boolean
   readonly appliedIndex: number
   readonly space: 'ok' | 'low' | 'full'
-  /** Why it is not ready, and what it warns of. */
+  /** Why the node is not ready, and its warnings. */
   readonly reasons: readonly string[]
   readonly keyspace: readonly { readonly database: number; readonly keys: number }[]
   readonly peers: readonly PeerFigures[]
@@ -70,9 +70,9 @@ export interface Figures {
   readonly logBytes: number
   readonly memoryBytes: number
   readonly clients: number
-  /** Counts since its start, by the buckets of lib/histogram.ts. */
+  /** Counts since the node started, by the buckets of lib/histogram.ts. */
   readonly durations: Readonly<Record<Timed, readonly number[]>>
-  /** As api/backup-metrics.ts has them. */
+  /** As in api/backup-metrics.ts. */
   readonly backups: {
     readonly everyMs: number
     readonly isRunning: boolean
@@ -93,7 +93,7 @@ export interface ListedBackup {
   readonly rows: number
 }
 
-/** Of KVORUM BACKUP LIST; the newest first. */
+/** The reply of KVORUM BACKUP LIST, newest backup first. */
 export interface BackupListing {
   readonly place: string
   readonly everyMs: number

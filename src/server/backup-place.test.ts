@@ -1,4 +1,4 @@
-/** Places for backups as people name them, and key files as people save them. */
+/** Tests of backup destination names and of key file formats. */
 import assert from 'node:assert/strict'
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'

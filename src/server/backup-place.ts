@@ -1,4 +1,4 @@
-/** Opens the places for backups that people name, and reads their key files. */
+/** Backup destinations: opens one from the name that a user gives, and reads its encryption key file. */
 import { open } from 'node:fs/promises'
 import { resolve } from 'node:path'
 import type { Clock } from '../lib/clock.ts'
@@ -22,19 +22,19 @@ export interface PlaceOptions {
   readonly disk: Disk
   readonly clock: Clock
   readonly random: Random
-  /** Path of the file whose text is the key; null: nothing is encrypted. */
+  /** The path of the file that holds the key as text; null disables encryption. */
   readonly keyFile: string | null
-  /** A folder that is not there is an error, and never made. */
+  /** If true, a missing directory is an error and is never created. */
   readonly mustExist?: boolean
 }
 
 export interface BackupName {
   readonly place: string
-  /** One backup in it; null: none was named. */
+  /** The id of one backup in the destination, or null if none was named. */
   readonly id: string | null
 }
 
-/** 'PLACE', or 'PLACE/<id>.backup' for one backup. */
+/** Parses 'DESTINATION', or 'DESTINATION/<id>.backup' for one backup. */
 export function parseBackupName(text: string): BackupName {
   const slash = text.lastIndexOf('/')
   const id = idOfBackup(text.slice(slash + 1))
@@ -42,7 +42,7 @@ export function parseBackupName(text: string): BackupName {
   return { place: slash < 0 ? '.' : text.slice(0, Math.max(1, slash)), id }
 }
 
-/** 'DIR', which is made when something is written, or 's3://BUCKET/PREFIX'. The error is complete for people. */
+/** Opens 'DIR' (created on the first write) or 's3://BUCKET/PREFIX'. Errors are ready to show to users. */
 export function openPlace(place: string, options: PlaceOptions, done: Callback<BackupTarget>): void {
   toCallback(openTarget(place, options), done)
 }
@@ -66,7 +66,7 @@ async function plainTarget(place: string, options: PlaceOptions): Promise<Backup
   return folderTarget({ disk, clock, random, mustExist, folder: resolve(place) })
 }
 
-/** White space does not count: editors and tools put some at the end, and break long lines. */
+/** Ignores white space, because editors and tools append it and wrap long lines. */
 async function readKeyFile(path: string): Promise<PlaceKey> {
   try {
     const text = decodeText(await firstBytes(path))
@@ -81,7 +81,7 @@ async function readKeyFile(path: string): Promise<PlaceKey> {
   }
 }
 
-/** By reading on, for it may be a pipe. */
+/** Reads sequentially, because the file may be a pipe. */
 async function firstBytes(path: string): Promise<Buffer> {
   const file = await open(path, 'r')
   try {

@@ -1,4 +1,4 @@
-/** From settings to a plan of backups, also when they change while the node runs. */
+/** Tests of the backup plan derived from the settings, including changes at run time. */
 import assert from 'node:assert/strict'
 import { resolve } from 'node:path'
 import { test } from 'node:test'

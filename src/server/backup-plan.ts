@@ -1,4 +1,4 @@
-/** The backups that a node makes by itself, as the configuration has them now. */
+/** The plan for a node's scheduled backups, derived from the current configuration. */
 import { resolve } from 'node:path'
 import type { BackupPlan } from '../api/backup-plan.ts'
 import type { NodeSeams } from '../node/node-options.ts'
@@ -8,7 +8,7 @@ import { openPlace } from './backup-place.ts'
 import type { NodeConfig } from './config-settings.ts'
 import { isS3Place } from './s3/s3-settings.ts'
 
-/** The value is another plan only after one of its settings has changed. */
+/** The getter returns the same plan object until one of its settings changes. */
 export function backupPlans(
   config: () => NodeConfig,
   seams: Pick<NodeSeams, 'disk' | 'clock' | 'random'>,

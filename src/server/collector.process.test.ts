@@ -1,4 +1,4 @@
-/** V8 does what collector.ts tells it, though the process runs already; and when garbage is collected near a bound. */
+/** Tests that V8 honours the flags that collector.ts sets at run time, and of forced GC near the limit. */
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
 import { test } from 'node:test'

@@ -1,39 +1,40 @@
 /**
- * Tells V8 when to collect garbage. A full collection holds up all clients for tens of milliseconds, so without
- * --memory the heap may grow further between two of them: in a process that was idle after its start V8 allows 30 %,
- * and counts buffers that outlive a few turns; the newest log entries use that up within 1.5 s of writes.
+ * V8 garbage collection tuning. A full GC stalls all clients for tens of milliseconds, so without --memory the heap may
+ * grow further between two of them. In a process that was idle after starting, V8 allows only 30 % growth, and it
+ * counts buffers that outlive a few event-loop iterations; the newest log entries use that up within 1.5 s of writes.
  *
- * With --memory one more is made when the process comes near its bound. V8 begins to collect when 64 MiB of new buffers
- * are there, in the time that commands leave: 100 MiB more can come until it is done, when clients ask for much. Large
- * heaps take long, and what clients wait for is no garbage: the next one waits for as long as the last one took.
+ * With --memory, an extra GC is forced when the process nears its limit. V8 starts collecting at 64 MiB of new buffers,
+ * and only in the time between commands, so under heavy load another 100 MiB can be allocated before it finishes. A
+ * large heap takes long to collect, and data that clients wait for is not garbage, so the next forced GC waits for as
+ * long as the last one took.
  */
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 
 const MiB = 1024 * 1024
 
-/** Less than V8 allows a process that was always busy. Beyond 64 MiB of new buffers it collects whatever this says. */
+/** Less than V8 allows an always-busy process. Above 64 MiB of new buffers it collects regardless. */
 const GROWTH_PERCENT = 200
 
 /** One command can fill the heap while no timer runs, so with little memory V8 itself must collect early. */
 const SMALL_MEMORY_BYTES = 1024 * MiB
 const SMALL_GROWTH_PERCENT = 15
 
-/** With less than this left the process is near its bound. */
+/** The process is near its limit when less than this remains. */
 const NEAR_BYTES = 96 * MiB
-/** So much may be garbage, or a collection is not worth its time. */
+/** A forced GC is only worthwhile if at least this much may be garbage. */
 const GARBAGE_BYTES = 32 * MiB
-/** No load makes the process grow faster. */
+/** No workload makes the process grow faster than this. */
 const GROWTH_PER_MS = MiB
 const LOOK_MS_MIN = 10
 const LOOK_MS_MAX = 1_000
 
-/** For all threads; V8 looks at it at the end of each full collection. */
+/** Applies to all threads. V8 reads the flag at the end of each full GC. */
 export function letHeapGrow(): void {
   setFlagsFromString(`--heap-growing-percent=${GROWTH_PERCENT}`)
 }
 
-/** Collects when the process, which may take `memory` bytes, comes near that. */
+/** Forces a GC whenever the process nears its limit of `memory` bytes. */
 export function collectWithin(memory: number): void {
   if (memory < SMALL_MEMORY_BYTES) setFlagsFromString(`--heap-growing-percent=${SMALL_GROWTH_PERCENT}`)
   const need = new CollectionNeed(memory)
@@ -53,34 +54,34 @@ export function collectWithin(memory: number): void {
   look()
 }
 
-/** Until the next look, with so much room and behind a collection that took so long; 0: there was none. */
+/** The delay until the next poll, given the headroom and the duration of the GC just run (0 if none). */
 export function waitMs(room: number, tookMs: number): number {
   return Math.max(Math.min(Math.max(room / GROWTH_PER_MS, LOOK_MS_MIN), LOOK_MS_MAX), tookMs)
 }
 
-/** A full collection of the garbage of this thread, as a function. */
+/** Returns a function that runs a full GC of the calling thread. */
 export function collector(): () => void {
   setFlagsFromString('--expose-gc')
   return runInNewContext('gc') as () => void
 }
 
 /**
- * When a collection is due, by what the kernel counts for the process and by its buffers, used or not. The system's
- * allocator keeps what was freed: a process that was near its bound once stays there, though most of it may be free.
+ * Decides when to force a GC, from the resident size and the bytes in buffers, live or not. The system allocator keeps
+ * freed memory, so a process that once neared its limit stays there even if most of that memory is free.
  */
 export class CollectionNeed {
   readonly #nearBytes: number
   #residentMost = 0
-  /** With so many buffers nothing of the process is free. */
+  /** The buffer size at which the process has no free memory left. */
   #fullWith = Number.POSITIVE_INFINITY
-  /** The fewest buffers since the last collection. */
+  /** The smallest buffer size since the last GC. */
   #fewest = 0
 
   constructor(memory: number) {
     this.#nearBytes = memory - NEAR_BYTES
   }
 
-  /** Bytes that the process may still grow by until it is near its bound; negative: it is. */
+  /** The bytes by which the process may grow before it is near its limit; negative if it already is. */
   room(resident: number): number {
     return this.#nearBytes - resident
   }
@@ -99,7 +100,7 @@ export class CollectionNeed {
     return buffers >= this.#fullWith && buffers - this.#fewest >= GARBAGE_BYTES
   }
 
-  /** It was made, and left so many buffers. */
+  /** Records a GC that left `buffers` bytes in buffers. */
   collected(buffers: number): void {
     this.#fewest = buffers
   }

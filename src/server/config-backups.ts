@@ -1,4 +1,4 @@
-/** What scheduled backups want of the other settings. */
+/** Validation of the settings for scheduled backups. */
 import { relative, resolve, sep } from 'node:path'
 import type { NodeConfig } from './config-settings.ts'
 import { isS3Place } from './s3/s3-settings.ts'
@@ -15,7 +15,7 @@ export function checkBackups({ backupTo, data }: NodeConfig, problems: string[])
   )
 }
 
-/** `nameOf`: what the setting is called where it was given. */
+/** `nameOf` returns a setting's name as the user wrote it. */
 export function unusedBackupSettings(
   config: NodeConfig,
   nameOf: (name: (typeof OTHERS)[number]) => string | undefined,

@@ -1,4 +1,4 @@
-/** Configuration in the forms of earlier systems: what ports, names and addresses come of it. */
+/** Tests of the ports, names and addresses derived from the configuration styles of earlier systems. */
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { ConfigError, type ResolvedConfig, resolveConfig } from './config.ts'

@@ -1,30 +1,30 @@
 /**
- * Settings in the forms of earlier systems: one address for every door (--addr), a --cluster list of addresses without
- * names, and REPLICA_NODES. What they mean for the ports and names of a node is decided here, once.
+ * Compatibility settings from earlier systems: one address for all frontends (--addr), a --cluster list of addresses
+ * without names, and REPLICA_NODES. Their effect on a node's ports and names is decided only here.
  */
 import { bracketed, isLoopbackHost, parseHostPort } from '../lib/host-port.ts'
 import type { NodeConfig, SettingName, WholeValues } from './config-settings.ts'
 import { type ClusterMember, dnsNameIn, parsePeerUrl } from './config-values.ts'
 
-/** The port of other nodes when addresses alone are listed and none is given. */
+/** The default peer port when --cluster lists only addresses. */
 const REPLICATION_PORT = 8081
 
 export interface FormsInput {
   readonly values: WholeValues
-  /** Which settings were given at all; the others have their defaults. */
+  /** Whether a setting was given explicitly, as opposed to defaulted. */
   readonly isGiven: (name: SettingName) => boolean
-  /** The variable REPLICA_NODES, '' when not set. */
+  /** The variable REPLICA_NODES, or '' if it is not set. */
   readonly replicaNodes: string
 }
 
 export interface FormsOutput {
   readonly config: NodeConfig
   readonly warnings: readonly string[]
-  /** What settings follow from that are not given themselves. */
+  /** For each setting that was derived from another, the name of that source. */
   readonly derived: Readonly<Partial<Record<SettingName, string>>>
 }
 
-/** The configuration that the values mean together; adds to `problems` what cannot be meant. */
+/** Combines the values into a configuration, and adds any contradictions to `problems`. */
 export function applyForms(input: FormsInput, problems: string[]): FormsOutput {
   const warnings: string[] = []
   const { values, isGiven } = input
@@ -54,7 +54,7 @@ export function applyForms(input: FormsInput, problems: string[]): FormsOutput {
   return { config, warnings, derived }
 }
 
-/** The nodes of REPLICA_NODES, or null when it says nothing. */
+/** Returns the nodes in REPLICA_NODES, or null if it lists none. */
 function readReplicaNodes(input: FormsInput, problems: string[]): readonly ClusterMember[] | null {
   const text = input.replicaNodes.trim()
   if (text === '') return null
@@ -90,8 +90,8 @@ function parseReplicaNodes(text: string): readonly ClusterMember[] | null {
 }
 
 /**
- * --addr: the host and the one port of every client door; null when it is not given. Without a host it is this machine
- * alone, unless nodes of `cluster` are on others, which could never reach it there.
+ * Reads --addr: the host and the single port of all client frontends, or null if it is not given. The host defaults to
+ * loopback, unless `cluster` has nodes on other machines, which could not reach it there.
  */
 function readAddr(
   { values, isGiven }: FormsInput,
@@ -118,13 +118,13 @@ function readAddr(
   return { host, redisPort: port, httpPort: port }
 }
 
-/** Is the node reached at an address that other machines have, or this one for them? */
+/** Whether the member's address is anything other than loopback. */
 export function isElsewhere(member: ClusterMember): boolean {
   const host = dnsNameIn([member])?.name ?? parseHostPort(member.address.replace(/^http:\/\//, ''))?.host
   return host !== undefined && !isLoopbackHost(host)
 }
 
-/** Where the other nodes reach this one: its address in the list if that can be told, else as it listens. */
+/** The address at which peers reach this node: its entry in the list if known, else its listen address. */
 export function ownPeerAddress(config: NodeConfig): string {
   if (!config.hasPeerPort) return `http://${bracketed(config.host)}:${config.httpPort}`
   const named = config.cluster.find((node) => node.name !== '' && node.name === config.nodeId)
@@ -132,7 +132,7 @@ export function ownPeerAddress(config: NodeConfig): string {
   return own?.address ?? `${bracketed(config.host)}:${config.peerPort}`
 }
 
-/** Certainly this node: others that listen on all addresses find out by dialling. */
+/** True only if the address is certainly this node's. A node on all interfaces finds out by dialling. */
 function isHere(text: string, { host, peerPort }: NodeConfig): boolean {
   const address = parseHostPort(text)
   if (address === null || address.port !== peerPort) return false

@@ -1,4 +1,4 @@
-/** --memory among the other settings: from every source, behind sizes that are set themselves, refused if too small. */
+/** Tests of --memory: its sources, the precedence of explicit sizes, and rejection of too small a value. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { limits } from '../protocol/limits.ts'
@@ -9,7 +9,7 @@ const MiB = 1024 * 1024
 interface Given {
   readonly flags?: Record<string, string>
   readonly env?: Record<string, string>
-  /** What k.toml says. */
+  /** The contents of k.toml. */
   readonly file?: string
 }
 

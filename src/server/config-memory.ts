@@ -1,20 +1,20 @@
-/** What --memory makes of the sizes of caches and buffers: it fits those that are not set by themselves. */
+/** Applies --memory to the cache and buffer sizes that are not set explicitly. */
 import { limits } from '../protocol/limits.ts'
 import type { SettingName, TableValues, WholeValues } from './config-settings.ts'
 import type { GivenTexts } from './config-sources.ts'
 import { formatBytes } from './config-values.ts'
 import { leastMemory, planMemory } from './memory-plan.ts'
 
-/** Sizes that are settings as well; the others follow from --memory alone. */
+/** The sizes that are also settings. The others are derived only from --memory. */
 const SETTINGS = ['memtableBytes', 'blockCacheBytes', 'watchHistoryBytes', 'entryCacheBytes'] as const
 
 export interface FittedValues {
   readonly values: WholeValues
-  /** Where sizes come from that --memory has changed. */
+  /** The source to report for each size that --memory changed. */
   readonly derived: Readonly<Partial<Record<SettingName, string>>>
 }
 
-/** Adds to `problems` when there is not enough for all. */
+/** Adds to `problems` if the memory is not enough for all parts. */
 export function fitMemory(values: TableValues, given: GivenTexts, problems: string[]): FittedValues {
   const { snapshotMemoryBytes, clientBytes } = limits
   const unfitted = { values: { ...values, snapshotMemoryBytes, clientBytes }, derived: {} }

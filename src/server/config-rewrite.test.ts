@@ -1,4 +1,4 @@
-/** CONFIG REWRITE: what of a configuration file changes and what stays; how the file is replaced. */
+/** Tests of CONFIG REWRITE: what changes in the file, what stays, and how the file is replaced. */
 import assert from 'node:assert/strict'
 import {
   chmodSync,

@@ -1,6 +1,6 @@
 /**
- * CONFIG REWRITE: puts values into the TOML file that the node was started with. Every other byte of the file stays,
- * comments and the encoding too; the new file replaces the old one in one step, so that a crash leaves one of the two.
+ * CONFIG REWRITE: writes values into the TOML file that the node was started with. Every other byte is preserved,
+ * including comments and the encoding. The file is replaced atomically, so a crash leaves the old or the new one.
  */
 import type { Stats } from 'node:fs'
 import { open, realpath, rename, stat, unlink } from 'node:fs/promises'
@@ -9,19 +9,19 @@ import { isDeepStrictEqual } from 'node:util'
 import { decodeText, encodeLike } from '../lib/text-file.ts'
 import { parseToml } from './toml.ts'
 
-/** By key of the file, e.g. max_clients. */
+/** Values by their key in the file, e.g. max_clients. */
 export type FileValues = ReadonlyMap<string, string | number>
 
 export class ConfigFile {
   readonly #path: string
-  /** Rewrites come one after the other. */
+  /** Serializes rewrites. */
   #last: Promise<void> = Promise.resolve()
 
   constructor(path: string) {
     this.#path = path
   }
 
-  /** Rejects with what is wrong; the file is as it was then. */
+  /** On failure, rejects with the reason and leaves the file unchanged. */
   readonly rewrite = (values: FileValues): Promise<void> => {
     const done = this.#last.then(() => rewriteFile(this.#path, values))
     this.#last = done.catch(() => {})
@@ -30,7 +30,7 @@ export class ConfigFile {
 }
 
 async function rewriteFile(path: string, values: FileValues): Promise<void> {
-  // A symbolic link stays one: what it names is replaced.
+  // Keep a symbolic link, and replace its target.
   const real = await realpath(path)
   const file = await open(real)
   const before = await file.readFile().finally(() => file.close())
@@ -49,12 +49,12 @@ async function rewriteFile(path: string, values: FileValues): Promise<void> {
   await folder.sync().finally(() => folder.close())
 }
 
-/** As a file of the same owner, if that is allowed, and the same mode: it may hold secrets. */
+/** Keeps the original's mode and, if permitted, its owner: the file may hold secrets. */
 async function writeDurably(path: string, content: Uint8Array, { mode, uid, gid }: Stats): Promise<void> {
   const file = await open(path, 'w', mode)
   try {
     await file.chown(uid, gid).catch(() => {})
-    // The mode of open() is cut by the umask.
+    // The mode passed to open() is masked by the umask.
     await file.chmod(mode)
     await file.writeFile(content)
     await file.sync()
@@ -64,8 +64,8 @@ async function writeDurably(path: string, content: Uint8Array, { mode, uid, gid 
 }
 
 /**
- * `text` with the values: in the lines that have these keys, else in new lines before the first table. Throws when the
- * result would not mean just that.
+ * Returns `text` with the values set, in the lines that have their keys or in new lines before the first table. Throws
+ * if the result would differ in anything else.
  */
 export function withValues(text: string, values: FileValues): string {
   const before = parseToml(text)
@@ -99,7 +99,7 @@ function putValue(lines: string[], key: string, value: string | number): void {
     lines[at] = `${head}${literal}${end}`
     return
   }
-  // Behind the last line that says something, so that the comment above a table stays with it.
+  // Insert after the last line with content, so that the comment above a table stays with it.
   let end = top.length
   while (end > 0 && /^\s*(#.*)?$/.test(top[end - 1] ?? '')) end--
   const lineEnd = lines[0]?.endsWith('\r') ? '\r' : ''

@@ -1,6 +1,6 @@
 /**
- * The one table of settings: what a node can be told. A row's flag gives its other names too: --redis-port is
- * KVORUM_REDIS_PORT and, in the file, redis_port. docs/reference/configuration.md is generated from here.
+ * The table of all node settings. A row's flag also determines its other names: --redis-port is KVORUM_REDIS_PORT in
+ * the environment and redis_port in the file. docs/reference/configuration.md is generated from this table.
  */
 
 import { OutputLimits } from '../frontends/connection/output-limits.ts'
@@ -18,7 +18,7 @@ export interface Setting<T> {
   readonly help: string
   /** Never printed or logged; also read from the file that KVORUM_..._FILE names. */
   readonly secret: boolean
-  /** Tuning, mostly for tests: left out of --help. */
+  /** A tuning setting, mostly for tests, that --help omits. */
   readonly hidden: boolean
 }
 
@@ -346,7 +346,7 @@ export type TableValues = {
   readonly [Name in SettingName]: (typeof settings)[Name] extends Setting<infer T> ? T : never
 }
 
-/** With sizes that are no settings: --memory alone changes them. */
+/** Adds the sizes that are not settings and that only --memory changes. */
 export interface WholeValues extends TableValues {
   /** As in protocol/limits.ts. */
   readonly snapshotMemoryBytes: number
@@ -354,13 +354,13 @@ export interface WholeValues extends TableValues {
 }
 
 /**
- * What a node is told. Values are checked; ports may be 0 (any free one). An empty node id: the data folder's name, a
- * new folder gets one. Names in `cluster` are all known, or all ''.
+ * A node's validated configuration. A port of 0 means any free port. An empty node id means the name stored in the data
+ * directory; a new directory is given one. The names in `cluster` are either all known or all ''.
  */
 export interface NodeConfig extends WholeValues {
-  /** Every client door is at httpPort. */
+  /** All client frontends share httpPort. */
   readonly onePort: boolean
-  /** False: other nodes come through httpPort, and peerPort is not opened. */
+  /** If false, peers connect through httpPort, and peerPort is not opened. */
   readonly hasPeerPort: boolean
 }
 
@@ -374,7 +374,7 @@ export function fileKey(flag: string): string {
   return flag.replaceAll('-', '_')
 }
 
-/** Every row with the name of its field, in the order of the table. */
+/** Returns every row with its field name, in table order. */
 export function settingRows(): readonly (readonly [SettingName, Setting<unknown>])[] {
   return Object.entries(settings) as unknown as readonly (readonly [SettingName, Setting<unknown>])[]
 }

@@ -1,4 +1,4 @@
-/** Files and variables as people write and save them: read as they are meant, or named with what to do. */
+/** Tests of configuration files and variables as users write them: accepted, or rejected with advice. */
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { ConfigError, type ResolvedConfig, resolveConfig } from './config.ts'
@@ -9,7 +9,7 @@ interface Given {
   readonly password?: Uint8Array
 }
 
-/** With `file` as k.toml. */
+/** Resolves a configuration with `file` as k.toml. */
 function resolve(file: Uint8Array | string, { env = {}, flags = {}, password }: Given = {}): ResolvedConfig {
   const readFile = (path: string): Uint8Array =>
     path === 'k.toml' ? Buffer.from(file) : (password as Uint8Array)
@@ -169,7 +169,7 @@ describe("a secret's file", () => {
     const bytes = Buffer.from('p\u00E4ssword\r\n', 'latin1')
     const { config } = read(bytes)
     assert.deepEqual([config.password, config.previousPassword], ['pässword', 'p\uFFFDssword'])
-    // Nodes share the latter already.
+    // Existing nodes already share the latter.
     const { clusterSecret, previousClusterSecret } = read(bytes, 'KVORUM_CLUSTER_SECRET_FILE').config
     assert.deepEqual([clusterSecret, previousClusterSecret], ['p\uFFFDssword', 'pässword'])
   })

@@ -1,6 +1,6 @@
 /**
- * Where the text of each setting comes from: flag > environment > file. Names that do not exist are refused here, with
- * the one that was probably meant.
+ * Configuration sources: finds the text of each setting, with the precedence flag > environment > file. Unknown names
+ * are rejected here, with a suggestion.
  */
 import { parseHostPort } from '../lib/host-port.ts'
 import { suggestion } from '../lib/suggest.ts'
@@ -14,26 +14,26 @@ export interface ConfigSources {
   /** By flag name without dashes; 'config' names the file. A flag without a value is 'true'. */
   readonly flags: Readonly<Record<string, string>>
   readonly env: Readonly<Record<string, string | undefined>>
-  /** Reads the file of --config and of the *_FILE twins; throws when it cannot. Text is taken as it is. */
+  /** Reads the --config file or a *_FILE variable's file, or throws. A string result is not decoded. */
   readonly readFile: (path: string) => Uint8Array | string
 }
 
 export interface Given {
   readonly text: string
-  /** What it is called there, for messages: '--host', 'KVORUM_HOST', 'host (k.toml:3)'. */
+  /** The setting's name in its source, for messages: '--host', 'KVORUM_HOST', 'host (k.toml:3)'. */
   readonly name: string
-  /** The place alone: '--host', 'KVORUM_HOST', 'k.toml:3'. */
+  /** The source alone: '--host', 'KVORUM_HOST', 'k.toml:3'. */
   readonly from: string
-  /** It comes from a file of its own that begins with a byte order mark. */
+  /** The value was read from its own file, which starts with a byte order mark. */
   readonly isMarked?: boolean
-  /** The same text in the encoding that its file seems to have, when that is not UTF-8. */
+  /** The same text decoded in its file's apparent encoding, if that is not UTF-8. */
   readonly foreign?: string | undefined
 }
 
 export type GivenTexts = ReadonlyMap<SettingName, Given>
 
 const ENV_PREFIX = 'KVORUM_'
-/** Variables with our prefix that belong to the command line, not to a node. */
+/** Variables with our prefix that configure the CLI, not a node. */
 const OTHER_VARIABLES = [
   'KVORUM_CONFIG',
   'KVORUM_URL',
@@ -43,12 +43,12 @@ const OTHER_VARIABLES = [
   'KVORUM_KEY',
 ]
 
-/** What Kubernetes sets in every container for a service whose name begins with 'kvorum'. */
+/** Matches the variables that Kubernetes sets in every container for a service named 'kvorum…'. */
 const SERVICE_LINK = /_(SERVICE_(HOST|PORT)(_\w+)?|PORT(_\d+_(TCP|UDP)(_(PROTO|PORT|ADDR))?)?)$/
 
 /**
- * Nodes and their data have lived with such files, and a secret or a path that is written anew is another one: no
- * reason to refuse a start.
+ * A file that is not UTF-8 only causes a warning: existing nodes and their data depend on such files, and re-encoding a
+ * secret or a path would change it.
  */
 const FOREIGN =
   'Until then each letter that is not UTF-8 counts as U+FFFD, also in paths and the cluster secret; only the ' +
@@ -57,13 +57,13 @@ const FOREIGN =
 const KEYS = settingRows().map(([, row]) => fileKey(row.flag))
 const SECRET_KEYS = settingRows().flatMap(([, row]) => (row.secret ? [fileKey(row.flag)] : []))
 
-/** What is found on the way, for the person who started the node. */
+/** Problems and warnings for the operator, collected while reading. */
 export interface Findings {
   readonly problems: string[]
   readonly warnings: string[]
 }
 
-/** The text of every setting that is given; adds to the problems what cannot be read. */
+/** Returns the text of every given setting. Adds whatever cannot be read to the problems. */
 export function readSources(sources: ConfigSources, findings: Findings): GivenTexts {
   const { problems, warnings } = findings
   const file = readConfigFile(sources, findings)
@@ -80,7 +80,7 @@ export function readSources(sources: ConfigSources, findings: Findings): GivenTe
   return found
 }
 
-/** The file's settings as text by key; empty when no file is named. */
+/** Returns the file's settings as text by key; empty if no file is named. */
 function readConfigFile(sources: ConfigSources, { problems, warnings }: Findings): Map<string, Given> {
   const path = sources.flags.config ?? sources.env.KVORUM_CONFIG
   const found = new Map<string, Given>()
@@ -135,7 +135,7 @@ function readConfigFile(sources: ConfigSources, { problems, warnings }: Findings
   return found
 }
 
-/** What KalamDB's file says; settings of ours that stand above its tables count before it. */
+/** Reads a KalamDB file. Our own settings above its tables take precedence. */
 function readKalam(
   values: Record<string, unknown>,
   path: string,
@@ -170,13 +170,13 @@ function tomlText(key: string, value: unknown): string {
   return String(value)
 }
 
-/** TOML reads 1.10 and 0x10 as numbers: as names and secrets they are others. `written`: '' = not known. */
+/** TOML reads 1.10 and 0x10 as numbers, which changes a name or secret. `written` is '' if unknown. */
 function isReadOtherwise(key: string, value: unknown, written: string): boolean {
   if (typeof value !== 'number' || written === '' || String(value) === written) return false
   return !Number.isInteger(value) || SECRET_KEYS.includes(key)
 }
 
-/** A line of [cluster]. What else somebody wrote below that heading may be a secret, and is not shown. */
+/** Reads a line of [cluster]. Errors omit the value, because a misplaced line may hold a secret. */
 function memberText(name: string, value: unknown): string {
   const address = tomlText('cluster', value)
   const isAddress = parseHostPort(address) !== null
@@ -203,7 +203,7 @@ function checkNames(sources: ConfigSources, problems: string[]): void {
   }
 }
 
-/** Variables are meant as well: a line of an environment file may be TOML. */
+/** Also matches variable names, because a line of an environment file may be valid TOML. */
 function meantKey(key: string): string {
   return suggestion(key.replace(/^KVORUM_/i, ''), KEYS)
 }
@@ -229,13 +229,13 @@ function givenText(
   )
 }
 
-/** RUST_LOG belongs to other programs, too: what it says otherwise is no mistake. */
+/** Other software uses RUST_LOG too, so an unrecognized value is not an error. */
 function rustLogText({ flag }: Setting<unknown>, { env }: ConfigSources): Given | null {
   const level = flag === 'log-level' ? levelOfRustLog(env.RUST_LOG ?? '') : null
   return level === null ? null : { text: level, name: 'RUST_LOG', from: 'RUST_LOG' }
 }
 
-/** A variable that is set to nothing counts as not set: that is how compose files leave a value open. */
+/** An empty variable counts as unset, because that is how Compose files leave a value open. */
 function envText(setting: Setting<unknown>, sources: ConfigSources, warnings: string[]): Given | null {
   const name = envName(setting.flag)
   const text = sources.env[name] ?? ''

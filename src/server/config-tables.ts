@@ -1,4 +1,4 @@
-/** Settings that have a table of their own in the file: `every` below [backup] is the setting backup_every. */
+/** TOML tables that group settings: `every` under [backup] is the setting backup_every. */
 import { type KeyPlace, placeOfKey } from './toml.ts'
 
 const TABLES: readonly string[] = ['backup']
@@ -7,12 +7,12 @@ export interface FileEntry {
   /** The name of the setting. */
   readonly key: string
   readonly value: unknown
-  /** As it stands in the file. */
+  /** The name as written in the file. */
   readonly shown: string
   readonly place: KeyPlace
 }
 
-/** What the file sets, in its order. */
+/** Returns the file's settings in order. */
 export function fileEntries(values: Readonly<Record<string, unknown>>, text: string): FileEntry[] {
   return Object.entries(values).flatMap(([key, value]) => {
     const place = placeOfKey(text, key)
@@ -23,14 +23,14 @@ export function fileEntries(values: Readonly<Record<string, unknown>>, text: str
         key: `${key}_${name}`,
         value: item,
         shown: `[${key}] ${name}`,
-        // It may stand there as backup = { to = ... }.
+        // It may be written inline, as backup = { to = ... }.
         place: own.line === 0 ? place : own,
       }
     })
   })
 }
 
-/** Does the table belong to the settings, whatever else the file is? */
+/** Whether the table holds our settings, even in a KalamDB file. */
 export function isOwnTable(key: string): boolean {
   return TABLES.includes(key)
 }

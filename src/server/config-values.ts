@@ -1,6 +1,6 @@
 /**
- * How the text of a setting becomes a value, one kind per sort of value. `parse` returns the value, or undefined when
- * the text is not one; `wanted` completes the sentence "Cannot use --x 'text': wanted ...".
+ * Parsers for setting values, one per kind. `parse` returns the value, or undefined if the text is invalid. `wanted`
+ * completes the sentence "Cannot use --x 'text': wanted ...".
  */
 import { isIP, isIPv6 } from 'node:net'
 import { canonicalSetting } from '../engine/cluster/settings.ts'
@@ -17,14 +17,14 @@ export interface ValueKind<T> {
   format(value: T): string
 }
 
-/** A member of --cluster: its name, '' when only addresses are listed, and the address of its peer door. */
+/** A member of --cluster: its name ('' if only addresses are listed) and its peer address. */
 export interface ClusterMember {
   readonly name: string
   readonly address: string
 }
 
 const HOST = /^(?:\[[0-9a-fA-F:.]+\]|[A-Za-z0-9._-]+)$/
-/** A scheme, a host and maybe a port, as browsers write them; neither '*' nor 'null'. */
+/** A scheme, a host and an optional port, as browsers send them. '*' and 'null' are not accepted. */
 const ORIGIN = /^https?:\/\/(\[[\da-f:.]+\]|[\w.-]+)(:\d{1,5})?$/i
 
 export const nodeName: ValueKind<string> = {
@@ -78,7 +78,7 @@ export const date: ValueKind<number> = {
   format: (ms) => (ms === 0 ? '' : new Date(ms).toISOString().slice(0, 10)),
 }
 
-/** Of backups, or '' for none. */
+/** A backup destination, or '' for none. */
 export const place: ValueKind<string> = {
   placeholder: 'PLACE',
   wanted: 'the path of a folder, or s3://BUCKET/PREFIX',
@@ -94,7 +94,7 @@ export const notices: ValueKind<string> = {
   format: String,
 }
 
-/** What CONFIG SET takes for the parameter `name`, as text. */
+/** Any text that CONFIG SET accepts for the parameter `name`. */
 export function parameter(name: string, placeholder: string): ValueKind<string> {
   return {
     placeholder,
@@ -112,7 +112,7 @@ export const address: ValueKind<string> = {
   format: String,
 }
 
-/** Names with addresses, addresses alone, or a name at which DNS has them (dnsNameIn). */
+/** Names with addresses, addresses alone, or a DNS name for discovery (dnsNameIn). */
 export const members: ValueKind<readonly ClusterMember[]> = {
   placeholder: 'N1=HOST:PORT,...|dns:NAME[:PORT]',
   wanted:
@@ -125,11 +125,11 @@ export const members: ValueKind<readonly ClusterMember[]> = {
 
 export interface DnsName {
   readonly name: string
-  /** Null: not said. */
+  /** null if not given. */
   readonly port: number | null
 }
 
-/** The name at which DNS has the nodes; null when they are listed. Not so 'dns:9090', the port of a host named dns. */
+/** Returns the DNS name for discovery, or null if nodes are listed. 'dns:9090' is a host named dns. */
 export function dnsNameIn(members: readonly ClusterMember[]): DnsName | null {
   const [only] = members
   return members.length === 1 && only?.name === '' ? parseDnsName(only.address) : null
@@ -155,7 +155,7 @@ export const listenAddress: ValueKind<string> = {
   format: String,
 }
 
-/** 'http://host:port' of a URL of another node; its path does not matter. Null when it is none. */
+/** Returns 'http://host:port' for a peer's URL, ignoring its path, or null if the URL is invalid. */
 export function parsePeerUrl(text: string): string | null {
   const url = URL.canParse(text) ? new URL(text) : null
   if (url?.protocol !== 'http:' || url.username !== '') return null
@@ -214,7 +214,7 @@ export const flag: ValueKind<boolean> = {
   format: String,
 }
 
-/** One of `values`, in letters of any case; `others` are further words for them, in small letters. */
+/** One of `values`, case-insensitive. `others` maps lowercase aliases to them. */
 export function choice<const T extends string>(
   values: readonly T[],
   others: Readonly<Record<string, T>> = {},
@@ -228,10 +228,10 @@ export function choice<const T extends string>(
   }
 }
 
-/** What a port speaks when the node has a certificate. */
+/** The TLS mode of a port when the node has a certificate. */
 export const tlsPort = choice(['on', 'off', 'both'], { true: 'on', yes: 'on', false: 'off', no: 'off' })
 
-/** Redis' words for levels are taken as well. */
+/** Also accepts Redis' level names. */
 export const logLevel = choice(['debug', 'info', 'warn', 'error'], {
   verbose: 'info',
   notice: 'info',
@@ -287,7 +287,7 @@ export function milliseconds(low: number, high: number): ValueKind<number> {
 
 const UNITS_MS = { d: 86_400_000, h: 3_600_000, m: 60_000, s: 1_000 } as const
 
-/** As people type it: 90s, 15m, 1h, 1d, or several together. The value is in milliseconds. */
+/** A duration such as 90s, 15m, 1h, 1d, or several combined. The value is in milliseconds. */
 export function duration(low: number, high: number): ValueKind<number> {
   return {
     placeholder: 'TIME',

@@ -1,4 +1,4 @@
-/** Configuration: precedence, refusals that help, secrets from files, and R19. */
+/** Tests of the configuration: precedence, helpful errors, secrets from files, and R19. */
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { ConfigError, type ResolvedConfig, resolveConfig } from './config.ts'
@@ -68,7 +68,7 @@ describe('resolveConfig', () => {
       problems({ flags: { config: 'f' }, files }),
       /redis-port \(f:1\) \(did you mean redis_port\?\)/,
     )
-    // What all names begin with makes no name look near.
+    // The common prefix must not make names look similar.
     assert.equal(problems({ env: { KVORUM_FOO: 'x' } }), 'There is no setting KVORUM_FOO (environment)')
   })
 

@@ -1,7 +1,7 @@
 /**
- * A node's configuration from its four sources: flag > environment > file > default. All problems are told at once.
- * The checks that need more than one value are here as well, R19 among them: beyond loopback a node wants both secrets,
- * or an explicit --insecure.
+ * Resolves a node's configuration from four sources: flag > environment > file > default. All problems are reported at
+ * once. Checks that involve several values are here too, including R19: to listen beyond loopback, a node requires both
+ * secrets or an explicit --insecure.
  */
 
 import { isLoopbackHost } from '../lib/host-port.ts'
@@ -30,12 +30,12 @@ export type { NodeConfig } from './config-settings.ts'
 export type { ConfigSources } from './config-sources.ts'
 
 /**
- * Control characters, blanks that only look like one, and letters without width. A path of Windows in double quotes has
- * them, where \\t is a tab, and what was copied from a page.
+ * Control characters, unusual spaces and zero-width characters. They come from a Windows path in double quotes, where
+ * \\t is a tab, and from text copied from a web page.
  */
 const UNSEEN = /\p{Cc}|\p{Cf}|(?! )\p{Z}/u
 
-/** What cannot be configured, one problem per line; meant for the person who started the node. */
+/** An invalid configuration, with one problem per line, worded for the operator. */
 export class ConfigError extends Error {
   override readonly name = 'ConfigError'
   readonly problems: readonly string[]
@@ -48,27 +48,27 @@ export class ConfigError extends Error {
 
 export interface ResolvedConfig {
   readonly config: NodeConfig
-  /** Settings that are allowed and probably not meant. */
+  /** Settings that are allowed but probably unintended. */
   readonly warnings: readonly string[]
-  /** Where each value comes from, e.g. 'k.toml:3'; 'default'. */
+  /** The source of each value, e.g. 'k.toml:3' or 'default'. */
   readonly origins: Readonly<Record<SettingName, string>>
 }
 
 export interface ExaminedConfig {
-  /** Null when a value cannot be read at all. */
+  /** null if a value cannot be parsed at all. */
   readonly resolved: ResolvedConfig | null
-  /** Not empty: no node may run with this. */
+  /** If there are any, no node may run with this configuration. */
   readonly problems: readonly string[]
 }
 
-/** The checked configuration; throws ConfigError with every problem found. */
+/** Returns the validated configuration, or throws a ConfigError with every problem found. */
 export function resolveConfig(sources: ConfigSources): ResolvedConfig {
   const { resolved, problems } = examineConfig(sources)
   if (resolved === null || problems.length > 0) throw new ConfigError(problems)
   return resolved
 }
 
-/** What the sources say, with everything that is wrong. */
+/** Like resolveConfig(), but returns the problems instead of throwing. */
 export function examineConfig(sources: ConfigSources): ExaminedConfig {
   const problems: string[] = []
   const warnings: string[] = []
@@ -104,9 +104,10 @@ export function examineConfig(sources: ConfigSources): ExaminedConfig {
 }
 
 /**
- * Secrets whose files other programs read differently count in both readings, as during a rotation. Nodes of other
- * versions may take a byte order mark for a part of the cluster secret. Where a file is not in UTF-8, the password is
- * what it says, and clients with the same file may send what they made of it; nodes with such a secret share that.
+ * If other software may decode a secret's file differently, both decodings are accepted, as during a rotation. Nodes of
+ * other versions may treat a byte order mark as part of the cluster secret. If a file is not UTF-8, the password is its
+ * intended text, but clients may send their own decoding of the same file. For the cluster secret the UTF-8 decoding
+ * stays primary, because nodes already share it.
  */
 function otherReadings(values: TableValues, given: GivenTexts): Partial<TableValues> {
   const { clusterSecret, password, previousClusterSecret, previousPassword } = values
@@ -135,8 +136,8 @@ function originsOf(
 }
 
 /**
- * Blanks and quotes around a value are left out where it could not be read with them: variables from a file have them
- * easily. Where they can be meant, in paths and secrets, they stay and are warned of.
+ * Strips white space and quotes around a value that does not parse with them, as is common in environment files. Where
+ * they may be intended, in paths and secrets, they are kept and cause a warning.
  */
 function readValue(
   setting: Setting<unknown>,
@@ -227,7 +228,7 @@ function checkExposure(config: NodeConfig, problems: string[]): void {
   )
 }
 
-/** Everyone on the machine can see the arguments of a process, at least for the moment until it hides them. */
+/** Every user of the machine can see a process's arguments, at least until the process hides them. */
 function exposedSecrets(sources: ConfigSources): string[] {
   const given = settingRows().filter(([, row]) => row.secret && (sources.flags[row.flag] ?? '') !== '')
   return given.map(
@@ -237,7 +238,7 @@ function exposedSecrets(sources: ConfigSources): string[] {
   )
 }
 
-/** Somebody set it, and it is none: that is easily a variable without its value. */
+/** Warns about a secret that is set but empty, which is often a variable that lost its value. */
 function emptySecrets(config: NodeConfig, { env }: ConfigSources, given: GivenTexts): string[] {
   const isEmpty = (name: 'password' | 'clusterSecret', variable: string): boolean =>
     config[name] === '' && (given.has(name) || env[variable] === '' || env[`${variable}_FILE`] === '')
@@ -262,7 +263,7 @@ function warningsOf(config: NodeConfig): string[] {
   const isFound = dnsNameIn(config.cluster) !== null
   if (config.expect > 0 && !isFound)
     warnings.push('--expect means something with --cluster dns:NAME only: it is ignored')
-  // Without a port of their own the nodes list only the others.
+  // Without a peer port, each node lists only the other nodes.
   const listed = config.cluster.length + (config.cluster.length > 0 && !config.hasPeerPort ? 1 : 0)
   const size = isFound ? config.expect : listed
   if (size > 0 && size % 2 === 0) {

@@ -1,4 +1,4 @@
-/** What the thread for files of tables can run. */
+/** The job catalog of the Parquet export thread. */
 import { parquetJobs } from '../query/parquet/writer/write-job.ts'
 import type { JobCatalog } from '../storage/jobs.ts'
 

@@ -1,4 +1,4 @@
-/** Whose node starts in a folder when nobody says it. */
+/** Tests of taking the node id from the data directory. */
 import assert from 'node:assert/strict'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'

@@ -1,4 +1,4 @@
-/** The jobs that this program knows, and where the threads that run them find them. */
+/** The job catalog of this binary, and the modules from which worker threads load catalogs. */
 import type { JobCatalog } from '../storage/jobs.ts'
 import { logJobs } from '../storage/log/jobs.ts'
 import { storeJobs } from '../storage/store/jobs.ts'
@@ -12,7 +12,7 @@ export const jobCatalogModule: CatalogModule = {
   name: 'jobCatalog',
 }
 
-/** Of jobs that load packages: only their own thread imports it, when the first one comes. */
+/** The jobs that load large packages. Only their own thread imports this, when the first job arrives. */
 export const fileJobCatalogModule: CatalogModule = {
   url: siblingModule('file-job-catalog', import.meta.url),
   name: 'fileJobCatalog',

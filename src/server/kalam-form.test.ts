@@ -1,4 +1,4 @@
-/** A node reads KalamDB's server.toml: what it means here counts, what it does not is named once. */
+/** Tests of reading KalamDB's server.toml: supported keys take effect, and the rest are reported once. */
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { describe, test } from 'node:test'

@@ -1,6 +1,6 @@
 /**
- * The forms in which KalamDB is configured: its server.toml, known by the [server] table, and RUST_LOG. What has a
- * meaning here becomes a setting of ours; the rest is named once, so that nobody believes that it counts.
+ * KalamDB configuration: its server.toml, recognized by the [server] table, and RUST_LOG. Keys with an equivalent
+ * become our settings. The rest are reported once, so that nobody assumes that they take effect.
  */
 import { createHash } from 'node:crypto'
 import { parseHostPort } from '../lib/host-port.ts'
@@ -8,18 +8,18 @@ import { isTable } from './config-tables.ts'
 
 type Table = Readonly<Record<string, unknown>>
 
-/** A setting as if it stood in a file of ours. */
+/** A KalamDB setting, translated to our file format. */
 export interface KalamSetting {
-  /** Of our file, e.g. http_port. */
+  /** Our key, e.g. http_port. */
   readonly key: string
   readonly text: string
-  /** Where it stands in KalamDB's, e.g. server.port. */
+  /** Its path in KalamDB's file, e.g. server.port. */
   readonly path: string
 }
 
 export interface KalamFile {
   readonly settings: readonly KalamSetting[]
-  /** Without a meaning here, by table: `[stream] default_ttl_seconds`. */
+  /** Keys without an equivalent, by table: `[stream] default_ttl_seconds`. */
   readonly ignored: readonly string[]
 }
 
@@ -27,14 +27,14 @@ export function isKalamFile(values: Table): boolean {
   return isTable(values.server)
 }
 
-/** Does `key` at the top belong to KalamDB? All others there are settings of ours. */
+/** Whether a top-level key belongs to KalamDB. All other top-level keys are our settings. */
 export function isOfKalam(key: string, value: unknown): boolean {
   return isTable(value) || TOP_KEYS.includes(key)
 }
 
 const TOP_KEYS = ['transaction_timeout_secs', 'max_transaction_buffer_bytes']
 
-/** By path: the key of ours, and how its text is made; null: as if it were not given. */
+/** Maps a KalamDB path to our key and a converter. A null result means that the key is ignored. */
 const MEANINGS: Readonly<Record<string, readonly [key: string, text: (value: unknown) => string | null]>> = {
   'server.host': ['host', String],
   'server.port': ['http_port', String],
@@ -52,7 +52,7 @@ const MEANINGS: Readonly<Record<string, readonly [key: string, text: (value: unk
   'auth.root_password': ['password', String],
 }
 
-/** Read together, in clusterSettings(). */
+/** These are read together, in clusterSettings(). */
 const CLUSTER = ['server.node_id', 'cluster.node_id', 'cluster.rpc_addr', 'cluster.api_addr', 'cluster.peers']
 
 export function readKalamFile(values: Table): KalamFile {
@@ -72,7 +72,7 @@ export function readKalamFile(values: Table): KalamFile {
   }
 }
 
-/** Every key that is no table of its own, with the name of its table; lists of tables count as keys. */
+/** Returns every key that is not a table, with the name of its table. Arrays of tables count as keys. */
 function leavesOf(values: Table, name = ''): (readonly [table: string, key: string, value: unknown])[] {
   return Object.entries(values).flatMap(([key, value]) => {
     if (isTable(value)) return leavesOf(value, name === '' ? key : `${name}.${key}`)
@@ -80,7 +80,7 @@ function leavesOf(values: Table, name = ''): (readonly [table: string, key: stri
   })
 }
 
-/** Nodes are numbered there; here they have names, and each is listed with the address of its peer port. */
+/** KalamDB numbers its nodes. Ours have names, and each is listed with its peer address. */
 function clusterSettings({ server, cluster }: Table): readonly KalamSetting[] {
   if (!isTable(cluster)) {
     const name = (server as Table).node_id
@@ -108,12 +108,12 @@ function clusterSettings({ server, cluster }: Table): readonly KalamSetting[] {
   return settings
 }
 
-/** No origin means all of them there, and none here. */
+/** An empty list allows all origins in KalamDB, but none here. */
 function originsOf(value: unknown): string | null {
   return Array.isArray(value) && value.length > 0 && !value.includes('*') ? value.join(',') : null
 }
 
-/** Another secret than the one that signs tokens, and the same wherever that is. */
+/** Derives a secret that differs from the JWT secret but is equal on all nodes that share that one. */
 function clusterSecretOf(secret: unknown): string | null {
   if (secret === '') return null
   return createHash('sha256').update(`cluster secret of ${secret}`).digest('hex')
@@ -122,8 +122,8 @@ function clusterSecretOf(secret: unknown): string | null {
 const LEVELS = ['trace', 'debug', 'info', 'warn', 'error', 'off']
 
 /**
- * The level that RUST_LOG asks for: the most detailed of those for everything and for KalamDB's own modules, as in
- * info,kalamdb_raft=debug. Null when it names none.
+ * Returns the level that RUST_LOG requests: the most verbose of the global level and those of KalamDB's modules, as in
+ * info,kalamdb_raft=debug. Returns null if it names none.
  */
 export function levelOfRustLog(text: string): string | null {
   const levels = text

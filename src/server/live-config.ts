@@ -1,7 +1,6 @@
 /**
- * What of a configuration can change while the node runs (SIGHUP): secrets, certificates, backups, the log level.
- * Everything is read again from where it came from; one mistake anywhere and nothing changes. What cannot change is
- * named.
+ * Configuration reload (SIGHUP) of secrets, certificates, backup settings and the log level. All sources are read
+ * again, and any error leaves everything unchanged. Changed settings that need a restart are logged.
  */
 import type { Credentials } from '../frontends/security/credentials.ts'
 import type { Logger } from '../lib/logger.ts'
@@ -18,15 +17,15 @@ export interface LiveParts {
   readonly logger: Logger
   readonly setLogLevel: (level: LogLevel) => void
   readonly tls: NodeTls | null
-  /** Null until the doors are open. */
+  /** null until the frontends are listening. */
   readonly credentials: () => Credentials | null
-  /** The configuration as its sources say now; throws with what is wrong. */
+  /** Reads the configuration from its sources again. Throws if it is invalid. */
   readonly read: () => Pick<ResolvedConfig, 'config' | 'warnings'>
 }
 
 export class LiveConfig {
   readonly #parts: LiveParts
-  /** As it is in force. */
+  /** The configuration in effect. */
   #config: NodeConfig
 
   constructor(config: NodeConfig, parts: LiveParts) {
@@ -38,14 +37,14 @@ export class LiveConfig {
     return this.#config
   }
 
-  /** The present secret between nodes, then the one that is still accepted; none = no secret. */
+  /** The current cluster secret, then the previous one that is still accepted. Empty if there is none. */
   readonly clusterSecrets = (): readonly string[] => {
     const { clusterSecret, previousClusterSecret } = this.#config
     if (clusterSecret === '') return []
     return previousClusterSecret === '' ? [clusterSecret] : [clusterSecret, previousClusterSecret]
   }
 
-  /** Never throws: what is wrong is logged, and everything stays as it was. */
+  /** Never throws: an error is logged, and nothing changes. */
   reload(): void {
     const { logger, read } = this.#parts
     try {
@@ -61,13 +60,13 @@ export class LiveConfig {
     const { logger, tls, credentials, setLogLevel } = this.#parts
     const before = this.#config
     const changed = changedSettings(before, next)
-    // TLS cannot be turned on or off: the ports are open as they are.
+    // TLS cannot be turned on or off, because the ports are already open.
     const canRenew = tls !== null && next.tlsCert !== ''
     const names: readonly SettingName[] = [...SECRETS, ...BACKUPS, 'logLevel', ...(canRenew ? TLS_FILES : [])]
     if ((before.clusterSecret === '') !== (next.clusterSecret === '')) {
       throw new Error('A cluster secret cannot be added or taken away while the node runs: restart it')
     }
-    // First what can fail.
+    // Do the step that can fail first.
     const isRenewed = canRenew && tls.renew(next)
     this.#config = { ...before, ...Object.fromEntries(names.map((name) => [name, next[name]])) }
     credentials()?.change(next.password, next.previousPassword)

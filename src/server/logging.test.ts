@@ -1,4 +1,4 @@
-/** The log: levels, structure, secrets. */
+/** Tests of logging: levels, structure and redaction of secrets. */
 import assert from 'node:assert/strict'
 import { closeSync, mkdtempSync, openSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -9,7 +9,7 @@ import { prettyLine } from '../lib/pretty-log.ts'
 import { until } from '../testing/processes/wait.ts'
 import { openLog } from './logging.ts'
 
-/** What the calls write with level info, once it is there: a line at least. */
+/** Returns what `use` logs at level info, after waiting for at least one line. */
 async function written(format: 'pretty' | 'json', use: (logger: Logger) => void): Promise<string> {
   const folder = mkdtempSync(join(tmpdir(), 'kvorum-log-'))
   const descriptor = openSync(join(folder, 'log'), 'a')

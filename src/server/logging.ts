@@ -1,7 +1,7 @@
 /**
- * The node's log: pino, one JSON object per line, or a readable form on a terminal. Writing never blocks the event
- * loop, what waits to be written is bounded (a reader that stops loses lines, not the node), and fields whose names
- * say that they are secret are replaced before they are formatted.
+ * Logging with pino: one JSON object per line, or a readable format on a terminal. Writing never blocks the event loop.
+ * The buffer is bounded, so a stalled reader loses lines but does not harm the node. Fields with the names of secrets
+ * are redacted before formatting.
  */
 import { type Logger as PinoLogger, pino } from 'pino'
 import type { LogFields, Logger } from '../lib/logger.ts'
@@ -12,9 +12,9 @@ export type LogLevel = 'debug' | 'info' | 'warn' | 'error'
 export interface LogOptions {
   readonly level: LogLevel
   readonly format: 'auto' | 'pretty' | 'json'
-  /** Bound to every line. */
+  /** The node name, added to every line. */
   readonly node: string
-  /** File descriptor that takes the lines; standard output by default. */
+  /** The file descriptor to write to; standard output by default. */
   readonly descriptor?: number
 }
 
@@ -23,14 +23,13 @@ export interface NodeLog {
   /** May be changed at any time. */
   level: LogLevel
   /**
-   * Writes what waits, at once: for the moment before the process ends. What a thread is writing already is completed
-   * by process.exit(), which waits for the threads. Not for a log that cannot be written any more: it would be tried
-   * for ever.
+   * Writes buffered lines synchronously, just before the process exits. process.exit() waits for the threads, and so
+   * completes a write in progress. Do not call this if the log is no longer writable: it would retry forever.
    */
   flush(): void
 }
 
-/** Bytes that wait for a slow reader of the log; more is dropped. */
+/** The most that is buffered for a slow reader; further lines are dropped. */
 const WAITING_BYTES = 8 * 1024 * 1024
 
 const SECRET_FIELDS = ['password', 'clusterSecret', 'secret', 'token', 'authorization']
@@ -44,7 +43,7 @@ export function openLog(options: LogOptions): NodeLog {
     minLength: 0,
     maxLength: WAITING_BYTES,
   })
-  // A log that nobody can read any more (a closed terminal) ends no node.
+  // A log that is no longer writable (a closed terminal) must not stop the node.
   destination.on('error', () => {})
   const pretty = options.format === 'pretty' || (options.format === 'auto' && isTerminal(descriptor))
   const sink = pretty

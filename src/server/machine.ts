@@ -1,4 +1,4 @@
-/** What this process can tell of its machine. */
+/** Information about this process and its host. */
 import { hostname } from 'node:os'
 import type { MachineFigures } from '../api/machine-metrics.ts'
 

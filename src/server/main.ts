@@ -1,7 +1,7 @@
 /**
- * The composition root: configuration in, a running node out. Builds the real seams, opens the node and its doors, and
- * ends the process in the ways that are allowed: R17 on a signal or SHUTDOWN, at once on a second signal, at once when
- * the log cannot be written (R6) or its disk hangs for good (R4).
+ * The composition root: turns a configuration into a running node. It builds the real seams, opens the node and its
+ * frontends, and owns the ways in which the process may exit: gracefully on a signal or SHUTDOWN (R17), and immediately
+ * on a second signal, when the log cannot be written (R6), or when its disk hangs for good (R4).
  */
 import { closeSync, openSync } from 'node:fs'
 import { hostname } from 'node:os'
@@ -41,15 +41,15 @@ import { RealRandom } from './seams/real-random.ts'
 import { startFailure } from './start-failure.ts'
 import { NodeTls } from './tls/node-tls.ts'
 
-/** R17: how long another node gets to take over leadership. */
+/** R17: how long another node has to take over leadership. */
 const HAND_OVER_MS = 1_000
-/** After this long a shutdown that hangs is cut. */
+/** A shutdown that hangs is cut short after this long. */
 const SHUTDOWN_MS = 8_000
 const EXIT_FAILED = 1
 
 /**
- * Runs one node until the process ends; `read` gives its configuration anew on SIGHUP (live-config.ts), `configFile` is
- * the file that CONFIG REWRITE changes, '' = none. Errors of opening are logged, and the process ends with status 1.
+ * Runs one node until the process exits. `read` reloads its configuration on SIGHUP (live-config.ts). `configFile` is
+ * the file that CONFIG REWRITE changes, or ''. A startup error is logged, and the process exits with status 1.
  */
 export function runNode(config: NodeConfig, read: LiveParts['read'], configFile = ''): void {
   new NodeProcess(config, read, configFile).start()
@@ -65,10 +65,10 @@ class NodeProcess {
   #node: Node | null = null
   #doors: Doors | null = null
   #leaving = false
-  /** As it was at the start: a closed terminal is none. */
+  /** Sampled at startup, because a closed terminal no longer counts as one. */
   readonly #isInTerminal = isatty(0)
   readonly #logsToTerminal = isatty(1)
-  /** It went to a terminal that is closed. */
+  /** The log went to a terminal that has been closed. */
   #isLogLost = false
 
   constructor(config: NodeConfig, read: LiveParts['read'], configFile: string) {
@@ -84,7 +84,7 @@ class NodeProcess {
 
   start(): void {
     process.title = `kvorum ${this.#config.nodeId}`.trim()
-    // Who counts memory wants less of it, and has more collections instead.
+    // With --memory, accept more frequent garbage collections to use less memory.
     if (this.#config.memory === 0) letHeapGrow()
     else collectWithin(this.#config.memory)
     for (const signal of ['SIGTERM', 'SIGINT'] as const) process.on(signal, () => this.#onSignal(signal))
@@ -95,7 +95,7 @@ class NodeProcess {
     }
   }
 
-  /** Throws when the certificate cannot be used. */
+  /** Throws if the certificate cannot be used. */
   #open(): void {
     const { logger } = this.#log
     const setLogLevel = (level: LogLevel): void => {
@@ -193,7 +193,7 @@ class NodeProcess {
     this.#shutDown(signal, false)
   }
 
-  /** A daemon reads its configuration again; one whose terminal was closed ends, as it would without a handler. */
+  /** A daemon reloads its configuration. A node whose terminal was closed exits, as it would by default. */
   #onHangUp(live: LiveConfig): void {
     if (this.#leaving) return
     if (!this.#isInTerminal || hasTerminal()) return live.reload()
@@ -201,7 +201,7 @@ class NodeProcess {
     this.#shutDown('the terminal was closed', false)
   }
 
-  /** R17: leadership first, then the doors, then everything else. */
+  /** R17: transfers leadership first, then closes the frontends, then everything else. */
   #shutDown(reason: string, now: boolean): void {
     if (this.#leaving) return
     this.#leaving = true
@@ -239,7 +239,7 @@ class NodeProcess {
   }
 
   #exit(status: number): void {
-    // At exit, too, the log would be tried for ever.
+    // A normal exit would also retry writing the log forever.
     if (this.#isLogLost) killSelf()
     this.#log.flush()
     if (this.#node?.isHeldUp === true) killSelf()
@@ -247,7 +247,7 @@ class NodeProcess {
   }
 }
 
-/** Parameters of CONFIG, by their names there. */
+/** The initial CONFIG parameters, by their Redis names. */
 function doorParameters(config: NodeConfig): Record<string, string> {
   return {
     timeout: config.clientTimeout,
@@ -276,7 +276,7 @@ function nodeSettings(config: NodeConfig): NodeSettings {
   }
 }
 
-/** Silence that is no reason for an election yet does not make commands be refused. */
+/** A silence that is too short to start an election must not cause commands to be rejected. */
 function timingOf({ electionTimeoutMs, heartbeatMs, silenceMs, holdMs }: NodeConfig): Timing {
   return {
     electionMs: electionTimeoutMs,
@@ -286,7 +286,7 @@ function timingOf({ electionTimeoutMs, heartbeatMs, silenceMs, holdMs }: NodeCon
   }
 }
 
-/** Is there still a terminal that could be read from? */
+/** Whether the process still has a controlling terminal. */
 function hasTerminal(): boolean {
   try {
     closeSync(openSync('/dev/tty', 'r'))

@@ -1,4 +1,4 @@
-/** The plan of --memory: parts stay within the whole, what is set stays as it is, and the page has what comes out. */
+/** Tests of the --memory plan: parts fit the total, explicit sizes are kept, and the docs match. */
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
@@ -54,9 +54,9 @@ test('more memory makes no part smaller, and little of it stays unused', () => {
       const [small, large] = [planMemory(bytes, {}), planMemory(bytes + more, {})]
       if (small === null || large === null) return
       for (const [name, value] of entriesOf(small)) assert.ok(large[name] >= value, name)
-      // A query finds room beside another one, whatever waits for its flush.
+      // A second query must have room, whatever is waiting to be flushed.
       assert.ok(small.snapshotMemoryBytes >= 3 * small.memtableBytes)
-      // Each part is in whole MiB, of which a memtable takes several.
+      // Each part is rounded to whole MiB, and the memtable's rounding counts several times.
       assert.ok(bytes - plannedBytes(small) < 11 * MiB)
     }),
     { numRuns: 1_000, seed: 20_264 },

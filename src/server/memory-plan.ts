@@ -1,14 +1,14 @@
 /**
- * How --memory is shared out: what caches and buffers may take, so that the process stays within one number, that of
- * its container. Pure; docs/sizing.md has what comes out.
+ * The memory budget: divides --memory among caches and buffers, so that the process stays within its container's limit.
+ * This module is pure; docs/sizing.md lists the results.
  */
 import { limits } from '../protocol/limits.ts'
 
 const MiB = 1024 * 1024
 
 /**
- * The program and its threads, 110 MiB at rest, and under load what came and went with each command and is not
- * collected yet: the runtime lets up to 200 MiB of it gather, whatever the sizes of caches are.
+ * The code and its threads take 110 MiB at rest. Under load the runtime also accumulates up to 200 MiB of uncollected
+ * garbage from commands, whatever the cache sizes are.
  */
 export const PROGRAM_BYTES = 352 * MiB
 
@@ -23,48 +23,48 @@ export type SizeName =
 export type MemorySizes = Readonly<Record<SizeName, number>>
 
 interface Part {
-  /** Memory for each byte of the size. */
+  /** Bytes of memory used per byte of the configured size. */
   readonly cost: number
-  /** With less a node is of no use. */
+  /** The smallest usable size. */
   readonly least: number
-  /** More would serve nobody. */
+  /** The largest useful size. */
   readonly most: number
-  /** What it gets, relative to the others, of the memory that is there beyond the least of all. */
+  /** The part's relative share of the memory that remains after every part has its minimum. */
   readonly weight: number
 }
 
 const PARTS: Readonly<Record<SizeName, Part>> = {
-  // One is written, two wait for their flush; a flush or a merge takes 1.4 more.
+  // One memtable is active and two await their flush; a flush or compaction takes 1.4 more.
   memtableBytes: { cost: 4.4, least: 4 * MiB, most: limits.memtableBytes, weight: 26 },
-  // Whatever nobody else needs.
+  // Gets whatever the other parts do not need.
   blockCacheBytes: { cost: 1, least: 4 * MiB, most: Number.POSITIVE_INFINITY, weight: 24 },
   watchHistoryBytes: { cost: 1, least: 1 * MiB, most: limits.watchHistoryBytes, weight: 7 },
   entryCacheBytes: { cost: 1, least: 2 * MiB, most: limits.entryCacheBytes, weight: 4 },
-  // Always three memtables at least: with less, queries wait for each other while writes are flushed.
+  // Always at least three memtables. With less, queries wait for each other while writes are flushed.
   snapshotMemoryBytes: { cost: 1, least: 12 * MiB, most: limits.snapshotMemoryBytes, weight: 18 },
-  // Three quarters can go to one kind, and the largest HTTP body counts as limits.jsonBodyBytes.
-  // Copies that are not collected yet come on top.
+  // One kind can take three quarters, and the largest HTTP body counts as limits.jsonBodyBytes. Uncollected copies come
+  // on top.
   clientBytes: { cost: 1.7, least: 48 * MiB, most: limits.clientBytes, weight: 21 },
 }
 
 const NAMES = Object.keys(PARTS) as readonly SizeName[]
 
-/** What a node with these sizes takes at most. */
+/** The most memory that a node with these sizes uses. */
 export function plannedBytes(sizes: MemorySizes): number {
   return NAMES.reduce((sum, name) => sum + PARTS[name].cost * sizes[name], PROGRAM_BYTES)
 }
 
-/** The least memory that the sizes in `given` leave room in for the others, in whole MiB. */
+/** The least memory, in whole MiB, that fits the sizes in `given` and the minimum of all others. */
 export function leastMemory(given: Partial<MemorySizes>): number {
   return Math.ceil(plannedBytes(smallest(given)) / MiB) * MiB
 }
 
-/** Sizes for `memory` bytes, in whole MiB; those in `given` stay as they are. Null: it is below leastMemory(). */
+/** Returns sizes in whole MiB for `memory` bytes, keeping those in `given`; null below leastMemory(). */
 export function planMemory(memory: number, given: Partial<MemorySizes>): MemorySizes | null {
   let bytes = memory - leastMemory(given)
   if (bytes < 0) return null
   const sizes = smallest(given)
-  // Who has enough soonest comes first, and leaves the rest of its part to the others.
+  // Parts that reach their maximum soonest go first, and leave the rest of their share to the others.
   const open = NAMES.filter((name) => given[name] === undefined).sort((a, b) => appetite(a) - appetite(b))
   let weights = open.reduce((sum, name) => sum + PARTS[name].weight, 0)
   for (const name of open) {
@@ -82,7 +82,7 @@ function smallest(given: Partial<MemorySizes>): Record<SizeName, number> {
   return { ...(least as Record<SizeName, number>), ...given }
 }
 
-/** The memory beyond the least with which the part has enough, by its weight. */
+/** The memory above the minimum, per unit of weight, at which the part reaches its maximum. */
 function appetite(name: SizeName): number {
   const { cost, least, most, weight } = PARTS[name]
   return (cost * (most - least)) / weight

@@ -1,4 +1,4 @@
-/** Each start says it when there are users and root is open to all. */
+/** Tests of the startup warning for a cluster that has users but no root password. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { SqlNode } from '../testing/queries/sql-node.ts'

@@ -1,4 +1,4 @@
-/** A cluster with users whose root needs no password: whoever reaches it may do everything. Said at each start. */
+/** A startup warning for a cluster that has users but no root password, so that any client may do anything. */
 import { type Executor, ROOT } from '../api/execute.ts'
 import type { Clock } from '../lib/clock.ts'
 

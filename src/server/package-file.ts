@@ -1,7 +1,4 @@
-/**
- * Files of the package that the program reads or starts. Both as compiled and as bundled this module lies two folders
- * below the package's own.
- */
+/** Paths of the package's files. Compiled or bundled, this module is two directories below the package root. */
 import { existsSync, readFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 
@@ -14,7 +11,7 @@ export function packageVersion(): string {
   return (JSON.parse(readFileSync(packageFile('package.json'), 'utf8')) as { version: string }).version
 }
 
-/** When its sources were written, in ISO 8601, as the build has noted it; null when it did not know. */
+/** The date of the sources in ISO 8601, as recorded by the build; null if the build did not know it. */
 export function buildDate(): string | null {
   const path = packageFile('dist/build-date')
   return existsSync(path) ? readFileSync(path, 'utf8') : null

@@ -1,7 +1,7 @@
 /**
- * Process ids are used again; a process is the one we started only if it also began at the same moment of the same
- * boot, and the one that once took a data folder only if it still has files of it open. On Linux /proc tells; elsewhere
- * ps does.
+ * Process identity. PIDs are reused, so a process is the one that we started only if it has the same start time and
+ * boot. Likewise it owns a data directory only if it still has files of it open. This uses /proc on Linux, and ps
+ * elsewhere.
  */
 import { spawnSync } from 'node:child_process'
 import { readdirSync, readFileSync, readlinkSync, statSync } from 'node:fs'
@@ -9,16 +9,16 @@ import { join } from 'node:path'
 
 const SEGMENT = /\.seg( \(deleted\))?$/
 
-/** A text that no other process with this id has; null when there is no such process (or only its zombie). */
+/** Returns a string unique among processes with this PID, or null if the process is gone or a zombie. */
 export function processIdentity(pid: number): string | null {
   return process.platform === 'linux' ? fromProc(pid) : fromPs(pid)
 }
 
-/** Another node that has a segment of the data folder's log open; 0: none that this one may see. */
+/** Returns the PID of another node with one of the directory's log segments open; 0 if none is visible. */
 export function processOn(folder: string): number {
   const own = new Set(filesIn(join(folder, 'log')))
   if (own.size === 0) return 0
-  // Whatever else reads the log, a backup say, does not use the folder.
+  // Other readers of the log, such as a backup, do not count as using the directory.
   const others = namesIn('/proc').filter((name) => /^\d+$/.test(name) && Number(name) !== process.pid)
   const isUser = (pid: string): boolean =>
     isNode(Number(pid)) && openSegments(pid).some((one) => own.has(one))
@@ -26,8 +26,8 @@ export function processOn(folder: string): number {
 }
 
 /**
- * Is this process a node that may be about to open the log of `folder`? It has no log so far, nor another folder: nodes
- * keep theirs open from before they lock it (seams/folder-lock.ts).
+ * Whether the process is a node that may be about to open the log in `folder`: it has no log open yet, and no other
+ * directory. A node keeps its directory open from before it locks it (seams/folder-lock.ts).
  */
 export function mayOpenLog(pid: number, folder: string): boolean {
   if (processIdentity(pid) === null || !isNode(pid) || openSegments(String(pid)).length > 0) return false
@@ -37,7 +37,7 @@ export function mayOpenLog(pid: number, folder: string): boolean {
   return folders.length === 0 || folders.flatMap(fileAt).includes(fileAt(folder)[0] ?? '')
 }
 
-/** By device and inode; none where the system does not tell. */
+/** Identifies files by device and inode. Empty if the system does not expose them. */
 function openSegments(pid: string): string[] {
   return openFiles(pid)
     .filter((path) => SEGMENT.test(attempt(() => readlinkSync(path)) ?? ''))
@@ -62,7 +62,7 @@ function namesIn(folder: string): string[] {
   return attempt(() => readdirSync(folder)) ?? []
 }
 
-/** By the title that a node gives its process before anything else. */
+/** Checks the process title, which a node sets before anything else. */
 function isNode(pid: number): boolean {
   const title =
     process.platform === 'linux'
@@ -74,7 +74,7 @@ function isNode(pid: number): boolean {
 function fromProc(pid: number): string | null {
   return attempt(() => {
     const stat = readFileSync(`/proc/${pid}/stat`, 'latin1')
-    // The second field is the program's name in parentheses and may hold anything; state is the third, start the 22nd.
+    // Field 2 is the command name in parentheses and may hold anything. State is field 3, start time 22.
     const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ')
     if (fields[0] === 'Z' || fields[0] === 'X') return null
     return `${readFileSync('/proc/sys/kernel/random/boot_id', 'latin1').trim()}/${fields[19]}`
@@ -88,7 +88,7 @@ function fromPs(pid: number): string | null {
   return line.replace(/^\S+\s+/, '')
 }
 
-/** Null when the system refuses: there is no such process or file any more, or it is somebody else's. */
+/** Returns null on failure: the process or file is gone, or belongs to another user. */
 function attempt<T>(look: () => T): T | null {
   try {
     return look()

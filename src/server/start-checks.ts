@@ -1,7 +1,4 @@
-/**
- * What a node finds out between its configuration and its first port: whether its certificates and its data folder can
- * be used. Opens and makes nothing.
- */
+/** Preflight checks of a node's certificates and data directory. They open no ports and create nothing. */
 import { accessSync, constants, existsSync, statSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
 import { errorCode } from '../lib/coded-error.ts'
@@ -17,7 +14,7 @@ export interface StartProblems {
   readonly warnings: readonly string[]
 }
 
-/** `problems` would keep the node from starting. */
+/** Any of the `problems` would keep the node from starting. */
 export function startProblems(config: NodeConfig): StartProblems {
   const problems: string[] = []
   const warnings: string[] = []
@@ -34,7 +31,7 @@ export function startProblems(config: NodeConfig): StartProblems {
   return { problems: folder === null ? problems : [...problems, folder], warnings }
 }
 
-/** A node runs all the same, and tries to make them again and again. */
+/** These are only warnings: the node still runs, and keeps retrying its backups. */
 function backupWarnings({ backupTo, backupKeyFile }: NodeConfig): string[] {
   if (backupTo === '') return []
   const found: string[] = []
@@ -51,13 +48,13 @@ function backupWarnings({ backupTo, backupKeyFile }: NodeConfig): string[] {
   return found
 }
 
-/** The node does not make it: where a disk is not mounted, it would lie on another one. */
+/** The node does not create it: if a disk were not mounted, the backups would land on another disk. */
 function checkPlace(folder: string): void {
   if (!existsSync(folder)) throw new Error(`there is no folder ${folder}: make it, once`)
   accessSync(folder, constants.W_OK)
 }
 
-/** By the folder, or by the nearest above it that exists. */
+/** Checks the directory, or its nearest ancestor that exists. */
 function folderProblem(folder: string): string | null {
   for (let at = resolve(folder); ; at = dirname(at)) {
     try {

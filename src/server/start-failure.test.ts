@@ -1,4 +1,4 @@
-/** Failed starts: what the system really says, told with the setting that asked for it. */
+/** Tests of startup errors: real system errors, reported with the setting that caused them. */
 import assert from 'node:assert/strict'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { type AddressInfo, createServer } from 'node:net'
@@ -41,7 +41,7 @@ test('a port in use is told with its setting and the way out', async (t) => {
 })
 
 test('an address that is not of this machine is told as --host', async () => {
-  // 192.0.2.0/24 is kept for documentation (RFC 5737): no machine has it.
+  // 192.0.2.0/24 is reserved for documentation (RFC 5737), so no machine has this address.
   const error = await listen('192.0.2.1', 0)
   assert.match(
     startFailure(error, { ...usual, host: '192.0.2.1' }),

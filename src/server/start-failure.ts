@@ -1,6 +1,6 @@
 /**
- * What a failed start says to the person who typed it: which setting asked for what the system refused, and what to do.
- * Everything else is told in the words of the error itself.
+ * Startup error messages: names the setting behind a system error, and says what to do. Other errors keep their own
+ * message.
  */
 import { errorCode } from '../lib/coded-error.ts'
 import { bracketed } from '../lib/host-port.ts'
@@ -9,7 +9,7 @@ import type { NodeConfig } from './config.ts'
 type PortConfig = Pick<NodeConfig, 'host' | 'redisPort' | 'httpPort' | 'peerPort' | 'onePort' | 'hasPeerPort'>
 export type FailingConfig = PortConfig & Pick<NodeConfig, 'data'>
 
-/** What Node.js tells of a failed call to the system. */
+/** The fields that Node.js adds to the error of a failed system call. */
 interface SystemError extends Error {
   readonly syscall?: string
   readonly path?: string
@@ -47,7 +47,7 @@ export function startFailure(error: Error, config: FailingConfig): string {
   return error.message
 }
 
-/** What it means that the system refuses the data folder with `code`. */
+/** Explains the system error `code` for the data directory. */
 export function folderFailure(folder: string, code: string, detail: string): string {
   return `Cannot use ${folder} (--data): ${FOLDER_REASONS[code] ?? code} (${detail})`
 }

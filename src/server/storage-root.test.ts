@@ -1,4 +1,4 @@
-/** Links in a storage root, which only real disks have. */
+/** Tests of symbolic links in a storage root, which only real disks have. */
 import assert from 'node:assert/strict'
 import {
   existsSync,
@@ -24,7 +24,7 @@ test('a link that leads out of a storage root is refused, and nothing is made be
     const outside = join(folder, 'outside')
     mkdirSync(outside)
     mkdirSync(join(folder, 'real'))
-    // The root itself may be a link: whoever names it decides.
+    // The root itself may be a link, because the operator chose it.
     symlinkSync(join(folder, 'real'), join(folder, 'root'))
     symlinkSync(outside, join(folder, 'real', 'app'))
     const root = new StorageRoot({

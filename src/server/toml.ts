@@ -1,15 +1,15 @@
 /**
- * The configuration file as TOML. What is wrong in it is told by its place and by what to write instead: the parser
- * would show the lines around it, which may hold secrets, and errors go to logs and to clients.
+ * TOML parsing for the configuration file. An error gives the position and says what to write instead. The parser's own
+ * message would quote nearby lines, which may hold secrets, and errors reach logs and clients.
  */
 import { parse, TomlError } from 'smol-toml'
 
 const EXAMPLE = 'e.g. host = "127.0.0.1"'
 const IS_TOML = `this is TOML: put text in quotes, ${EXAMPLE}`
-/** As many mistakes are told at a time. */
+/** The most errors that are reported at once. */
 const PROBLEMS_MAX = 10
 
-/** What people write who think of another format, by the line where the parser stopped; the first that fits is told. */
+/** Syntax from other formats, matched against the line where the parser stopped. The first match is reported. */
 const HABITS: readonly (readonly [RegExp, string])[] = [
   [/^\s*\{/, `this is JSON, and TOML is wanted: ${EXAMPLE}`],
   [/[\u2018-\u201F\u00AB\u00BB]/, `these are typographic quotes: write " instead, ${EXAMPLE}`],
@@ -34,7 +34,7 @@ class TomlProblem extends Error {
   }
 }
 
-/** The file's settings by key. Throws an Error of one line. */
+/** Returns the file's settings by key. Throws an Error with a one-line message. */
 export function parseToml(text: string): Record<string, unknown> {
   try {
     return parse(text)
@@ -49,7 +49,7 @@ export function parseToml(text: string): Record<string, unknown> {
   }
 }
 
-/** Every mistake that `text` has when each line is looked at by itself; `parseToml` has refused it. */
+/** Returns all errors in a `text` that `parseToml` rejected, by blanking each bad line and parsing again. */
 export function tomlProblems(text: string): string[] {
   const lines = text.split('\n')
   const found: string[] = []
@@ -59,7 +59,7 @@ export function tomlProblems(text: string): string[] {
       break
     } catch (error) {
       found.push((error as Error).message)
-      // Behind a value of several lines everything would be told as wrong.
+      // After a broken multi-line value, every following line would be reported as wrong.
       if (!(error instanceof TomlProblem) || !isAlone(lines[error.line - 1])) break
       lines[error.line - 1] = ''
     }
@@ -68,13 +68,13 @@ export function tomlProblems(text: string): string[] {
 }
 
 export interface KeyPlace {
-  /** From 1 on; 0 when it is not found. */
+  /** 1-based; 0 if the key is not found. */
   readonly line: number
-  /** What stands behind the =. */
+  /** The text after the =. */
   readonly written: string
 }
 
-/** Of a key in `table`; '' = above all tables, or the table of that name itself. */
+/** Finds a key in `table`. With '', finds a top-level key or the table with that name. */
 export function placeOfKey(text: string, key: string, table = ''): KeyPlace {
   let within = ''
   for (const [at, line] of text.split('\n').entries()) {

@@ -1,4 +1,4 @@
-/** The entry point `kvorum/compat`: clients of earlier systems, for programs written against them. */
+/** The entry point `kvorum/compat`: clients of earlier systems, for applications written against them. */
 export {
   type JsonValue,
   KVStoreClient,

@@ -1,4 +1,4 @@
-/** Lines of JSON over one connection: what counts as late. */
+/** Tests of the timeouts of a JSON lines connection. */
 import assert from 'node:assert/strict'
 import { type AddressInfo, createServer, type Socket } from 'node:net'
 import { test } from 'node:test'
@@ -6,7 +6,7 @@ import { JsonLines, LineError } from './json-lines.ts'
 
 const LIMIT_MS = 600_000
 
-/** A connection, and its other end once a line has come there. */
+/** Opens a connection. Its server side is available once a line has arrived there. */
 async function openPair(): Promise<{ lines: JsonLines; asked: Promise<Socket>; close: () => void }> {
   let heard: (socket: Socket) => void = () => {}
   const asked = new Promise<Socket>((resolve) => {
@@ -46,7 +46,7 @@ test('a reply that has come is taken, also by a program that stood still until t
   t.mock.timers.enable({ apis: ['setTimeout'] })
   const reply = lines.ask('STATUS', LIMIT_MS)
   const socket = await asked
-  // Timers come first in a turn of the loop: nobody has looked at the socket when time is over.
+  // Timers run first in an event-loop iteration, so the timeout fires before the socket is polled.
   realTimer(() => {
     socket.write('{"status":"OK"}\n')
     t.mock.timers.tick(LIMIT_MS)

@@ -1,15 +1,15 @@
 /**
- * One connection to a node that answers lines of text in JSON (--inline json): a line out, a line back, in order. Bytes
- * are cut into lines however they arrive, and characters are put together across packets.
+ * A connection to a node that answers inline commands in JSON (--inline json): one reply line per request line, in
+ * order. Lines and characters that are split across packets are reassembled.
  */
 import { connect, type Socket } from 'node:net'
 import { StringDecoder } from 'node:string_decoder'
 import { whenLate } from '../when-late.ts'
 
-/** A reply longer than this is not one of this protocol's: a value is at most 16 MiB, escapes make it longer. */
+/** No valid reply is longer than this: a value is at most 16 MiB before escaping. */
 const REPLY_CHARACTERS = 200 * 1024 * 1024
 
-/** Why there is no reply. `sent`: the line was on its way, so it may have taken effect. */
+/** A request that got no reply. If `sent` is true, the line was sent and may have taken effect. */
 export class LineError extends Error {
   override readonly name = 'LineError'
   readonly sent: boolean
@@ -41,7 +41,7 @@ export class JsonLines {
     socket.on('close', () => this.#fail('the connection was closed'))
   }
 
-  /** Connects within `limitMs`; rejects with a LineError that was not sent. */
+  /** Connects within `limitMs`, or rejects with a LineError whose `sent` is false. */
   static open(host: string, port: number, limitMs: number): Promise<JsonLines> {
     return new Promise((resolve, reject) => {
       const socket = connect({ host, port })
@@ -65,7 +65,7 @@ export class JsonLines {
     return this.#failure === null
   }
 
-  /** The reply to `line`, which must hold no line feed. Without one within `limitMs` the connection is given up. */
+  /** Sends `line` (no line feeds) and returns the reply. Closes the connection if `limitMs` passes first. */
   ask(line: string, limitMs: number): Promise<string> {
     if (this.#failure !== null) return Promise.reject(new LineError(this.#failure, false))
     return new Promise((resolve, reject) => {

@@ -1,4 +1,4 @@
-/** KVStoreClient against a node whose answers are written down here. */
+/** Tests of KVStoreClient against a scripted node. */
 import assert from 'node:assert/strict'
 import { createServer, type Server, type Socket } from 'node:net'
 import { test } from 'node:test'
@@ -6,7 +6,7 @@ import { KVStoreClient } from './kv-store-client.ts'
 
 const PRIMARY = { status: 'OK', node_id: 'node1', role: 'primary', election_term: 1 }
 
-/** Answers every line with what `answer` makes of it, while `run` runs. */
+/** Runs `run` against a server that replies to each line with `answer(line)`. */
 async function withNode(
   answer: (line: string) => object,
   run: (port: number, lines: readonly string[]) => Promise<void>,

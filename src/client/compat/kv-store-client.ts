@@ -1,6 +1,6 @@
 /**
- * KVStoreClient: the client class of KV-Store (docs/migrate/primary-secondary.md) for its primary/secondary clusters.
- * Only the primary answers; this client finds it, and finds it again when another node has become primary.
+ * KVStoreClient: the client class of KV-Store's primary/secondary clusters (docs/migrate/primary-secondary.md). Only
+ * the primary serves requests, so the client discovers it, and does so again after a failover.
  */
 
 import { setTimeout as pause } from 'node:timers/promises'
@@ -8,7 +8,7 @@ import { type HostPort, parseHostPort } from '../../lib/host-port.ts'
 import { parseJsonObject } from '../../lib/json.ts'
 import { JsonLines, LineError } from './json-lines.ts'
 
-/** What JSON can hold. */
+/** Any value that JSON can represent. */
 export type JsonValue =
   | string
   | number
@@ -18,19 +18,19 @@ export type JsonValue =
   | { readonly [key: string]: JsonValue }
 
 export interface KVStoreClientOptions {
-  /** Any node of the cluster; 127.0.0.1. */
+  /** The host of any node of the cluster. Default 127.0.0.1. */
   readonly host?: string
-  /** 6379. */
+  /** Default 6379. */
   readonly port?: number
-  /** Further nodes, 'host:port', for when the first does not answer; those of the cluster are learned by themselves. */
+  /** More nodes ('host:port') to try if the first does not answer. Cluster members are discovered. */
   readonly nodes?: readonly string[]
-  /** Password of the cluster; none. */
+  /** The cluster's password. Default none. */
   readonly password?: string
-  /** Longest time in milliseconds that a call may take, finding the primary included; 10 000. */
+  /** The timeout of a call in milliseconds, including discovery of the primary. Default 10 000. */
   readonly timeoutMs?: number
 }
 
-/** A call was answered: with what it wanted. */
+/** The reply to a successful call. */
 export interface KVStoreOk {
   readonly status: 'OK'
   readonly message?: string
@@ -40,7 +40,7 @@ export interface KVStoreOk {
   readonly election_term?: number
 }
 
-/** Or with why not. `outcome` is 'unknown' when a write may have been applied all the same. */
+/** The reply to a failed call. `outcome` is 'unknown' if a write may have been applied anyway. */
 export interface KVStoreError {
   readonly status: 'ERROR'
   readonly message?: string
@@ -58,13 +58,13 @@ interface NodeEntry {
 
 interface Attempt {
   readonly line: string
-  /** May be sent again when its outcome is not known. */
+  /** A read is safe to retry when its outcome is unknown. */
   readonly isRead: boolean
 }
 
 const DEFAULT_PORT = 6379
 const TIMEOUT_MS = 10_000
-/** One node gets this long to accept a connection and say what it is. */
+/** How long a node has to accept a connection and report its role. */
 const PROBE_MS = 1_000
 const RETRY_MS = 50
 const NODES_MAX = 64
@@ -86,7 +86,7 @@ export class KVStoreClient {
     this.#timeoutMs = options.timeoutMs ?? TIMEOUT_MS
   }
 
-  /** Finds the primary. Rejects when there is none within the timeout, and at once when the password is wrong. */
+  /** Finds the primary. Rejects if none is found within the timeout, or at once on a wrong password. */
   async connect(): Promise<void> {
     this.#isConnected = true
     await this.#find(performance.now() + this.#timeoutMs)
@@ -98,7 +98,7 @@ export class KVStoreClient {
     this.#primary = null
   }
 
-  /** Stores any JSON value; get() gives an equal one. */
+  /** Stores any JSON value; get() returns an equal one. */
   async set(key: string, value: JsonValue): Promise<KVStoreReply> {
     return refusedKey(key) ?? this.#send({ line: `SET ${key} ${encode(value)}`, isRead: false })
   }
@@ -117,7 +117,7 @@ export class KVStoreClient {
     return this.#send({ line: 'PING', isRead: true })
   }
 
-  /** Of the primary: its name, its role, its term. */
+  /** Returns the primary's name, role and term. */
   status(): Promise<KVStoreReply> {
     return this.#send({ line: 'STATUS', isRead: true })
   }
@@ -144,7 +144,7 @@ export class KVStoreClient {
     }
   }
 
-  /** A connection to the primary; calls made at the same time share the search. */
+  /** Returns a connection to the primary. Concurrent calls share one search. */
   #find(endMs: number): Promise<JsonLines> {
     if (this.#primary?.isOpen === true) return Promise.resolve(this.#primary)
     this.#finding ??= this.#search(endMs).finally(() => {
@@ -171,7 +171,7 @@ export class KVStoreClient {
     throw new LineError(`There is no primary: ${last}`, false)
   }
 
-  /** A connection to the node at `address` when it is the primary, else null; learns who else there is. */
+  /** Returns a connection to `address` if it is the primary. Otherwise learns its peers and returns null. */
   async #probe(address: string): Promise<JsonLines | null> {
     const { host, port } = partsOf(address)
     const lines = await JsonLines.open(host, port, PROBE_MS)
@@ -204,7 +204,7 @@ export class KVStoreClient {
   }
 }
 
-/** The node takes this client for a stranger: no other node will see it otherwise, and trying again is no use. */
+/** Authentication failed. Every other node would refuse the client too, so it does not retry. */
 class RefusedError extends Error {
   override readonly name = 'RefusedError'
   readonly reply: KVStoreError
@@ -232,7 +232,7 @@ async function login(lines: JsonLines, password: string): Promise<void> {
   if (reply.status === 'ERROR') throw refusalOf(reply)
 }
 
-/** A node that cannot know what became of a write says so in its code. */
+/** Sets `outcome` if the node's error code says that the outcome of a write is unknown. */
 function withOutcome(reply: KVStoreReply): KVStoreReply {
   if (reply.status === 'OK' || reply.code !== 'UNKNOWN_OUTCOME') return reply
   return { ...reply, outcome: 'unknown' }
@@ -261,7 +261,7 @@ function isNotPrimary(reply: KVStoreReply): boolean {
   return reply.status === 'ERROR' && /not primary/i.test(reply.message ?? '')
 }
 
-/** A key is one word of a line. */
+/** A key must be a single word, because the protocol splits lines at white space. */
 function refusedKey(key: string): KVStoreError | null {
   if (key !== '' && !/\s/.test(key)) return null
   return {
@@ -270,7 +270,7 @@ function refusedKey(key: string): KVStoreError | null {
   }
 }
 
-/** A string travels as it is when it would come back as that string, else as JSON: '42' must not become a number. */
+/** Sends a string as is if it would read back unchanged, otherwise as JSON: '42' must not become 42. */
 function encode(value: JsonValue): string {
   if (typeof value !== 'string' || value === '' || value.trim() !== value || /[\n\r]/.test(value)) {
     return JSON.stringify(value)

@@ -1,4 +1,4 @@
-/** What a client does for programs that have to agree: leases, and the locks and elections that stand on them. */
+/** The client's coordination API: leases, and the locks and elections built on them. */
 import type { Link } from '../link/link.ts'
 import type { Subscriptions } from '../link/subscriptions.ts'
 import { Election } from './election.ts'
@@ -8,13 +8,13 @@ import { type Lock, type LockOptions, takeTurn, type Wish } from './lock.ts'
 
 /** Leases, locks and elections. */
 export interface Coordination {
-  /** A new lease, which is renewed until it is released or this process ends. */
+  /** Grants a lease, which is renewed until it is released or this process exits. */
   lease(options?: LeaseOptions): Promise<Lease>
-  /** Waits for a lock; those who wait get it in the order in which they came. */
+  /** Waits for a lock. Waiters acquire it in the order in which they arrived. */
   lock(name: string, options?: LockOptions): Promise<Lock>
-  /** A lock that nobody holds or waits for; else undefined. */
+  /** Acquires a lock if nobody holds it or waits for it; otherwise resolves with undefined. */
   tryLock(name: string, options?: LockOptions): Promise<Lock | undefined>
-  /** The election of this name; nothing is asked yet. */
+  /** Returns a handle for the election with this name. No request is sent yet. */
   election<T = string>(name: string): Election<T>
 }
 

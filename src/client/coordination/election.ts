@@ -1,18 +1,18 @@
-/** An election is a line (line.ts) whose first one leads, and says who he is in the value of his key. */
+/** Leader election: the first entry of a lock queue (line.ts) leads, and the value of its key identifies it. */
 import type { Entry } from '../keys/entry.ts'
 import type { CallOptions } from '../link/settings.ts'
 import type { Line } from './line.ts'
 import type { Lock, LockOptions } from './lock.ts'
 
-/** Who leads. */
+/** The leader of an election. */
 export interface Leader<T> {
-  /** What he campaigned with. */
+  /** The value that the leader passed to campaign(). */
   readonly value: T
-  /** That of his lock. */
+  /** The fencing token of the leader's lock. */
   readonly token: number
 }
 
-/** Of the programs that campaign under one name one leads, until he resigns or dies. */
+/** An election: one of the candidates that campaign under a name leads until it resigns or dies. */
 export class Election<T> {
   readonly #line: Line<T>
   readonly #take: (value: T, options: LockOptions) => Promise<Lock>
@@ -23,17 +23,17 @@ export class Election<T> {
     this.#take = take
   }
 
-  /** Resolves when this candidate leads; releasing the lock resigns. */
+  /** Resolves when this candidate becomes the leader. Release the lock to resign. */
   campaign(value: T, options: LockOptions = {}): Promise<Lock> {
     return this.#take(value, options)
   }
 
-  /** Who leads now, if anybody does. */
+  /** Returns the current leader, if there is one. */
   async leader(options: CallOptions = {}): Promise<Leader<T> | undefined> {
     return leaderOf((await this.#line.read(options)).entries[0])
   }
 
-  /** The same, now and whenever it changes. */
+  /** Yields the current leader, and then every change of leader. */
   async *observe(options: Pick<CallOptions, 'signal'> = {}): AsyncGenerator<Leader<T> | undefined> {
     let told: number | undefined | null = null
     for await (const places of this.#line.follow(options.signal)) {

@@ -1,6 +1,6 @@
 /**
- * A lease that its holder renews for as long as he runs. The cluster counts its time from when a renewal applies, the
- * holder from when he sent it: so he gives it up before the cluster does.
+ * A lease that the client renews for as long as it runs. The cluster counts the TTL from when a renewal is applied, and
+ * the client from when it was sent, so the client considers the lease lost before the cluster does.
  */
 import { wholeMs } from '../keys/operations.ts'
 import { closedError, hasCode, KvorumError } from '../link/error.ts'
@@ -8,38 +8,38 @@ import type { Link } from '../link/link.ts'
 import { Scope, sleep } from '../link/scope.ts'
 import type { CallOptions } from '../link/settings.ts'
 
-/** Of a new lease. */
+/** Options for a new lease. */
 export interface LeaseOptions extends CallOptions {
-  /** How long it outlives its holder: 10 s unless given, from a second to a day. */
+  /** How long the lease outlives its holder, from a second to a day. Default 10 s. */
   readonly ttlMs?: number | undefined
 }
 
 const TTL_MS = 10_000
-/** Clocks run at different speeds. */
+/** The fraction of the TTL that the client relies on, because clocks run at different rates. */
 const TRUSTED = 0.99
-/** Renewals within its time: some may fail. */
+/** A lease is renewed several times per TTL, because some renewals may fail. */
 export const RENEWALS = 3
 const AGAIN_MS = 100
-/** Who leaves waits so long for his lease to be released. */
+/** How long to wait for the release of a lease when closing or giving up. */
 export const LEAVE_MS = 2_000
 
 type Stopwatch = () => number
 
-/** The monotonic clock stands still while the machine sleeps, and the cluster's does not. */
+/** Uses both clocks: the monotonic one stops while the machine sleeps, but the cluster's does not. */
 function stopwatch(): Stopwatch {
   const [monotonicMs, wallMs] = [performance.now(), Date.now()]
   return () => Math.max(performance.now() - monotonicMs, Date.now() - wallMs)
 }
 
-/** Keys that are set with it are deleted together, when it is released or its holder stops renewing it. */
+/** A lease. Keys attached to it are deleted together when it is released or no longer renewed. */
 export class Lease {
-  /** By which others can put keys under it, and the HTTP API knows it. */
+  /** The lease's id, which other clients and the HTTP API use to attach keys to it. */
   readonly id: number
-  /** How long it lasts from each renewal. */
+  /** How long the lease lasts after each renewal. */
   readonly ttlMs: number
   readonly #link: Link
   readonly #scope = new Scope()
-  /** Since the last renewal that was answered was sent. */
+  /** The time since the last acknowledged renewal was sent. */
   #passedMs: Stopwatch = () => 0
   #cancelEnd = (): void => {}
 
@@ -56,21 +56,21 @@ export class Lease {
     let sent = stopwatch()
     const { id } = await link.ask<{ id: number }>({ path: '/v1/leases', body, kind: 'harmless' }, options)
     const lease = new Lease(link, id, ttlMs)
-    // Through a failover the answer may have taken much of its time.
+    // During a failover, the grant itself may have used up much of the TTL.
     if (sent() > ttlMs / RENEWALS) sent = await lease.#renew(options)
     if (link.closed.aborted) throw closedError()
     lease.#keep(sent)
     return lease
   }
 
-  /** Aborts when the lease cannot be counted on any more; its `reason` says why. */
+  /** Aborts when the lease can no longer be relied on; its `reason` says why. */
   get signal(): AbortSignal {
-    // A process that was stopped runs on before its timers fire.
+    // A process that was paused resumes its code before its timers fire.
     if (this.#leftMs <= 0) this.#scope.abort(this.#lost())
     return this.#scope.signal
   }
 
-  /** Ends it now, with its keys. When that fails it ends by its time. */
+  /** Revokes the lease and deletes its keys. If this fails, the lease expires with its TTL. */
   async release(options: CallOptions = {}): Promise<void> {
     this.#scope.abort(new KvorumError('LEASE_GONE', `Lease ${this.id} was released`))
     this.#cancelEnd()
@@ -97,7 +97,7 @@ export class Lease {
     return sent
   }
 
-  /** Never rejects. */
+  /** The keep-alive loop. Never rejects. */
   async #keep(granted: Stopwatch): Promise<void> {
     const { signal } = this.#scope
     const letGo = this.#link.beforeClosing(() => this.release({ timeoutMs: LEAVE_MS }))
@@ -114,7 +114,7 @@ export class Lease {
     letGo()
   }
 
-  /** Returns how long until the next renewal. */
+  /** Records a renewal and returns the delay until the next one. */
   #renewed(sent: Stopwatch): number {
     this.#passedMs = sent
     this.#cancelEnd()

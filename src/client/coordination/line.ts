@@ -1,6 +1,7 @@
 /**
- * The line of those who want a lock, or to lead. Each has a key `name#random` under his lease; the one whose key was
- * created first has his turn. So turns come in the order of asking, and each has a higher revision than all before it.
+ * The wait queue of a lock or an election. Each waiter has a key `name#random` under its lease, and the key that was
+ * created first holds the lock. So the lock is granted in order of arrival, and each holder has a higher revision than
+ * all earlier ones.
  */
 import { type Entry, entryOf } from '../keys/entry.ts'
 import { pagesOf } from '../keys/list.ts'
@@ -29,7 +30,7 @@ export class Line<T> {
     return this.#prefix + randomId()
   }
 
-  /** Who stands in it now, the first one first, and the revision of that. */
+  /** Reads the waiters, oldest first, and the revision of that read. */
   async read(options: CallOptions): Promise<{ entries: Entry<T>[]; revision: number }> {
     const entries: Entry<T>[] = []
     let revision = 0
@@ -42,7 +43,7 @@ export class Line<T> {
     return { entries: entries.sort((a, b) => a.createRevision - b.createRevision), revision }
   }
 
-  /** The line by its keys, in order: now and behind each change, through any outage, until the signal aborts. */
+  /** Yields the ordered queue, by key, now and after each change. Survives outages until `signal` aborts. */
   async *follow(signal: AbortSignal | undefined): AsyncGenerator<ReadonlyMap<string, Entry<T>>> {
     while (signal?.aborted !== true && !this.#link.closed.aborted) {
       try {
@@ -57,7 +58,7 @@ export class Line<T> {
     }
   }
 
-  /** Ends when the line is to be read anew. */
+  /** Returns when the queue has to be read again. */
   async *#changes(signal: AbortSignal | undefined): AsyncGenerator<ReadonlyMap<string, Entry<T>>> {
     const { entries, revision } = await this.read({ signal })
     const line = new Map(entries.map((entry) => [entry.key, entry]))
@@ -72,7 +73,7 @@ export class Line<T> {
     }
   }
 
-  /** Not so the keys of a line whose name begins with this one's prefix. */
+  /** Excludes the keys of another queue whose name starts with this queue's prefix. */
   #isPlace(key: string): boolean {
     return PLACE.test(key.slice(this.#prefix.length))
   }

@@ -1,4 +1,4 @@
-/** A turn in a line (line.ts): waiting for it, and holding it under a lease of its own. */
+/** Distributed lock: waits in a lock queue (line.ts), then holds the lock under a lease of its own. */
 import { type Condition, transact } from '../keys/operations.ts'
 import { closedError, KvorumError } from '../link/error.ts'
 import type { Link } from '../link/link.ts'
@@ -6,23 +6,24 @@ import { Scope, sleep } from '../link/scope.ts'
 import { LEAVE_MS, type Lease, RENEWALS } from './lease.ts'
 import type { Line } from './line.ts'
 
-/** Of a lock, or of a campaign. */
+/** Options for a lock or a campaign. */
 export interface LockOptions {
-  /** How long it outlives its holder: 10 s unless given, from a second to a day. */
+  /** How long the lock outlives its holder, from a second to a day. Default 10 s. */
   readonly ttlMs?: number | undefined
-  /** Ends the waiting with `ABORTED`, and gives up the place in the line. */
+  /** Cancels the wait with `ABORTED` and leaves the queue. */
   readonly signal?: AbortSignal | undefined
 }
 
 /**
- * Held by one at a time. A holder may be stopped for longer than it lasts: let what it guards check `token` or `held`.
+ * An exclusive lock. A holder may be paused for longer than the TTL, so the guarded resource should check `token` or
+ * `held`.
  */
 export class Lock {
-  /** The fencing token: higher than that of everybody who held this lock before. */
+  /** The fencing token: higher than that of every earlier holder of this lock. */
   readonly token: number
-  /** Holds while the lock is this holder's: for transactions that nobody else may run. */
+  /** A transaction condition that is true only while this holder has the lock. */
   readonly held: Condition
-  /** Keys that are set with it go when the lock does. */
+  /** The lock's lease. Keys attached to it are deleted when the lock ends. */
   readonly lease: Lease
 
   /** @internal */
@@ -32,12 +33,12 @@ export class Lock {
     this.held = { key, createRevision: token }
   }
 
-  /** Aborts when the lock cannot be counted on any more. */
+  /** Aborts when the lock can no longer be relied on. */
   get signal(): AbortSignal {
     return this.lease.signal
   }
 
-  /** The next in the line gets it. */
+  /** Releases the lock to the next waiter. */
   release(): Promise<void> {
     return this.lease.release()
   }
@@ -49,12 +50,12 @@ export class Lock {
 }
 
 export interface Wish<T> extends LockOptions {
-  /** What others see of the holder. */
+  /** The value that other clients see for the holder. */
   readonly value: T
   readonly waits: boolean
 }
 
-/** Undefined: somebody else has the turn, and the wish was not to wait. */
+/** Returns undefined if another client is ahead in the queue and the request was not to wait. */
 export async function takeTurn<T>(
   link: Link,
   line: Line<T>,
@@ -82,12 +83,12 @@ export async function takeTurn<T>(
     throw signal.aborted ? signal.reason : error
   } finally {
     scope.close()
-    // Where it cannot be released it is not renewed either.
+    // If the release fails, the lease is no longer renewed and expires.
     if (lock === undefined) await lease.release({ timeoutMs: LEAVE_MS }).catch(() => {})
   }
 }
 
-/** Its key may be deleted, or its database flushed, while the lease goes on. Never rejects. */
+/** Releases the lease if the lock's key is deleted or its database is flushed. Never rejects. */
 async function lookAfter(link: Link, { lease, held, signal }: Lock): Promise<void> {
   while (!signal.aborted) {
     await sleep(lease.ttlMs / RENEWALS, signal)

@@ -1,4 +1,4 @@
-/** A watch whose node is lost amid the listing of the initial state, which is too short a time for a real one. */
+/** Tests of a watch that fails over during its initial listing, a window too short to hit with real nodes. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { Link } from '../link/link.ts'

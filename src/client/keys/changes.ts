@@ -1,4 +1,4 @@
-/** Every change of some keys as nodes tell it: in order, each once, through any number of failovers. */
+/** The change stream of a watch: every change to a key range, in order and exactly once, across failovers. */
 import { queryOf, toHex } from '../link/bytes.ts'
 import type { Link } from '../link/link.ts'
 import type { Subscription } from '../link/subscription.ts'
@@ -16,15 +16,15 @@ import {
 } from './key.ts'
 import { type Page, pagesOf } from './list.ts'
 
-/** Which keys, and from when on. */
+/** Which keys to watch, and where to start. */
 export interface WatchOptions extends KeyRange {
-  /** This one alone, instead of a range. */
+  /** Watches this single key instead of a range. */
   readonly key?: Key | undefined
-  /** Begins behind this revision, or behind the event with this `id`, and not with the call. */
+  /** Starts after this revision, or after the event with this `id`, instead of at the time of the call. */
   readonly after?: number | string | undefined
-  /** Begins with a `put` for each key that is there; the `id` of all these stands for the last of them. */
+  /** Starts with a `put` for each existing key. These share one `id`, which resumes after the last one. */
   readonly initial?: boolean | undefined
-  /** Ends the loop, without an error. */
+  /** Ends the loop without an error. */
   readonly signal?: AbortSignal | undefined
 }
 
@@ -35,14 +35,14 @@ export interface ChangeJson extends KeyJson {
   readonly item?: ItemJson
 }
 
-/** The keys behind `behind` were listed as of `revision`. There are several when a node was lost amid the listing. */
+/** The keys after `behind` were listed at `revision`. A failover during the listing adds another one. */
 interface Moment {
-  /** By orderOf(); null stands before all keys. */
+  /** A key as encoded by orderOf(); null sorts before all keys. */
   readonly behind: string | null
   readonly revision: number
 }
 
-/** Where a watch begins is settled with the call, and when `ready` resolves at the latest. */
+/** The start of the watch is fixed between the call and the moment `ready` resolves. */
 export function changesOf(
   link: Link,
   subscriptions: Subscriptions,
@@ -55,7 +55,7 @@ export function changesOf(
   const pages = initial === true && key === undefined ? pagesOf(link, patient) : onePage(link, patient)
   const first = pages.next()
   const ready = first.then(() => {})
-  // Who does not wait for it hears of a failure in his loop.
+  // A caller that does not await `ready` gets the error from its loop.
   ready.catch(() => {})
 
   async function* changes(): AsyncGenerator<ChangeJson> {
@@ -64,9 +64,9 @@ export function changesOf(
     const next = (): Subscription =>
       subscriptionOf(queryOf({ ...range, after: place, db: link.settings.database }))
     for await (const change of subscriptions.follow<ChangeJson>(next, signal)) {
-      // Amid the changes of one revision a node has not passed that one yet.
+      // Progress reported in the middle of a revision's changes names an older one: never move back.
       if (change.revision >= Number.parseInt(place, 10)) place = change.id
-      // What was listed is void behind these.
+      // A flush or swap invalidates the listing.
       if (change.event === 'flush' || change.event === 'swap') moments = []
       if (change.event !== 'progress' && !wasListed(moments, change)) yield change
     }
@@ -74,7 +74,7 @@ export function changesOf(
   return { ready, changes: changes() }
 }
 
-/** By a linearizable read of a key that the watcher may read: a node's own revision may be behind. */
+/** Gets the start revision by a linearizable read of a watched key: a node's own revision may lag. */
 async function* onePage(link: Link, options: WatchOptions & { timeoutMs: number }): AsyncGenerator<Page> {
   if (options.after !== undefined) return
   const named = keyJson(options.key ?? options.prefix ?? options.start ?? '')
@@ -89,7 +89,7 @@ async function* onePage(link: Link, options: WatchOptions & { timeoutMs: number 
   yield { revision, items: results.flatMap(({ item }) => (item === null ? [] : { ...named, ...item })) }
 }
 
-/** A put for each key of the pages. */
+/** Yields a put for each key of the pages. */
 async function* listed(
   first: Promise<IteratorResult<Page>>,
   others: AsyncIterator<Page>,
@@ -115,7 +115,7 @@ function wasListed(moments: readonly Moment[], change: ChangeJson): boolean {
   )
 }
 
-/** A text that sorts as the bytes of the key do. */
+/** Returns a string that sorts in the byte order of the key. */
 function orderOf(key: KeyJson): string {
   return toHex(keyBytes(keyIn(key)))
 }

@@ -1,4 +1,4 @@
-/** Commands of Redis, for what the client has no method for: hashes, lists, counters, scripts. */
+/** Raw Redis commands, for what the client has no method for: hashes, lists, counters, scripts. */
 import { isUnrepeatable } from '../../protocol/unrepeatable.ts'
 import { fromBase64, queryOf, toBase64 } from '../link/bytes.ts'
 import type { Link } from '../link/link.ts'

@@ -1,31 +1,29 @@
 /**
- * Values as they are stored, so that Redis clients and curl can read them: text as text, bytes as bytes, all else as
- * JSON. The media type beside a value tells which it was.
+ * Value encoding. Text is stored as text, bytes as bytes and everything else as JSON, so that Redis clients and curl
+ * can read it. The media type stored with a value says how to decode it.
  */
 import { fromBase64, toBase64, utf8 } from '../link/bytes.ts'
 import { KvorumError } from '../link/error.ts'
 import { isText, type KeyJson, keyIn } from './key.ts'
 
-/** A key with all that is known of it. */
+/** A key with its value and metadata. */
 export interface Entry<T> {
   readonly key: string
-  /**
-   * Undefined when it was not asked for, and of a collection. Throws `BAD_VALUE` when what was stored as JSON is none.
-   */
+  /** The value; undefined for a collection or if not requested. Throws `BAD_VALUE` if stored JSON is invalid. */
   readonly value: T
-  /** The media type of the value, if it has one; of a collection `hash`, `set`, `list`, `zset` or `stream`. */
+  /** The value's media type, if any. For a collection: `hash`, `set`, `list`, `zset` or `stream`. */
   readonly type: string | null
-  /** Of a collection only. */
+  /** The number of members, for a collection only. */
   readonly members?: number
-  /** Of the cluster, when the key was last changed. */
+  /** The cluster revision at which the key was last changed. */
   readonly revision: number
-  /** Of the cluster, when it came into being. */
+  /** The cluster revision at which the key was created. */
   readonly createRevision: number
-  /** Changes since then; 1 = created. */
+  /** 1 when the key is created, and incremented by every change. */
   readonly version: number
-  /** When it was last changed. */
+  /** When the key was last changed. */
   readonly updatedAt: Date
-  /** What is left of its own lifetime; null when it has none. */
+  /** The key's own remaining TTL, or null if it has none. */
   readonly ttlMs: number | null
 }
 
@@ -56,7 +54,7 @@ export function valueJson(value: unknown): ValueJson {
   return { value: wholeJson(value), type: JSON_TYPE }
 }
 
-/** Of a buffer, or a view of one. */
+/** Returns the bytes of an ArrayBuffer or a view of one. */
 export function bytesIn(value: unknown): Uint8Array | undefined {
   if (value instanceof ArrayBuffer) return new Uint8Array(value)
   return ArrayBuffer.isView(value)
@@ -64,12 +62,12 @@ export function bytesIn(value: unknown): Uint8Array | undefined {
     : undefined
 }
 
-/** JSON.stringify() would make `{}` of a Map and `null` of NaN, without a word. */
+/** Like JSON.stringify(), but throws where that would silently turn a Map into `{}` or NaN into `null`. */
 export function wholeJson(value: unknown): string {
   const text: string | undefined = JSON.stringify(
     value,
     function (this: Record<string, unknown>, name, made) {
-      // A Buffer has become an object by now.
+      // toJSON() has already turned a Buffer into a plain object, so check the original.
       const given = this[name]
       const part: unknown = bytesIn(given) ?? (given instanceof Date && made === null ? Number.NaN : made)
       const isLost = [Map, Set, Promise, Error, RegExp, Uint8Array].some((kind) => part instanceof kind)
@@ -99,7 +97,7 @@ export function entryOf<T>(named: KeyJson, item: ItemJson): Entry<T> {
   try {
     entry.value = valueIn(item) as T
   } catch (cause) {
-    // One bad value must not end the listing or the watch of all others.
+    // One bad value must not end a whole listing or watch.
     const get = (): never => {
       throw new KvorumError('BAD_VALUE', `The value of ${JSON.stringify(key)} is no JSON`, { cause })
     }

@@ -1,4 +1,4 @@
-/** What a client does with keys; all that `kvorum/keys` has. */
+/** The client's key-value API, which is all of `kvorum/keys`. */
 import { KvorumError } from '../link/error.ts'
 import type { Link } from '../link/link.ts'
 import type { CallOptions, ReadOptions } from '../link/settings.ts'
@@ -20,39 +20,39 @@ declare global {
 
 /** Keys, watches, transactions and commands. */
 export interface KeyClient {
-  /** The value of a key, or undefined. What was set as text comes as text, bytes as bytes, all else through JSON. */
+  /** Returns a key's value, or undefined. Text is returned as text, bytes as bytes, the rest as parsed JSON. */
   get<T = unknown>(key: Key, options?: ReadOptions): Promise<T | undefined>
-  /** The same with its revision and lifetime. */
+  /** Like get(), but also returns the key's revision and TTL. */
   entry<T = unknown>(key: Key, options?: ReadOptions): Promise<Entry<T> | undefined>
-  /** Resolves with the revision of the write, when a majority has it on disk. */
+  /** Sets a key. Resolves with the revision of the write once a majority of nodes has it on disk. */
   set<T = unknown>(key: Key, value: T, options?: Lifetime & CallOptions): Promise<number>
-  /** Resolves with whether the key was there. */
+  /** Deletes a key. Resolves with whether it existed. */
   delete(key: Key, options?: CallOptions): Promise<boolean>
   /**
-   * Sets what `change` makes of the value, and asks it again when another write came between. Keeps a time to live; a
-   * lease must be named again.
+   * Sets a key to `change(value)`, and retries if another write intervenes. Keeps the TTL; a lease must be passed
+   * again.
    */
   update<T>(key: Key, change: Change<T>, options?: Lifetime & CallOptions): Promise<T>
-  /** Gives a key a lifetime, or with null takes it away. Resolves with whether that changed anything. */
+  /** Sets a key's TTL, or removes it if `ttlMs` is null. Resolves with whether anything changed. */
   expire(key: Key, ttlMs: number | null, options?: CallOptions): Promise<boolean>
-  /** Keys in byte order, each once, as they were at one moment. */
+  /** Lists keys in byte order, each once, from one snapshot. */
   list<T = unknown>(options?: ListOptions): AsyncGenerator<Entry<T>>
-  /** Every change of some keys, in order and each once, until the loop is left. It outlasts any outage. */
+  /** Yields every change to some keys, in order and exactly once, until the loop ends. Survives any outage. */
   watch<T = unknown>(options?: WatchOptions): Watch<T>
   /** Begins a transaction: `await client.transaction().if(…).then(…).else(…).commit()`. */
   transaction<T = unknown>(options?: ReadOptions): Transaction<T>
-  /** Any command of Redis that needs no connection of its own: `['HSET', 'user:1', 'name', 'Ada']`. */
+  /** Runs any Redis command that needs no dedicated connection: `['HSET', 'user:1', 'name', 'Ada']`. */
   command<T = unknown>(words: readonly Word[], options?: ReadOptions): Promise<T>
-  /** Releases leases and locks, and ends watches and live queries. Calls that are under way get their answers. */
+  /** Releases leases and locks, and ends watches and live queries. Calls in flight still complete. */
   close(): Promise<void>
   /** `await using` closes it. */
   [Symbol.asyncDispose](): Promise<void>
 }
 
-/** Makes a new value of the present one, which is undefined when there is no such key. */
+/** Computes a new value from the current one, which is undefined if the key does not exist. */
 export type Change<T> = (value: T | undefined) => T | Promise<T>
 
-/** How often update() reads anew what others have changed. */
+/** How many times update() tries when it conflicts with other writes. */
 const UPDATE_TRIES = 100
 
 export function keyClient(link: Link, subscriptions: Subscriptions): KeyClient {

@@ -1,19 +1,19 @@
 /**
- * Keys are bytes in the cluster and strings here. Of a key that is no UTF-8 each byte above 127 is told as U+DC80 to
- * U+DCFF, which no text holds, so that every key which was told can be named again.
+ * Key encoding. Keys are bytes in the cluster and strings in the client. In a key that is not valid UTF-8, each byte
+ * above 127 maps to U+DC80 to U+DCFF, which valid text never contains, so every key round-trips.
  */
 import { fromBase64, toBase64, utf8 } from '../link/bytes.ts'
 
 /** A key: text, or any bytes. */
 export type Key = string | Uint8Array
 
-/** Keys in byte order; all of them when nothing is given. */
+/** A range of keys in byte order. The default is all keys. */
 export interface KeyRange {
-  /** Those that begin with it. */
+  /** Only keys that start with this prefix. */
   readonly prefix?: Key | undefined
-  /** From this one on, instead of a prefix. */
+  /** The first key of the range (inclusive), instead of a prefix. */
   readonly start?: Key | undefined
-  /** Up to this one, which is left out. */
+  /** The end of the range (exclusive). */
   readonly end?: Key | undefined
 }
 
@@ -29,7 +29,7 @@ export function keyBytes(key: Key): Uint8Array {
   return typeof sent === 'string' ? utf8(sent) : sent
 }
 
-/** Text where it is that. */
+/** Returns the key as a string if it is valid text, otherwise as bytes. */
 export function sentKey(key: Key): Key {
   if (key instanceof Uint8Array) return key
   if (typeof key !== 'string')
@@ -59,13 +59,13 @@ export function keyIn({ key, key_base64 = '' }: KeyJson): string {
   return key ?? Array.from(fromBase64(key_base64), escaped).join('')
 }
 
-/** As the parameters of a listing or a watch. */
+/** Returns the range as query parameters of a listing or a watch. */
 export function rangeQuery({ prefix, start, end }: KeyRange): KeyRange {
   const sent = (key: Key | undefined): Key | undefined => (key === undefined ? key : sentKey(key))
   return { prefix: sent(prefix), start: sent(start), end: sent(end) }
 }
 
-/** What is left of a range behind `key`, or before it. */
+/** Returns the rest of a range after `key`, or before it in reverse order. */
 export function rangeBeyond({ prefix, start, end }: KeyRange, key: Key, isReverse: boolean): KeyRange {
   if (isReverse) return { start: prefix ?? start, end: key }
   return {
@@ -74,7 +74,7 @@ export function rangeBeyond({ prefix, start, end }: KeyRange, key: Key, isRevers
   }
 }
 
-/** The first key behind all that begin with `prefix`, if there is one. */
+/** Returns the first key after all keys that start with `prefix`, if there is one. */
 function behind(prefix: Uint8Array): Uint8Array | undefined {
   const last = prefix.findLastIndex((byte) => byte < 0xff)
   return last < 0 ? undefined : Uint8Array.of(...prefix.subarray(0, last), (prefix[last] as number) + 1)

@@ -1,6 +1,6 @@
 /**
- * Keys in order, page by page. The pages of one node show one moment; when it is gone, another goes on behind the last
- * key.
+ * Paginated key listing. The pages from one node share a snapshot. If it is lost, the listing continues after the last
+ * key in a new snapshot.
  */
 import { queryOf } from '../link/bytes.ts'
 import { KvorumError } from '../link/error.ts'
@@ -9,21 +9,24 @@ import type { ReadOptions } from '../link/settings.ts'
 import type { ItemJson } from './entry.ts'
 import { type KeyJson, type KeyRange, keyIn, rangeBeyond, rangeQuery } from './key.ts'
 
-/** Which keys, and how; `timeoutMs` is for each page. */
+/** Which keys to list, and how. `timeoutMs` applies to each page. */
 export interface ListOptions extends KeyRange, ReadOptions {
-  /** So many at most. */
+  /** The maximum number of keys. */
   readonly limit?: number | undefined
-  /** From the highest key down. */
+  /** Lists in descending key order. */
   readonly reverse?: boolean | undefined
-  /** Without values. */
+  /** Omits the values. */
   readonly keysOnly?: boolean | undefined
-  /** Throws when its node is lost or a page is not asked for within a minute; else it goes on, at a later moment. */
+  /**
+   * Throws if the snapshot is lost (its node fails, or no page is requested for a minute). By default the listing
+   * continues in a newer snapshot.
+   */
   readonly oneMoment?: boolean | undefined
 }
 
 export type Item = KeyJson & ItemJson
 
-/** As nodes tell it. */
+/** A page as a node returns it. */
 export interface Page {
   readonly items: readonly Item[]
   readonly revision: number
@@ -35,7 +38,7 @@ interface PageJson extends Page {
 
 const PAGE_KEYS = 1_000
 
-/** One page at least. */
+/** Yields at least one page. */
 export async function* pagesOf(link: Link, options: ListOptions): AsyncGenerator<Page> {
   let range: KeyRange = options
   let left = options.limit ?? Number.POSITIVE_INFINITY
@@ -63,7 +66,7 @@ function firstPage(
   return link.answer({ path: `/v1/kv?${queryOf({ ...rangeQuery(range), ...rest })}`, kind: 'read' }, options)
 }
 
-/** Null: its moment is gone. */
+/** Returns null if the cursor's snapshot is lost. */
 async function nextPage(
   link: Link,
   { json, address }: Answer<PageJson>,

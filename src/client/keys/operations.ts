@@ -1,21 +1,21 @@
-/** Conditions and operations, and the one request that has the cluster judge the former and run the latter. */
+/** Transaction conditions and operations, and the request that evaluates and runs them in the cluster. */
 import { queryOf } from '../link/bytes.ts'
 import type { Link } from '../link/link.ts'
 import type { ReadOptions } from '../link/settings.ts'
 import { type Entry, entryOf, type ItemJson, valueJson } from './entry.ts'
 import { type Key, type KeyJson, keyJson } from './key.ts'
 
-/** How long a key stays: for ever when nothing is given, whatever it had before. */
+/** When a key expires. By default it never does, even if it had a TTL before. */
 export interface Lifetime {
-  /** It ends so long after the write. */
+  /** The key expires this many milliseconds after the write. */
   readonly ttlMs?: number | undefined
-  /** It keeps the lifetime that it has; not a lease. */
+  /** Keeps the key's current TTL, but not its lease. */
   readonly keepTtl?: boolean | undefined
-  /** It ends with this lease, unless it is written again without. */
+  /** Attaches the key to this lease, until it is written again without one. */
   readonly lease?: { readonly id: number } | undefined
 }
 
-/** Holds or does not. Of a key that does not exist all numbers are 0; `operator` is `=` unless given. */
+/** A condition of a transaction. All numbers are 0 for a missing key; `operator` defaults to `=`. */
 export type Condition = { readonly key: Key } & (
   | { readonly exists: boolean }
   | { readonly value: unknown; readonly operator?: '=' | '!=' }
@@ -24,19 +24,19 @@ export type Condition = { readonly key: Key } & (
   | { readonly version: number; readonly operator?: '=' | '!=' | '<' | '>' }
 )
 
-/** One step of a transaction; it sees what those before it did. */
+/** One step of a transaction. It sees the effects of the earlier steps. */
 export type Operation =
   | { readonly get: Key }
   | ({ readonly set: Key; readonly value: unknown } & Lifetime)
   | { readonly delete: Key }
 
-/** What a transaction did. */
+/** The result of a transaction. */
 export interface TransactionResult<T> {
-  /** Every condition held, and `then` ran; else `else` did. */
+  /** True if every condition held and `then` ran; false if `else` ran. */
   readonly succeeded: boolean
-  /** Of its changes, or of the state that it read. */
+  /** The revision of the transaction's changes, or of the state that it read. */
   readonly revision: number
-  /** For each operation that ran: whether its key was there, and what `get` found or `set` made. */
+  /** For each operation that ran: whether its key existed, and the entry that `get` read or `set` wrote. */
   readonly results: readonly { readonly found: boolean; readonly entry: Entry<T> | undefined }[]
 }
 
@@ -52,7 +52,7 @@ interface ReplyJson {
   readonly results: readonly (KeyJson & { readonly found: boolean; readonly item?: ItemJson | null })[]
 }
 
-/** Keys travel in the body: a URL has no room for long ones, and takes `.` and `..` for steps of a path. */
+/** Sends keys in the body: a URL has no room for long ones, and treats `.` and `..` as path segments. */
 export async function transact<T>(
   link: Link,
   { conditions = [], then = [], otherwise = [] }: Steps,
@@ -77,7 +77,7 @@ export async function transact<T>(
   }
 }
 
-/** What is unknown goes along, for the node to refuse it by name. */
+/** Unknown fields are passed on, so that the node rejects them by name. */
 function conditionJson({ key, ...said }: Condition): object {
   const { createRevision, value, ...rest } = said as { createRevision?: number; value?: unknown }
   const compared = 'value' in said ? { ...valueJson(value), type: undefined } : {}
@@ -92,7 +92,7 @@ function operationJson(operation: Operation): object {
   return { op: 'set', ...keyJson(set), ...valueJson(value), ttl, keep_ttl: keepTtl, lease: lease?.id }
 }
 
-/** Of a lifetime, which must not end early. */
+/** Validates a TTL and rounds it up, so that it never ends early. */
 export function wholeMs(ms: number): number {
   if (!(ms > 0 && ms < Number.POSITIVE_INFINITY))
     throw new TypeError(`Cannot use ${ms} as ttlMs: wanted more than 0`)

@@ -1,9 +1,12 @@
-/** `transaction().if(…).then(…).else(…).commit()`: each step makes a new one, and nothing is sent before the last. */
+/**
+ * Transaction builder: `transaction().if(…).then(…).else(…).commit()`. Each step returns a new builder, and only
+ * commit() sends a request.
+ */
 import type { Link } from '../link/link.ts'
 import type { ReadOptions } from '../link/settings.ts'
 import { type Condition, type Operation, type Steps, type TransactionResult, transact } from './operations.ts'
 
-/** Conditions, and two lists of operations of which one runs, all at one moment. */
+/** An atomic transaction: conditions, and two lists of operations of which one runs. */
 export class Transaction<T> {
   readonly #link: Link
   readonly #steps: Required<Steps>
@@ -16,25 +19,25 @@ export class Transaction<T> {
     this.#steps = { conditions: [], then: [], otherwise: [], ...steps }
   }
 
-  /** All of these must hold. */
+  /** Adds conditions, all of which must hold. */
   if(...conditions: readonly Condition[]): Transaction<T> {
     return this.#with('conditions', conditions)
   }
 
-  /** These run when they do. */
+  /** Adds operations that run if all conditions hold. */
   then(...operations: readonly Operation[]): Transaction<T> {
-    // To `await` it looks like a promise, which would never settle.
+    // `await` mistakes the builder for a promise, which would never settle.
     if (typeof operations[0] === 'function')
       throw new TypeError('Cannot await a transaction: await its commit()')
     return this.#with('then', operations)
   }
 
-  /** These run when one does not. */
+  /** Adds operations that run if any condition fails. */
   else(...operations: readonly Operation[]): Transaction<T> {
     return this.#with('otherwise', operations)
   }
 
-  /** Runs it. */
+  /** Runs the transaction. */
   commit(): Promise<TransactionResult<T>> {
     return transact<T>(this.#link, this.#steps, this.#options)
   }

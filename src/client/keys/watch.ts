@@ -1,4 +1,4 @@
-/** Watches as programs see them: the changes of changes.ts with their values read, in a loop that can be left. */
+/** The public watch API: the change stream of changes.ts with decoded values, as a cancellable iterator. */
 import type { Link } from '../link/link.ts'
 import { endingWith, Scope } from '../link/scope.ts'
 import type { Subscriptions } from '../link/subscriptions.ts'
@@ -6,16 +6,16 @@ import { type ChangeJson, changesOf, type WatchOptions } from './changes.ts'
 import { type Entry, entryOf, type ItemJson } from './entry.ts'
 import { keyIn } from './key.ts'
 
-/** A change. `flush` and `swap` say that all keys of the database are gone, or are others. */
+/** A change. `flush` means that all keys of the database were deleted, and `swap` that they were replaced. */
 export type WatchEvent<T> = { readonly id: string; readonly revision: number } & (
   | { readonly type: 'put'; readonly key: string; readonly entry: Entry<T> }
   | { readonly type: 'delete' | 'expire'; readonly key: string }
   | { readonly type: 'flush' | 'swap' }
 )
 
-/** For one `for await`. Throws `COMPACTED` when it is further behind than any node remembers. */
+/** A watch, for one `for await` loop. Throws `COMPACTED` if no node still has the history that it needs. */
 export interface Watch<T> extends AsyncIterable<WatchEvent<T>> {
-  /** Whatever is written once this has resolved is told, also when the loop begins later. */
+  /** Every write made after this resolves is delivered, even if the loop starts later. */
   readonly ready: Promise<void>
 }
 

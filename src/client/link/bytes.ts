@@ -1,7 +1,7 @@
-/** Bytes in JSON and in URLs, with what every runtime has. */
+/** Encoding of bytes for JSON and URLs, using only APIs that every runtime has. */
 
 const encoder = new TextEncoder()
-/** Arguments of one call. */
+/** Limits the number of arguments of one String.fromCharCode() call. */
 const PIECE = 0x2000
 
 export function utf8(text: string): Uint8Array {
@@ -22,19 +22,19 @@ export function fromBase64(base64: string): Uint8Array {
   return bytes
 }
 
-/** Two digits for each byte, with `before` in front of them. */
+/** Two hex digits for each byte, each pair prefixed with `before`. */
 export function toHex(bytes: Uint8Array, before = ''): string {
   return Array.from(bytes, (byte) => before + byte.toString(16).padStart(2, '0')).join('')
 }
 
-/** 32 digits that nobody else draws. Pages that came without TLS have no randomUUID(). */
+/** 32 random hex digits. Pages served without TLS have no randomUUID(). */
 export function randomId(): string {
   return toHex(crypto.getRandomValues(new Uint8Array(16)))
 }
 
 export type QueryValue = string | number | boolean | Uint8Array | undefined
 
-/** 'a=1&b=x', without what is undefined. */
+/** Builds a query string such as 'a=1&b=x', omitting undefined values. */
 export function queryOf(values: Readonly<Record<string, QueryValue>>): string {
   return Object.entries(values)
     .flatMap(([name, value]) => {

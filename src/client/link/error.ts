@@ -1,11 +1,9 @@
-/**
- * The one error of the client, and how the answers of nodes become it. It never says "not applied" unless that is sure.
- */
+/** KvorumError, and the mapping from responses to it. It reports "not applied" only if that is certain. */
 
 /**
- * What became of a call that failed. `none`: it was not applied, and never will be. `unknown`: it may have been, or
- * may still be, once. `applied`: it was, but its answer is lost. `partial`: some of its changes are committed,
- * such as those of the SQL statements before the failed one, or what a script wrote before its error.
+ * The outcome of a failed call. `none`: it was not applied, and never will be. `unknown`: it may have been applied, or
+ * may still be, at most once. `applied`: it was applied, but the response was lost. `partial`: some of its changes are
+ * committed, such as those of the SQL statements before the failed one, or what a script wrote before its error.
  */
 export type Outcome = 'none' | 'unknown' | 'applied' | 'partial'
 
@@ -16,19 +14,19 @@ export interface ErrorFacts {
   readonly cause?: unknown
 }
 
-/** What every call throws, but for wrong arguments, which are a TypeError. */
+/** The error that every call throws, except that invalid arguments throw a TypeError. */
 export class KvorumError extends Error {
   override readonly name = 'KvorumError'
   /**
-   * A node's code, or one of the client: `UNREACHABLE`, `TIMEOUT`, `ABORTED`, `CLOSED`, `BAD_ANSWER`, `BAD_VALUE`,
+   * A node's code, or the client's: `UNREACHABLE`, `TIMEOUT`, `ABORTED`, `CLOSED`, `BAD_ANSWER`, `BAD_VALUE`,
    * `NO_TOKEN`.
    */
   readonly code: string
   /** Whether the call took effect. */
   readonly outcome: Outcome
-  /** The same call may succeed later, and cannot take effect twice. */
+  /** True if a retry may succeed and cannot take effect twice. */
   readonly retryable: boolean
-  /** All that the node said; of SQL also `sqlstate`, `line`, `column` and `hint`. */
+  /** The node's full error response; for SQL this includes `sqlstate`, `line`, `column` and `hint`. */
   readonly details: Readonly<Record<string, unknown>>
 
   /** @internal */
@@ -49,7 +47,7 @@ export function closedError(): KvorumError {
   return new KvorumError('CLOSED', 'The client is closed')
 }
 
-/** A problem of the native API, or the envelope of SQL. */
+/** An error body: problem details from the native API, or the error envelope of SQL. */
 interface Refusal {
   readonly code?: string
   readonly title?: string
@@ -59,7 +57,7 @@ interface Refusal {
   readonly error?: { readonly code: string; readonly message: string; readonly effect?: Outcome }
 }
 
-/** Of an answer whose status is no success. */
+/** Converts a response with an error status. */
 export async function refusalOf(response: Response): Promise<KvorumError> {
   const { status } = response
   const body = (await response.json().catch(() => null)) as Refusal | null
@@ -69,7 +67,7 @@ export async function refusalOf(response: Response): Promise<KvorumError> {
     const facts = { outcome: body.effect ?? 'unknown', retryable: isPassing || body.retryable === true }
     return new KvorumError(body.code, message, { ...facts, details: { ...body } })
   }
-  // Only the node knows what became of a request. A proxy may have passed it on, and older nodes do not say.
+  // Only the node knows the outcome. A proxy may have forwarded the request, and older nodes omit it.
   if (typeof body?.error?.code !== 'string') {
     const message = `${response.url} answered ${status}, and not as a node of Kvorum does`
     return new KvorumError('BAD_ANSWER', message, { outcome: 'unknown', retryable: isPassing })
@@ -78,10 +76,10 @@ export async function refusalOf(response: Response): Promise<KvorumError> {
   return new KvorumError(code, message, { outcome: effect, retryable: isPassing, details: body.error })
 }
 
-/** Node.js and Bun tell when no connection came about. Browsers do not, and Deno may have tried another one before. */
+/** Node.js and Bun report a failure to connect. Browsers do not, and Deno may have tried another connection first. */
 const NOT_CONNECTED = /ECONNREFUSED|ENOTFOUND|EAI_AGAIN|ConnectionRefused|CERT|SELF_SIGNED/
 
-/** Of what fetch threw. */
+/** Converts an exception thrown by fetch. */
 export function brokenLink(address: string, cause: unknown): KvorumError {
   const {
     message,

@@ -1,14 +1,14 @@
-/** A subscription as a request whose answer is lines of JSON. It is read only as fast as its messages are taken. */
+/** A subscription over a streaming NDJSON response. It is read only as fast as its messages are consumed. */
 import { brokenLink, KvorumError, refusalOf } from './error.ts'
 import type { Link } from './link.ts'
 import type { Scope } from './scope.ts'
 import { authorizationOf } from './settings.ts'
 import { checkMessage } from './subscription.ts'
 
-/** Nodes say something every 15 s: a connection that is silent for so long was lost on its way. */
+/** Nodes send a heartbeat every 15 s, so a connection that is silent for this long is dead. */
 const SILENCE_MS = 40_000
 
-/** Never ends but by an error. */
+/** Ends only by throwing. */
 export async function* lineStream(
   link: Link,
   address: string,

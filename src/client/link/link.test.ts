@@ -1,4 +1,4 @@
-/** What the client says of an outcome, and what it sends again, against nodes that answer as each test wants. */
+/** Tests of the client's retries and reported outcomes, against scripted nodes. */
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { keyClient } from '../keys/key-client.ts'
@@ -28,7 +28,7 @@ const PROXY: Behaviour = () => new Response('<h1>Bad Gateway</h1>', { status: 50
 const FROZEN: Behaviour = ({ signal }) =>
   new Promise((_, reject) => signal?.addEventListener('abort', () => reject(signal.reason)))
 
-/** A client of the nodes a, b and c, whose requests are answered in this order; the last answer stays. */
+/** A client of the nodes a, b and c. Its requests get `answers` in order; the last one repeats. */
 function clientOf(answers: readonly Behaviour[], options: ClientOptions = {}, ready: Behaviour = DONE) {
   const sent: { host: string; key: string | undefined }[] = []
   const fetch = async (url: string, init: RequestInit): Promise<Response> => {

@@ -9,7 +9,7 @@ import { Scope } from './scope.ts'
 import { authorizationOf, type CallOptions, type Settings } from './settings.ts'
 
 const TIMEOUT_MS = 10_000
-/** A node that has not answered for so long is probed. */
+/** A node that has not responded for this long is probed. */
 const GUARD_MS = 500
 /** Temporary errors that outlast a call, or that every retry would prolong. */
 const LASTING = ['DISK_FULL', 'TOO_MANY_ATTEMPTS']
@@ -37,7 +37,7 @@ export class Link {
   readonly nodes: Nodes
   readonly #closeHooks = new Set<() => Promise<void>>()
   readonly #closing = new AbortController()
-  /** The client was closed. */
+  /** Aborts when the client is closed. */
   readonly closed: AbortSignal = this.#closing.signal
 
   constructor(settings: Settings) {
@@ -59,7 +59,7 @@ export class Link {
 
   /** Redirects are not followed: nodes send none on these routes, and credentials must go nowhere else. */
   fetch(url: string, init: RequestInit): Promise<Response> {
-    // Called as a method of another object a browser's fetch throws.
+    // A browser's fetch throws if it is called as a method of another object.
     const send = this.settings.fetch ?? fetch
     return send(url, { ...init, redirect: 'manual' })
   }

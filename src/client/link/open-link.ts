@@ -1,4 +1,4 @@
-/** The first request of a client: a wrong address or password is told by connect(), not by some later call. */
+/** The client's first request, so that connect() reports a wrong address or password, not a later call. */
 import { hasCode } from './error.ts'
 import { Link } from './link.ts'
 import { type Addresses, type ClientOptions, settingsOf } from './settings.ts'
@@ -8,7 +8,7 @@ export async function openLink(addresses: Addresses, options: ClientOptions): Pr
   try {
     await link.ask({ path: '/v1/command', body: '["PING"]', kind: 'read' }, { signal: options.signal })
   } catch (error) {
-    // An account for SQL alone is let in, and may give no command.
+    // A SQL-only account is authenticated but may not run commands.
     if (!hasCode(error, 'FORBIDDEN')) throw error
   }
   return link

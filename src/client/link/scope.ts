@@ -1,11 +1,11 @@
-/** Work that ends when any of several signals says so, and leaves no listener behind on those that live long. */
+/** Cancellation scopes: work that stops when any of several signals aborts, without leaking listeners. */
 
 export type MaybeSignal = AbortSignal | undefined
 
-/** One listener for each signal, however many calls share it: Node.js warns of more than ten. */
+/** One listener per signal, however many calls share it: Node.js warns about more than ten. */
 const listeners = new WeakMap<AbortSignal, Set<() => void>>()
 
-/** Calls `listener` when the signal aborts, at once if it has; the result takes that back. */
+/** Calls `listener` when the signal aborts, or at once if it has. Returns a function that removes it. */
 export function onAbort(signal: MaybeSignal, listener: () => void): () => void {
   if (signal?.aborted) listener()
   if (signal === undefined || signal.aborted) return () => {}
@@ -33,22 +33,22 @@ export class Scope {
     this.#controller.abort(reason)
   }
 
-  /** Aborts after `ms`; the result takes that back. */
+  /** Aborts after `ms`. Returns a function that cancels the timer. */
   abortAfter(ms: number, reason: () => unknown): () => void {
     const timer = setTimeout(() => this.abort(reason()), Math.min(ms, TIMER_MS_MAX))
     return () => clearTimeout(timer)
   }
 
-  /** The work is over. */
+  /** Detaches the scope from its parents when the work is done. */
   close(): void {
     for (const cleanup of this.#cleanups) cleanup()
   }
 }
 
-/** A longer time would make a timer fire at once. */
+/** A longer delay would make a timer fire immediately. */
 const TIMER_MS_MAX = 2 ** 31 - 1
 
-/** Ends early, and without an error, when the signal aborts. */
+/** Resolves early, without an error, when the signal aborts. */
 export function sleep(ms: number, signal: AbortSignal): Promise<void> {
   return new Promise((resolve) => {
     let letGo = (): void => {}
@@ -62,14 +62,14 @@ export function sleep(ms: number, signal: AbortSignal): Promise<void> {
   })
 }
 
-/** What `promise` gives, or the reason of the signal if that comes first. */
+/** Settles like `promise`, or rejects with the signal's reason if it aborts first. */
 export function unlessAborted<T>(promise: Promise<T>, signal: AbortSignal): Promise<T> {
   return new Promise((resolve, reject) => {
     promise.then(resolve, reject).finally(onAbort(signal, () => reject(signal.reason)))
   })
 }
 
-/** Leaving the loop of a generator ends its scope, and with that whatever it is waiting for. */
+/** Aborts `scope` when the consumer leaves the loop, which cancels whatever the generator is awaiting. */
 export function endingWith<T>(scope: Scope, items: AsyncGenerator<T>): AsyncGenerator<T> {
   const leave = items.return.bind(items)
   items.return = (value) => {

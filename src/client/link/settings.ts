@@ -1,51 +1,49 @@
-/** What connect() is told, and what follows from it: addresses without their secrets, and who the client is. */
+/** Client options, and the settings derived from them: node addresses without secrets, and credentials. */
 import { toBase64, utf8 } from './bytes.ts'
 import { KvorumError } from './error.ts'
 import { unlessAborted } from './scope.ts'
 
-/** The HTTP ports of some nodes, as `http[s]://[user:password@]host:port` or `host[:port]`: a list, or with commas. */
+/** Nodes' HTTP addresses, as `http[s]://[user:password@]host:port` or `host[:port]`, in an array or comma-separated. */
 export type Addresses = string | readonly string[]
 
-/** Settings of a client. */
+/** Options for connect(). */
 export interface ClientOptions {
-  /** The account; without one the cluster's first user. May stand in an address, too. */
+  /** The account name; defaults to the cluster's default user. May also be given in an address. */
   readonly user?: string | undefined
-  /** Its password. May stand in an address, too. */
+  /** The account's password. May also be given in an address. */
   readonly password?: string | undefined
-  /** A token of a login, instead of name and password; a function is asked before each request. */
+  /** A login token, instead of a name and password. A function is called before each request. */
   readonly token?: string | (() => string | Promise<string>) | undefined
-  /** The database of all keys, as Redis' `SELECT` numbers them: 0 to 15. */
+  /** The database for all keys, 0 to 15, as in Redis' `SELECT`. */
   readonly database?: number | undefined
-  /** How long a call may take with all its repeats: 10 s unless given, 60 s for SQL. */
+  /** The timeout of a call, including all retries. Default 10 s, or 60 s for SQL. */
   readonly timeoutMs?: number | undefined
-  /** Ends connect() itself, and nothing behind it. */
+  /** Aborts connect() itself, but no later call. */
   readonly signal?: AbortSignal | undefined
-  /** Is told of each failure behind which the client tries again. What it throws is ignored. */
+  /** Called for each failure that the client retries. Exceptions that it throws are ignored. */
   readonly onRetry?: ((error: KvorumError, address: string) => void) | undefined
-  /** In the place of the runtime's own: for certificates, proxies or tracing. */
+  /** Replaces the runtime's fetch, for example for certificates, proxies or tracing. */
   readonly fetch?: ((url: string, init: RequestInit) => Promise<Response>) | undefined
-  /**
-   * Whether watches and live queries share a WebSocket, where the runtime has them; they do unless `fetch` is given.
-   */
+  /** Whether watches and live queries share a WebSocket, if available. Default true, unless `fetch` is given. */
   readonly webSocket?: boolean | undefined
 }
 
-/** What every call takes. */
+/** Options for every call. */
 export interface CallOptions {
-  /** Ends the call with `ABORTED`; the error says whether a write may have taken effect. */
+  /** Aborts the call with `ABORTED`; the error says whether a write may have taken effect. */
   readonly signal?: AbortSignal | undefined
-  /** In the place of the client's. */
+  /** Overrides the client's timeout. */
   readonly timeoutMs?: number | undefined
 }
 
-/** What reads take. */
+/** Options for reads. */
 export interface ReadOptions extends CallOptions {
-  /** `stale` is what the asked node has, at once and also without a majority. */
+  /** The read consistency. `stale` returns the node's local state at once, even without a majority. */
   readonly consistency?: 'linearizable' | 'leader' | 'stale' | undefined
 }
 
 export interface Settings extends ClientOptions {
-  /** 'http://host:port', maybe with the path of a proxy. */
+  /** 'http://host:port', optionally with a proxy's path prefix. */
   readonly addresses: readonly string[]
 }
 
@@ -69,7 +67,7 @@ function urlOf(given: string): URL {
   try {
     if (/^https?:/i.test(full)) return new URL(full)
   } catch {
-    // Told below, without the password that the runtime's error would show.
+    // Reported below, without the password that the runtime's error would show.
   }
   const shown = text.replace(/^(\w+:\/\/)?.*@/s, '$1***@')
   throw new TypeError(`Cannot connect to '${shown}': wanted the HTTP port of a node, as http[s]://host:port`)
@@ -79,7 +77,7 @@ export async function tokenOf({ token }: Settings): Promise<string | undefined> 
   return typeof token === 'function' ? token() : token
 }
 
-/** The header, or none: the cluster has no password, or the browser a cookie. */
+/** Returns the Authorization header, or none if the cluster has no password or the browser has a cookie. */
 export async function authorizationOf(
   settings: Settings,
   signal: AbortSignal,

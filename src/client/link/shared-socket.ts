@@ -1,6 +1,6 @@
 /**
- * The subscriptions at one node, on one WebSocket, which is open while there are any. A WebSocket cannot be paused: a
- * subscription whose reader is too far behind is given up, and asked for again from where he will be.
+ * A WebSocket that multiplexes all subscriptions to one node, and is open while there are any. A WebSocket has no
+ * backpressure, so a subscription whose reader lags too far is dropped and later resumed from the reader's position.
  */
 import { utf8 } from './bytes.ts'
 import { brokenLink } from './error.ts'
@@ -8,18 +8,18 @@ import { onAbort } from './scope.ts'
 import { type Settings, tokenOf } from './settings.ts'
 import { checkMessage, type Ending, type Subscription } from './subscription.ts'
 
-/** Of messages that a reader has not taken, in characters. */
+/** The limit on a subscription's unread messages, in characters. */
 const UNTAKEN_MAX = 4 * 1024 * 1024
-/** Nodes take 200 messages at once and 50 a second; what was sent evenly may arrive together. */
+/** Nodes allow a burst of 200 messages and 50 a second. Evenly paced messages may still arrive together. */
 const BURST = 100
 const MESSAGE_MS = 22
-/** Makes the system notice a connection that was lost on its way. */
+/** Pings make the operating system detect a dead connection. */
 const PING_MS = 10_000
 
-/** So a node closes that is too old to have watches here. */
+/** The close code of a node that is too old to support watches over a WebSocket. */
 const NOT_UNDERSTOOD = 1011
 
-/** What is used of the standard's WebSocket. */
+/** The subset of the standard WebSocket API that is used here. */
 interface Socket {
   onopen: () => void
   onmessage: (event: { readonly data: string }) => void
@@ -31,7 +31,7 @@ interface Socket {
 
 interface Message extends Ending {
   readonly subscription_id?: string
-  /** Of a watch. */
+  /** The events of a watch. */
   readonly events?: readonly Ending[]
 }
 
@@ -42,7 +42,7 @@ interface Inbox {
   wake(): void
 }
 
-/** A node closes the socket, with all that is on it, for a message of 64 KiB. */
+/** A node closes the socket, with all its subscriptions, if it receives a message of 64 KiB. */
 export function fitsSocket(subscription: Subscription): boolean {
   return utf8(subscription.message('')).length < 60_000
 }
@@ -51,13 +51,13 @@ export class SharedSocket {
   readonly #address: string
   readonly #socket: Socket | null = null
   readonly #inboxes = new Map<string, Inbox>()
-  /** What waits for its turn, by the subscription that it is about. */
+  /** Messages held back by the rate limit, by subscription id. */
   readonly #outbox = new Map<string, string>()
   #lastId = 0
-  /** The node has let the client in. */
+  /** True once the node has authenticated the client. */
   #isIn = false
   #isOver = false
-  /** When all that was sent would have been, had it been sent evenly. */
+  /** Rate limiter state: when everything sent so far would have been sent at an even pace. */
   #evenMs = 0
   #timer: ReturnType<typeof setTimeout> | undefined
 
@@ -84,8 +84,8 @@ export class SharedSocket {
   }
 
   /**
-   * True: the reader was too slow. False: no WebSocket came about, for a proxy or a password; a request may fare
-   * better, or tell why not.
+   * Returns true if the reader was too slow. Returns false if the WebSocket could not be opened, for example because of
+   * a proxy or a password: an HTTP request may succeed, or report the reason.
    */
   async *subscribe(subscription: Subscription, signal: AbortSignal): AsyncGenerator<unknown, boolean> {
     const id = String(++this.#lastId)
@@ -123,7 +123,7 @@ export class SharedSocket {
       this.#isIn = true
       return this.#flush()
     }
-    // Something was dropped, and nobody knows what.
+    // The node dropped a message, and does not say which.
     if (message.code === 'RATE_LIMIT_EXCEEDED') return this.#end()
     const id = message.subscription_id ?? ''
     const inbox = this.#inboxes.get(id)

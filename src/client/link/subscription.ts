@@ -1,14 +1,14 @@
-/** What a watch or a live query asks a node for, in both forms, and what may end it. */
+/** The request for a watch or live query, in its HTTP and WebSocket forms, and the messages that end it. */
 import { KvorumError } from './error.ts'
 
 export interface Subscription {
-  /** Of the request, with its query. */
+  /** The path of the HTTP request, with its query string. */
   readonly path: string
-  /** The same as a message of a WebSocket, in JSON; `id` is JSON, too. */
+  /** The same request as a WebSocket message in JSON. `id` is already JSON-encoded. */
   message(id: string): string
 }
 
-/** What a node says when it ends a subscription. */
+/** The fields of a message with which a node ends a subscription. */
 export interface Ending {
   readonly type?: string
   readonly event?: string
@@ -16,7 +16,7 @@ export interface Ending {
   readonly message?: string
 }
 
-/** Live queries have codes of their own over a WebSocket; callers get those of HTTP either way. */
+/** Maps the WebSocket error codes of live queries to those of HTTP, so callers see the same codes. */
 const CODES: Readonly<Record<string, string>> = {
   RESUME_TOO_OLD: 'COMPACTED',
   UNAUTHORIZED: 'FORBIDDEN',
@@ -25,7 +25,7 @@ const CODES: Readonly<Record<string, string>> = {
 }
 const PASSING = /^(SLOW_CLIENT|SUBSCRIPTION_FAILED|SUBSCRIPTION_LIMIT_EXCEEDED|OVERLOADED)$/
 
-/** Throws when the message is the last one. */
+/** Throws if the message ends the subscription. */
 export function checkMessage({ type, event, code = '', message = '' }: Ending): void {
   if (event === 'compacted') throw new KvorumError('COMPACTED', 'The changes since then are no longer kept')
   if (type === 'error') throw new KvorumError(CODES[code] ?? code, message, { retryable: PASSING.test(code) })

@@ -1,6 +1,7 @@
 /**
- * Answers without an end, which go on at another node from where they were: watches and live queries. Where the runtime
- * has WebSockets all of them share one, because a browser opens only six connections to a node; else each is a request.
+ * Subscriptions with failover: watches and live queries resume at another node from their last position. They share one
+ * WebSocket if the runtime has them, because a browser opens only six connections to a node. Otherwise each is a
+ * streaming HTTP request.
  */
 import { KvorumError } from './error.ts'
 import { lineStream } from './line-stream.ts'
@@ -9,7 +10,7 @@ import { onAbort, Scope } from './scope.ts'
 import { fitsSocket, SharedSocket } from './shared-socket.ts'
 import type { Subscription } from './subscription.ts'
 
-/** So often the node of a subscription is probed: one that is cut off tells no changes, and no error either. */
+/** How often a subscription's node is probed: a partitioned node sends neither changes nor errors. */
 const GUARD_MS = 2_000
 
 export class Subscriptions {
@@ -21,13 +22,14 @@ export class Subscriptions {
   }
 
   /**
-   * Messages, until the signal aborts or the client is closed. `next` is asked at each connection what to ask for, when
-   * all messages before were taken. Throws what no node will get over; `COMPACTED` when each has said so.
+   * Yields messages until the signal aborts or the client is closed. `next` builds the request for each connection,
+   * after all earlier messages were consumed. Throws errors that are not retryable, and `COMPACTED` once every node has
+   * reported it.
    */
   async *follow<Message>(next: () => Subscription, signal: AbortSignal | undefined): AsyncGenerator<Message> {
     const { nodes, closed } = this.#link
     const scope = new Scope(signal, closed)
-    /** Nodes differ in how far back they remember; one that is down has no say. */
+    /** Nodes retain different amounts of history. A node that is down does not count. */
     const asked = new Set<string>()
     let tooOld: KvorumError | null = null
     try {
@@ -57,10 +59,10 @@ export class Subscriptions {
     }
   }
 
-  /** Ends without an error when its reader was too slow: he asks again. */
+  /** Returns without an error if the reader was too slow; the caller then resubscribes. */
   async *#at(address: string, subscription: Subscription, signal: AbortSignal): AsyncGenerator<unknown> {
     const scope = new Scope(signal)
-    // Also while nobody asks this generator for more.
+    // Probing must stop on abort even while this generator is suspended.
     onAbort(
       scope.signal,
       this.#link.nodes.guard(address, GUARD_MS, () => scope.abort(new Error('it is not ready'))),

@@ -1,6 +1,6 @@
-/** Cells of answers as the values of JavaScript that lose least of them. */
+/** Conversion of SQL result cells to the JavaScript values that lose the least information. */
 
-/** Of a result. */
+/** A column of a result. */
 export interface Column {
   readonly name: string
   /** `Text`, `BigInt`, `Decimal` and so on. */
@@ -23,7 +23,7 @@ const READERS: Readonly<Record<string, (cell: never) => unknown>> = {
   Bytes: (bytes: number[]) => Uint8Array.from(bytes),
   Timestamp: moment,
   DateTime: moment,
-  // A day, and a time of day, are no moments: as a Date they would move with the time zone.
+  // Dates and times of day stay strings: as a Date they would shift with the time zone.
   Date: (days: number) => new Date(days * DAY_MS).toISOString().split('T')[0],
   Time: (micros: number) => {
     const seconds = Math.floor(micros / MICROS_PER_SECOND)
@@ -43,7 +43,7 @@ export function columnsOf(schema: readonly ColumnJson[]): Column[] {
   }))
 }
 
-/** `cellOf` gives undefined for a column that the row does not tell. */
+/** `cellOf` returns undefined for a column that the row omits. */
 export function rowOf<Row>(columns: readonly Column[], cellOf: (name: string, at: number) => unknown): Row {
   const members = columns.flatMap(({ name, type }, at) => {
     const cell = cellOf(name, at)

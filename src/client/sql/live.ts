@@ -1,5 +1,5 @@
 /**
- * A live query: its rows, then every change of them. A copy that is kept by its events is what the SELECT answers
+ * Live query: its rows, then every change to them. A copy maintained from its events equals the result of the SELECT
  * (Q13).
  */
 import { queryOf } from '../link/bytes.ts'
@@ -10,18 +10,19 @@ import type { Subscriptions } from '../link/subscriptions.ts'
 import { type Column, type ColumnJson, columnsOf, rowOf } from './cells.ts'
 import { partsOf, type Query } from './statement.ts'
 
-/** Of a live query. */
+/** Options for a live query. */
 export interface LiveOptions {
-  /** Begins with so many of the newest rows, and not with all. */
+  /** Starts with only this many of the newest rows instead of all. */
   readonly lastRows?: number | undefined
-  /** Ends the loop, without an error. */
+  /** Ends the loop without an error. */
   readonly signal?: AbortSignal | undefined
 }
 
 /**
- * `rows` comes first, and again when the query had to begin anew: it replaces all that was told. Rows, and `old` of a
- * `delete`, have their primary key. Of what changed while the client was away only the newest version is told, without
- * old values: so keep a row by its key, whether it comes as an `insert` or as an `update`.
+ * An event of a live query. `rows` comes first, and again if the query restarts; it replaces all earlier rows. Every
+ * row, and `old` of a `delete`, includes the primary key. For rows that changed while the client was disconnected, only
+ * the newest version is delivered, without old values. So store each row by its key, whether it arrives as an `insert`
+ * or an `update`.
  */
 export type LiveEvent<Row> =
   | { readonly type: 'rows'; readonly rows: Row[] }
@@ -46,7 +47,7 @@ export function live<Row>(
   options: LiveOptions = {},
 ): AsyncGenerator<LiveEvent<Row>> {
   const scope = new Scope(options.signal)
-  /** True: it has to begin anew. */
+  /** Returns true if the query must restart. */
   async function* events(): AsyncGenerator<LiveEvent<Row>, boolean> {
     const reader = new LiveReader<Row>(query, options.lastRows)
     try {
@@ -73,9 +74,9 @@ class LiveReader<Row> {
   readonly #query: { readonly text: string; readonly params: string }
   readonly #lastRows: number | undefined
   #columns: readonly Column[] = []
-  /** The `_seq` behind which to go on; undefined until all first rows were there. */
+  /** The `_seq` to resume after; undefined until all initial rows have arrived. */
   #from: number | undefined
-  /** While they come. */
+  /** The initial rows, while they arrive. */
   #first: Row[] | null = null
 
   constructor(query: Query, lastRows: number | undefined) {
@@ -86,7 +87,7 @@ class LiveReader<Row> {
   resume(): Subscription {
     const { text, params } = this.#query
     const from = this.#from
-    // From 0 on nodes begin with all rows.
+    // A node that is asked to resume from 0 starts with all rows.
     this.#first = from ? null : []
     const place = from === undefined ? { last_rows: this.#lastRows } : { from }
     const members = `"sql":${JSON.stringify(text)},"params":${params},"options":${JSON.stringify(place)}`

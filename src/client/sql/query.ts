@@ -1,19 +1,19 @@
-/** Statements of SQL: one request, which takes effect once however often it has to be sent. */
+/** SQL queries: one request, which takes effect once however often it is retried. */
 import { queryOf } from '../link/bytes.ts'
 import type { Link } from '../link/link.ts'
 import type { ReadOptions } from '../link/settings.ts'
 import { type Column, type ColumnJson, columnsOf, rowOf } from './cells.ts'
 import { partsOf, type Query } from './statement.ts'
 
-/** Of statements. */
+/** Options for a SQL query. */
 export interface QueryOptions extends ReadOptions {
-  /** Where tables are that are named without a namespace; `default` unless given. */
+  /** The namespace of unqualified table names. Default `default`. */
   readonly namespace?: string | undefined
 }
 
-/** The rows of the last statement that has any. */
+/** The rows of the last statement that returns a result set. */
 export interface Rows<Row> extends Array<Row> {
-  /** How many rows statements without `RETURNING` have changed; without such statements, how many these are. */
+  /** The number of rows changed by statements without `RETURNING`; if there are none, the number of rows returned. */
   readonly count: number
   readonly columns: readonly Column[]
 }
@@ -25,15 +25,15 @@ interface ResultJson {
   readonly message?: string
 }
 
-/** As long as nodes let a request run, unless they are told otherwise. */
+/** Matches the nodes' default request timeout. */
 const TIMEOUT_MS = 60_000
 const CHANGED = /^(Inserted|Updated|Deleted) /
-/** Without a semicolon it is one statement. */
+/** Matches a single read-only statement: there is no semicolon, except at the end. */
 const ONLY_READS = /^\s*(select|show|describe)\b[^;]*;?\s*$/i
-/** A change that is made in several steps takes no idempotency key. */
+/** A change that is applied in several steps cannot have an idempotency key. */
 const IN_STEPS = /(^|;)\s*set\s+wide_statements\b/i
 
-/** False when in doubt. */
+/** Returns false when in doubt. */
 export function onlyReads(text: string): boolean {
   return ONLY_READS.test(text)
 }
@@ -54,6 +54,6 @@ export async function query<Row>(link: Link, given: Query, options: QueryOptions
   const count =
     changes.length === 0 ? rows.length : changes.reduce((sum, one) => sum + (one.row_count ?? 0), 0)
   const made = rows.map((cells) => rowOf<Row>(columns, (_name, at) => cells[at]))
-  // Not enumerable: it is compared and printed as the list that it is.
+  // Not enumerable, so that the result compares and prints as a plain array.
   return Object.defineProperties(made, { count: { value: count }, columns: { value: columns } }) as Rows<Row>
 }

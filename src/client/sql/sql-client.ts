@@ -1,4 +1,4 @@
-/** What a client does with tables. */
+/** The client's SQL API. */
 import type { Link } from '../link/link.ts'
 import type { Subscriptions } from '../link/subscriptions.ts'
 import { type LiveEvent, type LiveOptions, live } from './live.ts'
@@ -7,14 +7,14 @@ import { type Query, sql } from './statement.ts'
 
 /** SQL and live queries. */
 export interface SqlClient {
-  /** Runs a template: its values travel as parameters. */
+  /** Runs a tagged template. Its values are sent as parameters. */
   sql<Row = Record<string, unknown>>(
     template: TemplateStringsArray,
     ...values: readonly unknown[]
   ): Promise<Rows<Row>>
-  /** The same with options, or for a text of one or many statements. */
+  /** Runs a statement with options, or a string of one or more statements. */
   query<Row = Record<string, unknown>>(statement: Query, options?: QueryOptions): Promise<Rows<Row>>
-  /** The rows of `SELECT … FROM namespace.table [WHERE …]`, then every change of them. It outlasts any outage. */
+  /** Yields the rows of `SELECT … FROM namespace.table [WHERE …]`, then every change. Survives any outage. */
   live<Row = Record<string, unknown>>(statement: Query, options?: LiveOptions): AsyncGenerator<LiveEvent<Row>>
 }
 

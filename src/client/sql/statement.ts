@@ -1,12 +1,12 @@
-/** SQL from templates: values travel beside the text as parameters, and never become part of it. */
+/** SQL templates: values are sent as parameters and never become part of the text. */
 import { bytesIn, wholeJson } from '../keys/entry.ts'
 import { toHex } from '../link/bytes.ts'
 
-/** Text with values in it, as `sql` makes it. One statement may stand in the template of another. */
+/** SQL text with parameters, built by `sql`. A statement can be nested in another's template. */
 export class Statement {
-  /** One more than there are values. */
+  /** The text between the values, so there is one more part than values. */
   readonly #parts: string[]
-  /** For `$1`, `$2` and so on. */
+  /** The values of `$1`, `$2` and so on. */
   readonly params: readonly unknown[]
 
   /** @internal */
@@ -24,18 +24,18 @@ export class Statement {
     this.params = params
   }
 
-  /** With `$1`, `$2` and so on in the place of the values. */
+  /** The SQL text, with `$1`, `$2` and so on in place of the values. */
   get text(): string {
     return this.#parts.map((part, at) => (at === 0 ? part : `$${at}${part}`)).join('')
   }
 }
 
 /**
- * Makes a statement of a template. `sql.identifier('shop', 'items')` is a name, whatever it holds; `sql.list(values)`
- * puts commas between values or statements, for `IN (…)` and `VALUES`.
+ * Builds a statement from a tagged template. `sql.identifier('shop', 'items')` quotes a name safely. `sql.list(values)`
+ * joins values or statements with commas, for `IN (…)` and `VALUES`.
  */
 export function sql(template: TemplateStringsArray, ...values: readonly unknown[]): Statement {
-  // Called with a text that was put together, it would only look safe.
+  // Calling sql() with a concatenated string would look safe but allow SQL injection.
   if (!Array.isArray(template?.raw)) throw new TypeError('Cannot call sql(): it is the tag of a template')
   return new Statement(template, values)
 }
@@ -46,10 +46,10 @@ sql.identifier = (...names: readonly string[]): Statement =>
 sql.list = (values: readonly unknown[]): Statement =>
   new Statement(['', ...values.map((_, at) => (at === values.length - 1 ? '' : ', '))], values)
 
-/** A statement, or a text with its parameters. */
+/** A statement, or SQL text with optional parameters. */
 export type Query = string | { readonly text: string; readonly params?: readonly unknown[] }
 
-/** Its text, and its parameters as a JSON array. */
+/** Returns the query's text, and its parameters as a JSON array. */
 export function partsOf(query: Query): { readonly text: string; readonly params: string } {
   const { text, params = [] } = typeof query === 'string' ? { text: query } : query
   return { text, params: `[${params.map(paramJson).join(',')}]` }

@@ -1,6 +1,6 @@
 /**
- * The public routes of the own node, through the client library. Where the library would turn values into those of
- * JavaScript, and so round numbers and forget media types, pages ask by its link.
+ * The console's access to the local node's public API, through the client library. Pages use the library's Link
+ * directly where decoding to JavaScript values would round numbers or lose media types.
  */
 import type { Word } from '../../client/keys/command.ts'
 import { type KeyClient, keyClient } from '../../client/keys/key-client.ts'
@@ -11,7 +11,7 @@ import { Subscriptions } from '../../client/link/subscriptions.ts'
 import { type SqlClient, sqlClient } from '../../client/sql/sql-client.ts'
 import { asConsole, renewSession } from './session.ts'
 
-/** So long a change whose outcome is unknown is mentioned after a move. */
+/** How long after a change with an unknown outcome a failover still warns about it. */
 const DOUBT_MS = 60_000
 
 const links = new Map<number, Link>()
@@ -34,12 +34,12 @@ export function command<T>(...words: readonly Word[]): Promise<T> {
   return clientOf().command<T>(words)
 }
 
-/** The messages of a watch or a live query as the node sends them. `path` is asked at each connection. */
+/** Yields the raw messages of a watch or a live query. `path` is called for each connection. */
 export function follow<Message>(path: () => string, signal: AbortSignal): AsyncGenerator<Message> {
   return new Subscriptions(linkTo()).follow(() => ({ path: path(), message: () => '' }), signal)
 }
 
-/** Every change passes here, so that a page that moves away can tell whether it leaves one behind. */
+/** Wraps every change, so that a failover can warn about one that is in flight or has an unknown outcome. */
 export async function changing<T>(work: () => Promise<T>): Promise<T> {
   changesUnderWay++
   try {

@@ -1,19 +1,19 @@
-/** What the node has written into the page: who it is, where the members are, and what an earlier page sent along. */
+/** Boot data that the node embeds in the page: its name, the members' addresses, and any handover state. */
 import type { Boot } from '../wire.ts'
 
 export interface Carried {
   readonly from: string
-  /** Why it has left that node. */
+  /** Why the console left that node. */
   readonly reason: 'silent' | 'unready' | 'chosen'
-  /** A change was under way there. */
+  /** A change was in flight there. */
   readonly isUnsettled: boolean
-  /** There was no room for what had not been saved. */
+  /** The unsaved drafts were too large to carry over. */
   readonly isCut: boolean
   readonly drafts: readonly (readonly [string, unknown])[]
   readonly points: readonly Point[]
 }
 
-/** One second of the charts, by the name of the series. */
+/** The chart values for one second, by series name. */
 export interface Point {
   readonly atMs: number
   readonly values: Readonly<Record<string, number>>
@@ -23,7 +23,7 @@ export const boot: Boot = JSON.parse(
   document.querySelector<HTMLMetaElement>('meta[name=kvorum]')?.content ?? '',
 )
 
-/** A page that came over TLS may not ask in plain text. */
+/** A page served over TLS may not make plaintext requests. */
 export const places = boot.members.filter(({ origin }) => origin.startsWith(location.protocol))
 
 export const carried: Carried | null = JSON.parse(boot.carried ?? 'null')

@@ -1,6 +1,6 @@
 /**
- * Looks at every member once a second: for the figures, and to leave the own node when it fails and another one serves.
- * Behind a load balancer the own address answers again by itself, and nothing moves.
+ * Cluster monitor: polls every member once a second for metrics, and fails over when the local node fails and another
+ * is ready. Behind a load balancer the page's own address recovers by itself, so no failover happens.
  */
 import { sleep } from '../../client/link/scope.ts'
 import { Store } from '../ui/store.ts'
@@ -13,15 +13,15 @@ import { renewSession, session, ticketAgeMs } from './session.ts'
 import type { Seen, View } from './view.ts'
 
 const ROUND_MS = 1_000
-/** A round does not wait longer for the slowest member. */
+/** How long a round waits for the slowest member. */
 const PATIENCE_MS = 700
 const TIMEOUT_MS = 4_000
-/** Older answers count as none. */
+/** Older responses are ignored. */
 const FRESH_MS = 6_000
 const RENEW_MS = 60_000
-/** Rounds in a row in which another member was ready, and the own one was so. An election must not move the page. */
+/** Consecutive rounds in this state, with another member ready, before failing over. An election must not be enough. */
 const ROUNDS_TO_MOVE = { silent: 3, unready: 8 }
-/** Rounds that the other member gets to answer a move. */
+/** The number of rounds that the other member has to respond to a failover. */
 const MOVE_ROUNDS = 10
 
 export const view = new Store<View>({ own: boot.node, state: 'unknown', members: [] })
@@ -49,7 +49,7 @@ export async function monitor(signal: AbortSignal): Promise<void> {
 
 class Members {
   readonly #seen = new Map<string, Seen>()
-  /** Origins that have not answered the last time yet. */
+  /** Origins whose last poll is still in flight. */
   readonly #asked = new Set<string>()
   #own = boot.node
   #state: View['state'] = 'unknown'
@@ -85,7 +85,7 @@ class Members {
   }
 }
 
-/** Whatever else listens where a member should is taken for silence, and never gets the ticket that opens a session. */
+/** Anything but a member at this address counts as silent, and never gets the ticket that opens a session. */
 async function lookAt(origin: string): Promise<Look | 'refused' | 'silent'> {
   try {
     const response = await fetch(`${origin}/console/look`, {

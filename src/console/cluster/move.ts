@@ -1,6 +1,6 @@
 /**
- * Goes on at another member: a form takes the hand-over ticket there, with all that is not saved. The member answers
- * with its own cookie and the console, on the same page. Nothing of it stands in a URL or in storage.
+ * Handover to another member: posts a form with the handover ticket and all unsaved state. The member responds with its
+ * own cookie and the console, on the same page. None of this goes into a URL or browser storage.
  */
 import { drafts } from '../ui/drafts.ts'
 import { isUnsettled } from './api.ts'
@@ -8,7 +8,7 @@ import type { Carried } from './boot.ts'
 import { points } from './points.ts'
 import { session } from './session.ts'
 
-/** Of the 4 MiB that a node takes. */
+/** Stays below the 4 MiB that a node accepts. */
 const CARRIED_CHARACTERS = 4_000_000
 
 export function moveTo(origin: string, from: string, reason: Carried['reason']): void {
@@ -21,7 +21,7 @@ export function moveTo(origin: string, from: string, reason: Carried['reason']):
   const carried = choices.map((choice) => JSON.stringify(choice)).find(fits) ?? ''
   const action = `${origin}/console${location.hash}`
   const form = Object.assign(document.createElement('form'), { method: 'post', action, hidden: true })
-  // The ticket first: the member looks no further for it.
+  // The ticket must come first: the member does not search the rest of the body for it.
   for (const [name, value] of Object.entries({ ticket: session.value?.handoverTicket ?? '', carried })) {
     form.append(Object.assign(document.createElement('input'), { type: 'hidden', name, value }))
   }

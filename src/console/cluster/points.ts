@@ -1,11 +1,11 @@
-/** What the charts show: one point a second, kept in this page for ten minutes. */
+/** Chart history: one point per second, kept in the page for ten minutes. */
 import { Store } from '../ui/store.ts'
 import { carried, type Point } from './boot.ts'
 import { quantile, sum, together } from './rates.ts'
 import { bestFigures, type View } from './view.ts'
 
 export const KEPT_MS = 600_000
-/** Lines are not drawn across a longer time in which nothing was heard. */
+/** Lines are not drawn across a longer gap in the data. */
 const GAP_MS = 10_000
 
 export const points = new Store<readonly Point[]>(carried?.points ?? [])

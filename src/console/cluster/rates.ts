@@ -1,11 +1,11 @@
-/** Rates and latencies out of two looks at the counts of a node. */
+/** Rates and latencies, computed from two samples of a node's counters. */
 import { DURATION_BOUNDS } from '../../lib/histogram.ts'
 import type { Figures, Timed } from '../wire.ts'
 
-/** Per second, by bucket. */
+/** Events per second, by histogram bucket. */
 export type Rates = Readonly<Record<Timed, readonly number[]>>
 
-/** Null: the node has started again between the two. */
+/** Returns null if the node restarted between the two samples. */
 export function ratesOf(before: Figures, now: Figures): Rates | null {
   const seconds = (now.uptimeMs - before.uptimeMs) / 1_000
   if (before.bootId !== now.bootId || seconds <= 0) return null
@@ -18,12 +18,12 @@ export function sum(values: readonly number[]): number {
   return values.reduce((total, value) => total + value, 0)
 }
 
-/** The buckets of several nodes as one. */
+/** Sums the buckets of several nodes. */
 export function together(all: readonly Rates[], kind: Timed): number[] {
   return (all[0]?.[kind] ?? []).map((_, at) => sum(all.map((rates) => rates[kind][at] ?? 0)))
 }
 
-/** In ms, taking values to be spread evenly within their bucket, as Prometheus does; null when there were none. */
+/** Returns a quantile in ms, interpolated within its bucket as Prometheus does, or null without samples. */
 export function quantile(buckets: readonly number[], fraction: number): number | null {
   let left = sum(buckets) * fraction
   if (left === 0) return null

@@ -1,4 +1,4 @@
-/** Who is logged in. The session itself is a cookie that this code cannot read; its tickets live in memory only. */
+/** The login session. It is a cookie that this code cannot read; its tickets are kept only in memory. */
 import { brokenLink, refusalOf } from '../../client/link/error.ts'
 import { drafts } from '../ui/drafts.ts'
 import { Store } from '../ui/store.ts'
@@ -8,20 +8,20 @@ import { boot, places } from './boot.ts'
 const TIMEOUT_MS = 15_000
 const LEAVE_MS = 1_500
 
-/** Null: nobody; undefined: not known yet. */
+/** null if nobody is logged in; undefined if not known yet. */
 export const session = new Store<Session | null | undefined>(undefined)
-/** Why that could not be found out. */
+/** The error that prevented loading the session. */
 export const trouble = new Store<unknown>(null)
 
 let ticketsAtMs = 0
 let lastUser: string | null = null
 
-/** By the wall clock, which goes on while a machine sleeps. */
+/** Uses the wall clock, which keeps running while the machine sleeps. */
 export function ticketAgeMs(): number {
   return Date.now() - ticketsAtMs
 }
 
-/** fetch() for all that is asked of the own node: the header lets the cookie count. */
+/** fetch() for all requests to the local node, which accepts the cookie only with this header. */
 export function asConsole(url: string, init: RequestInit): Promise<Response> {
   return fetch(url, { ...init, headers: { ...init.headers, 'x-kvorum-console': '1' } })
 }
@@ -30,7 +30,7 @@ export async function logIn(user: string, password: string): Promise<void> {
   take(await post('login', { user, password }))
 }
 
-/** Never fails: a session goes on while its node does not answer. */
+/** Never rejects: the session continues while its node is unreachable. */
 export async function renewSession(): Promise<void> {
   try {
     take(await post('session'))
@@ -39,13 +39,13 @@ export async function renewSession(): Promise<void> {
   }
 }
 
-/** At the other members, too, as far as they answer; nothing of it stays in this page's memory. */
+/** Logs out at every reachable member, then reloads so that nothing stays in the page's memory. */
 export async function logOut(): Promise<void> {
   const init = { method: 'POST', body: session.value?.lookTicket ?? '', credentials: 'omit' } as const
   await post('logout')
   session.set(undefined)
   const signal = AbortSignal.timeout(LEAVE_MS)
-  // The own one, too: behind a load balancer another one may have answered.
+  // Includes the local node: behind a load balancer, another member may have handled the logout.
   await Promise.allSettled(places.map(({ origin }) => fetch(`${origin}/console/leave`, { ...init, signal })))
   history.replaceState(null, '', '/console')
   location.reload()

@@ -1,16 +1,16 @@
-/** Statements and their results as the node tells them: every result, and every cell with all its digits. */
+/** SQL for the console: returns the result of every statement, and every cell at full precision. */
 import { toHex } from '../../client/link/bytes.ts'
 import { Link } from '../../client/link/link.ts'
 import { type Column, type ColumnJson, columnsOf, rowOf } from '../../client/sql/cells.ts'
 import { onlyReads, statementsOf } from '../text/statements.ts'
 import { changing, linkTo } from './api.ts'
 
-/** As long as nodes let a request run, unless they are told otherwise. */
+/** Matches the nodes' default request timeout. */
 const TIMEOUT_MS = 60_000
 const TEXT_OR_LONG_NUMBER = /"[^"\\]*(?:\\.[^"\\]*)*"|(?<=[[,])-?\d{16,}(?=[,\]])/g
 const MICROS = 1_000_000n
 
-/** Moments are counted in microseconds, which JSON.parse() rounds from the year 2255 on: they get quotes before. */
+/** Quotes long numbers before parsing: JSON.parse() rounds microsecond timestamps from the year 2255 on. */
 const link = new Link({
   ...linkTo().settings,
   async fetch(url, init) {
@@ -55,7 +55,7 @@ export async function runSql(sql: string, signal?: AbortSignal): Promise<Answer>
   }
 }
 
-/** Null stands for NULL. Moments are in UTC. */
+/** Returns null for NULL. Timestamps are shown in UTC. */
 export function cellText(column: Column, cell: unknown): string | null {
   if (cell === null || cell === undefined) return null
   switch (column.type) {
@@ -73,7 +73,7 @@ export function cellText(column: Column, cell: unknown): string | null {
 }
 
 function momentText(cell: number | string): string {
-  // Live queries come as numbers, which are rounded by then.
+  // Live queries deliver timestamps as numbers, which may already be rounded.
   const about = typeof cell === 'number' && !Number.isSafeInteger(cell) ? '≈ ' : ''
   const micros = ((BigInt(cell) % MICROS) + MICROS) % MICROS
   const whole = new Date(Number((BigInt(cell) - micros) / 1_000n))

@@ -1,23 +1,23 @@
-/** The cluster as this browser has last heard of it, and what that comes to in words. */
+/** The cluster's state as last polled by this browser, and a health summary of it. */
 import { counted } from '../text/format.ts'
 import type { Figures, Look } from '../wire.ts'
 import type { Rates } from './rates.ts'
 
-/** As /readyz has it: a member that lacks more is not ready. */
+/** As in /readyz: a member that lags by more entries is not ready. */
 const LAG_MAX = 10_000
 
 export interface Seen extends Look {
-  /** Where it answered; '' = at the page's own address. */
+  /** The origin that responded; '' is the page's own address. */
   readonly origin: string
   readonly atMs: number
   readonly rates: Rates | null
 }
 
 export interface View {
-  /** Who last answered at the page's own address: behind a load balancer that changes. */
+  /** The node that last responded at the page's own address. This can change behind a load balancer. */
   readonly own: string
   readonly state: 'unknown' | 'ready' | 'unready' | 'silent'
-  /** Those that answer. */
+  /** The members that respond. */
   readonly members: readonly Seen[]
 }
 
@@ -30,7 +30,7 @@ export interface Verdict {
   readonly warnings: readonly string[]
 }
 
-/** Of the member that knows best: a leader with a majority, else whoever has one. */
+/** Returns the metrics of the best-informed member: a leader with a quorum, else any member with one. */
 export function bestFigures({ members }: View): Figures | null {
   const rank = ({ quorum, role }: Figures): number => 2 * Number(quorum) + Number(role === 'leader')
   const all = members.flatMap(({ figures }) => figures ?? [])

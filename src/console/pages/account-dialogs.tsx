@@ -1,4 +1,4 @@
-/** Making, changing and dropping an account: one statement or command each, so that none is half done. */
+/** Dialogs that create, change and drop an account. Each sends one statement or command, so it is atomic. */
 import { useState } from 'preact/hooks'
 import { command } from '../cluster/api.ts'
 import { session } from '../cluster/session.ts'
@@ -9,15 +9,15 @@ import { ConfirmDialog, Field, FormDialog } from '../ui/dialog.tsx'
 
 const ROLES = ['user', 'service', 'dba', 'system']
 const ROLE_HINT = 'user and service have no right to keys until rules give one; dba and system have all.'
-/** Takes all rights away; passwords stay. */
+/** Revokes all privileges but keeps the passwords. */
 const NO_RIGHTS = ['resetkeys', 'resetchannels', 'clearselectors', '-@all']
 
 export interface Account {
   readonly name: string
   readonly role: string
-  /** Null for who may not read them. */
+  /** null if the current user may not read them. */
   readonly rules: string | null
-  /** What is amiss with its logins, or ''. */
+  /** A problem with the account's login, or ''. */
   readonly warning: string
 }
 

@@ -1,4 +1,4 @@
-/** The accounts with their roles and rules, and what was done lately. */
+/** The Accounts page: accounts with their roles and ACL rules, and the recent audit log. */
 import { useState } from 'preact/hooks'
 import { type Key, sql } from '../../client/web.ts'
 import { clientOf, command } from '../cluster/api.ts'

@@ -1,4 +1,4 @@
-/** The backups in the place that the nodes are configured with, and how their schedule is doing. */
+/** The Backups page: the backups in the configured destination, and the state of their schedule. */
 import { command } from '../cluster/api.ts'
 import { view } from '../cluster/monitor.ts'
 import { session } from '../cluster/session.ts'
@@ -11,7 +11,7 @@ import { Table, type TableColumn } from '../ui/table.tsx'
 import type { BackupListing, Figures, ListedBackup } from '../wire.ts'
 import { NodeChoice } from './node-choice.tsx'
 
-/** A bucket is paid for by the request. */
+/** Refreshes rarely, because object storage charges per request. */
 const EVERY_MS = 60_000
 
 const COLUMNS: readonly TableColumn<ListedBackup>[] = [

@@ -1,4 +1,4 @@
-/** Who is connected to the node that serves the page, and cutting one off. */
+/** The Clients page: lists and disconnects the clients of the node that serves the page. */
 import { useState } from 'preact/hooks'
 import type { Key } from '../../client/web.ts'
 import { command, linkTo } from '../cluster/api.ts'
@@ -92,13 +92,13 @@ async function listClients(): Promise<Connected[]> {
   const lines = (typeof reply === 'string' ? reply : new TextDecoder().decode(reply))
     .split('\n')
     .filter(Boolean)
-  // Backwards: of two fields with one name the first counts, whatever a client has called itself.
+  // Reversed so that the first of two fields with one name wins, whatever name a client has set.
   const fieldsOf = (line: string): string[][] =>
     [...line.matchAll(/([\w-]+)=(\S*)/g)].map((one) => one.slice(1)).reverse()
   return lines.map((line) => Object.fromEntries(fieldsOf(line)))
 }
 
-/** By its address, too: behind a load balancer the id may be another client's at the node that is asked. */
+/** Also matches the address: behind a load balancer, the id may belong to another node's client. */
 async function disconnect({ id, addr }: Connected): Promise<void> {
   const body = JSON.stringify(['CLIENT', 'KILL', 'ID', id, 'ADDR', addr])
   const { result } = await linkTo().ask<{ result: number }>({ path: '/v1/command', body, kind: 'risky' })

@@ -1,4 +1,4 @@
-/** Asks for name and password. Neither is kept: the node answers with a cookie. */
+/** The login form. It stores neither name nor password: the node responds with a cookie. */
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { boot } from '../cluster/boot.ts'
 import { logIn } from '../cluster/session.ts'

@@ -1,4 +1,4 @@
-/** The members as rows of a table: what the leader says of each, and what each says of itself. */
+/** Table rows for the members, which combine the leader's view of each with its own metrics. */
 import { places } from '../cluster/boot.ts'
 import { sum } from '../cluster/rates.ts'
 import { bestFigures, type Seen, type View } from '../cluster/view.ts'
@@ -9,7 +9,7 @@ import type { PeerFigures } from '../wire.ts'
 
 export interface MemberRow extends PeerFigures {
   readonly leads: boolean
-  /** Undefined: it does not answer this browser. */
+  /** undefined if the member does not respond to this browser. */
   readonly seen: Seen | undefined
 }
 
@@ -56,7 +56,7 @@ export function Role({ row: { isUp, leads, isVoter, seen } }: { row: MemberRow }
   return leads ? <Badge tone="accent">leader</Badge> : <Badge>{isVoter ? 'follower' : 'learner'}</Badge>
 }
 
-/** The bar is the share of the node's files in all that they have and may still take. */
+/** The bar shows the size of the node's files relative to that size plus the free space. */
 export function Disk({ row: { name, isUp, seen } }: { row: MemberRow }) {
   if (!seen?.figures) {
     const isKnown = places.some((place) => place.name === name)

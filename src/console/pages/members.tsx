@@ -1,6 +1,6 @@
 /**
- * Each member in detail; handing over leadership, and removing one. Adding one makes the nodes call an address, which
- * is left to the operator's command line.
+ * The Members page: details of each member, leadership transfer and removal. Adding a member makes the nodes connect to
+ * an address, so that is left to the operator's command line.
  */
 import type { ComponentChildren } from 'preact'
 import { useState } from 'preact/hooks'

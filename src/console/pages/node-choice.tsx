@@ -1,4 +1,4 @@
-/** For pages that show what one node keeps for itself: the console moves to the member that is chosen. */
+/** A node selector for pages that show per-node data. The console hands over to the selected member. */
 import { view } from '../cluster/monitor.ts'
 import { moveTo } from '../cluster/move.ts'
 import { Button, Text } from '../ui/parts.tsx'

@@ -1,4 +1,4 @@
-/** The first page: how the cluster is, in words; its rates and latencies; its members and their disks. */
+/** The Overview page: a health summary, rates and latencies, and the members with their disks. */
 import type { Point } from '../cluster/boot.ts'
 import { view } from '../cluster/monitor.ts'
 import { points } from '../cluster/points.ts'

@@ -1,4 +1,4 @@
-/** The slow log of the node that serves the page. */
+/** The slow log page, for the node that serves the console. */
 import { useState } from 'preact/hooks'
 import type { Key } from '../../client/web.ts'
 import { command } from '../cluster/api.ts'

@@ -1,7 +1,6 @@
 /**
- * Any bytes as text that can be read, edited and turned back into the very same bytes. What is no text, would not be
- * seen or would steer a terminal or the direction of writing is written \xNN; so is a backslash that would be taken
- * for the beginning of that.
+ * A lossless, editable text encoding of arbitrary bytes. Invalid UTF-8, invisible characters, and terminal or
+ * bidirectional controls are written as \xNN. So is a backslash that would look like the start of such an escape.
  */
 import { type Key, keyBytes } from '../../client/keys/key.ts'
 import { toHex, utf8 } from '../../client/link/bytes.ts'
@@ -13,12 +12,12 @@ const NOT_PRINTED = /[^ -~]/g
 const BYTE_ESCAPES = Array.from({ length: 256 }, (_, byte) => toHex(Uint8Array.of(byte), '\\x'))
 const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
 
-/** For what is only read. `hasLines`: line feeds and tabs stay. */
+/** Escapes text for display only. With `hasLines`, line feeds and tabs are kept. */
 export function shown(text: string, hasLines = false): string {
   return text.replace(UNSEEN, (one) => (hasLines && '\n\t'.includes(one) ? one : toHex(utf8(one), '\\x')))
 }
 
-/** For what bytesOf() is to read again. */
+/** Encodes a value so that bytesOf() can decode it. */
 export function written(value: Key, hasLines = false): string {
   const bytes = keyBytes(value)
   const guarded = (text: string): string => text.replace(LIKE_ESCAPE, '\\x5c')
@@ -30,7 +29,7 @@ export function written(value: Key, hasLines = false): string {
   }
 }
 
-/** Not cut within a character, which would make all of it look like no text. */
+/** Never cuts inside a character, which would make the whole value look like binary data. */
 export function beginning(value: Key, maxBytes: number): Uint8Array {
   const bytes = keyBytes(value)
   let end = maxBytes
@@ -38,7 +37,7 @@ export function beginning(value: Key, maxBytes: number): Uint8Array {
   return bytes.subarray(0, end)
 }
 
-/** More than so many characters of it, if it has them, at a cost that its length does not decide. */
+/** Returns a prefix longer than `characters` if the value has one, at a cost independent of its length. */
 export function glimpse(value: Key, characters: number, hasLines = false): string {
   return written(beginning(value, 4 * (characters + 2)), hasLines)
 }

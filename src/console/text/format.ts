@@ -1,4 +1,4 @@
-/** Numbers, sizes and times as people read them, and lifetimes as they write them. */
+/** Formatting of numbers, sizes and times, and parsing of TTLs. */
 
 export const NONE = '–'
 const SIZES = ['B', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB']
@@ -34,7 +34,7 @@ export function latency(ms: Known): string {
     : `${Number(ms.toPrecision(ms < 10 ? 2 : 3))} ms`
 }
 
-/** In its two largest units: '2 h 5 min'. */
+/** Formats a duration in its two largest units: '2 h 5 min'. */
 export function span(ms: number): string {
   const [[name, unit] = ['s', 1_000], next] = Object.entries(UNITS).filter(
     ([, one]) => one >= 1_000 && one <= ms,
@@ -43,7 +43,7 @@ export function span(ms: number): string {
   return `${Math.floor(Math.max(0, ms) / unit)} ${name}${rest === 0 ? '' : ` ${rest} ${next?.[0]}`}`
 }
 
-/** In the zone of the browser: '2026-03-01 14:05:09'. */
+/** Formats a timestamp in the browser's time zone: '2026-03-01 14:05:09'. */
 export function moment(ms: number): string {
   return new Date(ms).toLocaleString('sv')
 }
@@ -52,7 +52,7 @@ export function timeOfDay(ms: number): string {
   return moment(ms).slice(-8)
 }
 
-/** '90s', '1 h 30 min'; null when nothing is written. */
+/** Parses '90s' or '1 h 30 min'. Returns null for empty input. */
 export function parseLifetime(text: string): number | null {
   if (text.trim() === '') return null
   let ms = 0

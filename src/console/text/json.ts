@@ -1,4 +1,4 @@
-/** JSON as text. It is never made anew from what was parsed, which would round large numbers and reorder members. */
+/** JSON text helpers. They never reserialize parsed JSON, which would round large numbers and reorder members. */
 
 const MEDIA = /^application\/([^;]*\+)?json\s*(;|$)/i
 const TOKEN = /"[^"\\]*(?:\\.[^"\\]*)*"|\[\s*\]|\{\s*\}|[[\]{},:]|[^\s[\]{},:"]+/g
@@ -26,7 +26,7 @@ export function requireJson(bytes: Uint8Array): void {
   }
 }
 
-/** Changes white space alone. */
+/** Changes only white space. */
 export function indented(json: string): string {
   let depth = 0
   const line = (): string => `\n${'  '.repeat(Math.min(depth, DEPTH_MAX))}`

@@ -1,14 +1,14 @@
 /**
- * What the console must know of SQL before it sends it: where statements end, which only read, and which destroy
- * something. It guards against slips; what an account may do is judged by the node.
+ * Lightweight SQL analysis for the console: where statements end, which are read-only, and which are destructive. It
+ * only guards against accidents; the node does the authorization.
  */
 
 const TEXT = /e'(?:\\.|''|[^'\\])*'?|n?'[^']*(?:''[^']*)*'?|(\$(?!\d)[\w\x80-\uffff]*\$).*?(?:\1|$)/s
 const NAME = /"[^"]*(?:""[^"]*)*"?|[a-z_\x80-\uffff][\w$\x80-\uffff]*/
 const TOKEN = new RegExp(`--[^\\n\\r]*|/\\*|${TEXT.source}|${NAME.source}|\\S`, 'gis')
-/** One name or several, in words that are joined by blanks. */
+/** Matches one or more names in tokens joined by spaces. */
 const NAMES = '(\\S+(?: \\. \\S+)?(?: , \\S+(?: \\. \\S+)?)*)'
-/** What may stand before a statement that runs. */
+/** Matches the prefixes that may precede a statement that is executed. */
 const FRAME = '^(?:explain .*?|execute as .*?\\( )?'
 const DESTROYERS = [
   `^drop (?:(?:user |shared |stream )?table|\\S+) (?:concurrently )?(?:if exists )?${NAMES}`,
@@ -17,7 +17,7 @@ const DESTROYERS = [
   `${FRAME}(?<!\\bdo )update (?:only )?${NAMES}(?!.* where )`,
   ` drop (?<=^alter .*)(?!default\\b|not null)(?:column |constraint )?(?:if exists )?(\\S+)`,
 ].map((source) => new RegExp(source, 'g'))
-/** Names of nothing unless they are quoted. */
+/** Reserved words, which are identifiers only if quoted. */
 const RESERVED = new RegExp(
   '^(all|analy[sz]e|and|any|array|as|asc|a?symmetric|authorization|binary|both|case|cast|check|collat(e|ion)|' +
     'column|concurrently|constraint|create|cross|current_\\w+|default|deferrable|desc|distinct|do|else|end|except|' +
@@ -32,7 +32,7 @@ interface Token {
   readonly at: number
 }
 
-/** Without comments, which nest. */
+/** Skips comments, which may nest. */
 function tokensOf(sql: string): Token[] {
   const tokens: Token[] = []
   const token = new RegExp(TOKEN)
@@ -53,7 +53,7 @@ function commentEnd(sql: string, from: number): number {
   return sql.length
 }
 
-/** Each as its words; those without quotes in small letters. */
+/** Splits SQL into statements, each a list of tokens. Unquoted tokens are lowercased. */
 export function statementsOf(sql: string): string[][] {
   const statements: string[][] = [[]]
   for (const { text } of tokensOf(sql)) {
@@ -80,13 +80,13 @@ export function onlyReads(sql: string): boolean {
   return statementsOf(sql).every(isRead)
 }
 
-/** The names of what it drops, empties, deletes from, or updates without a condition. */
+/** Returns the names of the objects that the SQL drops, truncates, deletes from, or updates without WHERE. */
 export function destroyedBy(sql: string): string[] {
   return [...new Set(statementsOf(sql).flatMap((words) => (isPlan(words) ? [] : destroyedByOne(words))))]
 }
 
 function destroyedByOne(words: readonly string[]): string[] {
-  // What is in quotes stands there as its number, so that nothing in it is taken for a keyword.
+  // Quoted tokens are replaced by their index, so that nothing in them is mistaken for a keyword.
   const outline = words.map((word, at) => (isQuoted(word) ? `'${at}` : word)).join(' ')
   const unquoted = (_all: string, at: string): string => (words[Number(at)] ?? '').slice(1, -1)
   return DESTROYERS.flatMap((destroyer) => [...outline.matchAll(destroyer)])
@@ -94,7 +94,7 @@ function destroyedByOne(words: readonly string[]): string[] {
     .map((name) => name.replace(' . ', '.').replace(/'(\d+)/g, unquoted))
 }
 
-/** What is left is no SQL, so it cannot set another password by mistake. */
+/** The redacted text is invalid SQL, so it cannot set a different password by accident. */
 export function withoutPasswords(sql: string): string {
   const isSecret = ({ text }: Token, at: number, all: readonly Token[]): boolean =>
     isQuoted(text) && all[at - 1]?.text.toLowerCase() === 'password'
@@ -104,7 +104,7 @@ export function withoutPasswords(sql: string): string {
     .reduceRight((rest, { text, at }) => `${rest.slice(0, at)}…${rest.slice(at + text.length)}`, sql)
 }
 
-/** A SELECT as live queries want it: its table has a namespace. Comments are left out. */
+/** Qualifies the table of a SELECT with a namespace, as live queries require, and strips comments. */
 export function liveQueryOf(sql: string): string {
   let depth = 0
   let end = 0
@@ -119,12 +119,12 @@ export function liveQueryOf(sql: string): string {
   return words.join('')
 }
 
-/** For statements that take no parameters. */
+/** Quotes a string literal, for statements that take no parameters. */
 export function literal(text: string): string {
   return `'${text.replaceAll("'", "''")}'`
 }
 
-/** The name of a table or column, in quotes where it needs them. */
+/** Quotes a table or column name if necessary. */
 export function quoted(name: string): string {
   return /^[a-z_][a-z\d_]*$/.test(name) && !RESERVED.test(name) ? name : `"${name.replaceAll('"', '""')}"`
 }

@@ -1,18 +1,18 @@
-/** A live line chart. Its legend has the values as text: the newest ones, or those under the pointer. */
+/** A live line chart. Its legend shows the newest values, or those under the pointer. */
 import { useLayoutEffect, useRef, useState } from 'preact/hooks'
 import uPlot from 'uplot'
 import type { Point } from '../cluster/boot.ts'
 import { timeOfDay } from '../text/format.ts'
 import { Card, Text } from './parts.tsx'
 
-/** Legible on both backgrounds, and told apart by most who see few colours. */
+/** Legible in both themes, and distinguishable with most kinds of colour blindness. */
 const COLOURS = ['#5b7cfa', '#e8912d', '#22a699', '#c766d6', '#e0607e', '#8a9a2b', '#8792a6']
 const GRID = '#8792a626'
 const HEIGHT = 132
 const SECONDS_MIN = 30
 
 export interface Line {
-  /** As points name it. */
+  /** The series name in a point's values. */
   readonly name: string
   readonly label: string
 }
@@ -23,7 +23,7 @@ interface ChartProps {
   readonly lines: readonly Line[]
   readonly points: readonly Point[]
   readonly format: (value: number | undefined) => string
-  /** The axis has no fractions, or goes in powers of two. */
+  /** The allowed axis steps, for whole numbers or powers of two. */
   readonly steps?: readonly number[]
 }
 
@@ -72,7 +72,7 @@ function optionsOf(
   onPoint: (at: number | null) => void,
 ): uPlot.Options {
   const style = getComputedStyle(element)
-  // Asked at each drawing: the theme may have changed.
+  // Evaluated at each redraw, because the theme may have changed.
   const axis = { stroke: () => style.color, font: `10.5px ${style.fontFamily}`, ticks: { show: false } }
   const grid = { stroke: GRID, width: 1 }
   const across: uPlot.Axis = { ...axis, size: 22, gap: 6, space: 84, grid: { show: false } }

@@ -1,11 +1,11 @@
-/** Dialogs, by the browser's own element, which keeps the focus inside and gives it back; and the fields in them. */
+/** Dialogs and their form fields. They use the native element, which traps and restores the focus. */
 import { useId, useLayoutEffect, useRef, useState } from 'preact/hooks'
 import { changing } from '../cluster/api.ts'
 import { shown } from '../text/bytes.ts'
 import { useAction } from './hooks.ts'
 import { Button, type Parent, Problem } from './parts.tsx'
 
-/** Of a longer name its beginning is asked for. */
+/** For a longer name, only this many characters have to be typed. */
 const TYPED_CHARACTERS = 48
 
 interface DialogProps extends Parent {
@@ -22,7 +22,7 @@ export function Dialog({ title, onClose, children }: DialogProps) {
     return () => dialog?.close()
   }, [])
   return (
-    // The event of one that was taken away comes late, when the next may be open.
+    // The close event of a removed dialog arrives late, when the next one may already be open.
     <dialog
       ref={element}
       aria-labelledby={id}
@@ -36,7 +36,7 @@ export function Dialog({ title, onClose, children }: DialogProps) {
 
 interface FormProps extends DialogProps {
   readonly verb: string
-  /** The dialog closes when it has succeeded, and else says why not. */
+  /** The dialog closes if this succeeds, and shows the error otherwise. */
   readonly onSubmit: () => Promise<unknown>
   readonly isDanger?: boolean
   readonly isOff?: boolean
@@ -76,7 +76,7 @@ export function FormDialog({
   )
 }
 
-/** For what cannot be undone: its name has to be typed. */
+/** Confirms an irreversible action by making the user type the name of its target. */
 export function ConfirmDialog({ name, children, ...form }: FormProps & { name: string }) {
   const [typed, setTyped] = useState('')
   const wanted = [...shown(name)].slice(0, TYPED_CHARACTERS).join('').trim() || 'yes'

@@ -1,10 +1,10 @@
-/** What was typed and not saved. It outlasts its page and a move to another node: no passwords here. */
+/** Drafts: unsaved input. They survive navigation and handover, so they must never hold passwords. */
 import { useState } from 'preact/hooks'
 import { carried } from '../cluster/boot.ts'
 
 export const drafts = new Map<string, unknown>(carried?.drafts)
 
-/** Null: there is none. */
+/** The draft is null if there is none. */
 export function useDraft<T>(name: string): readonly [T | null, (draft: T | null) => void] {
   const [, render] = useState({})
   const set = (draft: T | null): void => {

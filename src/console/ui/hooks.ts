@@ -1,8 +1,8 @@
-/** Asking and acting from a page: what is under way, what came of it, and that it ends with the page. */
+/** Hooks for loading data and running actions. They track progress and errors, and end with the page. */
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { sleep } from '../../client/link/scope.ts'
 
-/** Runs `task` anew whenever `name` is another one; the signal ends it. */
+/** Restarts `task` whenever `name` changes. The signal cancels it. */
 export function useTask(name: string, task: (signal: AbortSignal) => unknown): void {
   useEffect(() => {
     const controller = new AbortController()
@@ -12,13 +12,13 @@ export function useTask(name: string, task: (signal: AbortSignal) => unknown): v
 }
 
 export interface Loaded<T> {
-  /** Undefined until it is there; it stays while it is loaded again. */
+  /** undefined until loaded. The old value is kept during a reload. */
   readonly value: T | undefined
   readonly error: unknown
   readonly reload: () => void
 }
 
-/** `name` says what `load` loads. With `everyMs` it goes on while the page is seen, until it fails. */
+/** `name` identifies what is loaded. With `everyMs`, it polls while the page is visible, until an error. */
 export function useLoad<T>(name: string, load: (signal: AbortSignal) => Promise<T>, everyMs = 0): Loaded<T> {
   const [state, setState] = useState<{ name: string; value?: T; error?: unknown }>({ name })
   const [round, setRound] = useState(0)
@@ -41,7 +41,7 @@ export function useLoad<T>(name: string, load: (signal: AbortSignal) => Promise<
 export interface Action {
   readonly isBusy: boolean
   readonly error: unknown
-  /** Does nothing while the one before is under way. */
+  /** Does nothing while the previous action is still running. */
   readonly run: (work: () => Promise<unknown>) => void
 }
 
@@ -64,7 +64,7 @@ export function useAction(): Action {
   return { ...state, run }
 }
 
-/** Renders again each second, for what counts down. */
+/** Renders again every second, for countdowns. */
 export function useNow(): number {
   const [, render] = useState({})
   useEffect(() => {

@@ -1,4 +1,4 @@
-/** The small parts that every page is made of. What comes from the cluster is shown by Text, and never as markup. */
+/** Shared UI components. Data from the cluster is always rendered through Text, never as markup. */
 import type { ComponentChildren } from 'preact'
 import { KvorumError } from '../../client/link/error.ts'
 import type { Tone } from '../cluster/view.ts'
@@ -33,7 +33,7 @@ export function Text({
 interface ButtonProps extends Parent {
   readonly onClick: () => void
   readonly kind?: 'primary' | 'danger' | 'quiet'
-  /** For who cannot see which row it stands in. */
+  /** The label for screen readers, whose users cannot see which row the button is in. */
   readonly label?: string
   readonly isOff?: boolean
   readonly isPressed?: boolean
@@ -118,7 +118,7 @@ export function isForbidden(error: unknown): error is KvorumError {
   return error instanceof KvorumError && /^(FORBIDDEN|PERMISSION_DENIED)$/.test(error.code)
 }
 
-/** Of a change it says what became of it, unless that is nothing. */
+/** Shows an error. For a write, it also shows the outcome, unless the write had no effect. */
 export function Problem({ error, isRead = false, children }: Parent & { error: unknown; isRead?: boolean }) {
   if (error === null) return null
   const { details, outcome } = error instanceof KvorumError ? error : new KvorumError('', '')
@@ -137,7 +137,7 @@ export function Problem({ error, isRead = false, children }: Parent & { error: u
   )
 }
 
-/** What was loaded, or why it is not there. */
+/** Renders a loaded value, or its loading or error state. */
 export function Shown<T>({ of, children }: { of: Loaded<T>; children: (value: T) => ComponentChildren }) {
   if (isForbidden(of.error)) {
     return (

@@ -1,4 +1,4 @@
-/** Which page is shown, and of what: in the fragment, which is sent to no server. `#/keys?key=cart:1` */
+/** Routing by URL fragment, which is never sent to a server: `#/keys?key=cart:1`. */
 import { Store } from './store.ts'
 
 export interface Route {
@@ -16,12 +16,12 @@ export function hrefOf(page: string, params: Params = {}): string {
   return `#/${page}${given.length === 0 ? '' : `?${new URLSearchParams(given)}`}`.replaceAll('%3A', ':')
 }
 
-/** The present page with other parameters. */
+/** Returns a link to the current page with changed parameters. */
 export function hrefWith(params: Params): string {
   return hrefOf(route.value.page, { ...route.value.params, ...params })
 }
 
-/** Without a step in the history of the browser. */
+/** Changes parameters without adding a history entry. */
 export function setParams(params: Params): void {
   history.replaceState(null, '', hrefWith(params))
   route.set(current())

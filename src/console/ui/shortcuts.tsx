@@ -1,4 +1,4 @@
-/** Keys that work on every page, and the dialog that lists them. */
+/** Global keyboard shortcuts, and the dialog that lists them. */
 import { useState } from 'preact/hooks'
 import { Dialog } from './dialog.tsx'
 import { useTask } from './hooks.ts'
@@ -8,7 +8,7 @@ import { hrefOf } from './route.ts'
 export interface Destination {
   readonly name: string
   readonly title: string
-  /** Behind `g`. */
+  /** The key to press after `g`. */
   readonly letter: string
 }
 

@@ -1,4 +1,4 @@
-/** A value that several parts of the page show. */
+/** An observable value that several components share. */
 import { useLayoutEffect, useState } from 'preact/hooks'
 
 export class Store<T> {
@@ -18,7 +18,7 @@ export class Store<T> {
     for (const listener of this.#listeners) listener()
   }
 
-  /** The result ends it. */
+  /** Returns a function that removes the listener. */
   listen(listener: () => void): () => void {
     this.#listeners.add(listener)
     return () => void this.#listeners.delete(listener)

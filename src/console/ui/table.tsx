@@ -1,4 +1,4 @@
-/** Rows with titled columns; on a narrow screen each row becomes a block. Long ones are shown part by part. */
+/** A table with titled columns. On a narrow screen each row becomes a block. Long tables are shown in steps. */
 import type { ComponentChildren } from 'preact'
 import { useState } from 'preact/hooks'
 import { count } from '../text/format.ts'
@@ -9,7 +9,7 @@ const ROWS_AT_ONCE = 200
 export interface TableColumn<Row> {
   readonly title: string
   readonly cell: (row: Row) => ComponentChildren
-  /** `wide` takes the room that is left; `actions` has no title that is seen. */
+  /** `wide` takes the remaining width; `actions` has no visible title. */
   readonly kind?: 'number' | 'code' | 'wide' | 'actions'
   readonly note?: string
 }
@@ -18,9 +18,9 @@ interface TableProps<Row> {
   readonly label: string
   readonly columns: readonly TableColumn<Row>[]
   readonly rows: readonly Row[]
-  /** Where rows come and go under a button that has the focus, or are marked when they change. */
+  /** Needed if rows can come and go while one of their buttons has the focus, or are highlighted on change. */
   readonly keyOf?: (row: Row) => string
-  /** Stays a grid at any width, and scrolls by itself. */
+  /** Stays a grid at any width, with its own scrolling. */
   readonly isGrid?: boolean
 }
 

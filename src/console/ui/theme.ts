@@ -1,4 +1,4 @@
-/** Light or dark: as the system has it, until somebody chooses. Nothing else is kept in storage. */
+/** The light or dark theme. It follows the system until the user chooses. Nothing else uses browser storage. */
 
 const STORED = 'kvorum-theme'
 const { dataset } = document.documentElement
@@ -6,7 +6,7 @@ const { dataset } = document.documentElement
 try {
   dataset.theme = localStorage.getItem(STORED) ?? ''
 } catch {
-  // Storage is switched off.
+  // Storage is disabled.
 }
 
 export function switchTheme(): void {
@@ -16,6 +16,6 @@ export function switchTheme(): void {
   try {
     localStorage.setItem(STORED, dataset.theme)
   } catch {
-    // It holds for this page.
+    // The choice then lasts only for this page.
   }
 }

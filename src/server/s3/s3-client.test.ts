@@ -1,4 +1,4 @@
-/** What stores answer when things go wrong, from one that says what the test wants. */
+/** Tests of S3 error handling against a scripted server. */
 import assert from 'node:assert/strict'
 import dns from 'node:dns'
 import { once } from 'node:events'
@@ -22,7 +22,7 @@ const PART = 8 * 1024 * 1024
 const limit = { tryMs: 60_000, allMs: 60_000 }
 let server: Server
 let target: BackupTarget
-/** What comes next, and what was asked for: method and path. */
+/** The next responses, and the method and path of each request received. */
 let answers: Answer[] = []
 let asked: string[] = []
 let lastHost = ''

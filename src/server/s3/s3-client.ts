@@ -1,6 +1,6 @@
 /**
- * Requests to an S3-compatible store: signed, within limits of time and size, and tried again where the store or the
- * way to it failed. What the store refuses becomes an error that tells people what to do.
+ * S3 client: signed requests with time and size limits, retried after server or network failures. A rejection becomes
+ * an error that tells the user what to do.
  */
 
 import { setTimeout as pause } from 'node:timers/promises'
@@ -10,7 +10,7 @@ import type { Random } from '../../lib/random.ts'
 import { PlaceError } from '../../storage/backup/place-error.ts'
 import type { S3Settings } from './s3-settings.ts'
 
-/** Milliseconds for one try, and for all. */
+/** Timeouts in milliseconds for one attempt and for all attempts. */
 export interface Patience {
   readonly tryMs: number
   readonly allMs: number
@@ -18,14 +18,14 @@ export interface Patience {
 
 export interface S3Request {
   readonly method: 'GET' | 'PUT' | 'POST' | 'DELETE'
-  /** Of the object; '' = the bucket. */
+  /** The object's key; '' addresses the bucket. */
   readonly key: string
   readonly query?: Readonly<Record<string, string>>
   readonly headers?: Readonly<Record<string, string>>
   readonly body?: Buffer
   /** The root element that a successful response must have. */
   readonly result?: string
-  /** The answer may have so many bytes. */
+  /** The maximum size of the response. */
   readonly bytesMax?: number
   readonly patience: Patience
 }
@@ -40,9 +40,9 @@ const ANSWER_BYTES_MAX = 16 * 1024 * 1024
 const BACKOFF: Backoff = { initialMs: 100, maxMs: 5_000 }
 const MESSAGE_LENGTH_MAX = 200
 const RANGE_BEHIND_END = 416
-/** The store may do better next time. */
+/** Statuses that are worth a retry. */
 const PASSING = new Set([408, 425, 429, 500, 502, 503, 504])
-/** How often a request is sent whose response has a success status but not a successful body. */
+/** The number of attempts when a response has a success status but its body shows a failure. */
 const FALSE_SUCCESS_TRIES = 3
 
 export class S3Client {
@@ -55,10 +55,7 @@ export class S3Client {
     this.#random = random
   }
 
-  /**
-   * Rejects with ENOENT: no such object; BEHIND_END: it has none of the bytes; NO_UPLOAD, NO_BUCKET, REFUSED,
-   * UNREACHABLE.
-   */
+  /** Error codes: ENOENT (no object), BEHIND_END (range past its end), NO_UPLOAD, NO_BUCKET, REFUSED, UNREACHABLE. */
   async call(request: S3Request): Promise<S3Answer> {
     const endMs = performance.now() + request.patience.allMs
     let falseSuccesses = 0
@@ -86,14 +83,14 @@ export class S3Client {
       cache: this.#keys,
       method,
       url: `${bucketUrl}${key === '' ? '' : `/${key}`}${search === '' ? '' : `?${search}`}`,
-      // The store checks it: a body that changes on its way is refused.
+      // The server verifies this hash, and rejects a body that was corrupted in transit.
       headers: { ...headers, 'x-amz-content-sha256': await sha256(body ?? Buffer.alloc(0)) },
     }).sign()
     const leftMs = Math.max(1, Math.ceil(endMs - performance.now()))
     const response = await fetch(signed.url, {
       method,
       headers: signed.headers,
-      // Credentials go where the operator has said, and nowhere else.
+      // Credentials go only to the endpoint that the operator configured.
       redirect: 'manual',
       signal: AbortSignal.timeout(Math.min(leftMs, patience.tryMs)),
       ...(body !== undefined && { body }),
@@ -148,12 +145,12 @@ function isTransient({ status, body }: S3Answer): boolean {
   return PASSING.has(status) || (status === 400 && xmlText(body.toString(), 'Code') === 'RequestTimeout')
 }
 
-/** The text of the first element of that name; '' without one. */
+/** Returns the text of the first element with that name, or ''. */
 export function xmlText(xml: string, name: string): string {
   return unescaped(new RegExp(`<${name}>([^<]*)</${name}>`).exec(xml)?.[1] ?? '')
 }
 
-/** What the elements of that name hold. */
+/** Returns the contents of all elements with that name. */
 export function xmlElements(xml: string, name: string): string[] {
   return [...xml.matchAll(new RegExp(`<${name}>([\\s\\S]*?)</${name}>`, 'g'))].map(([, inner = '']) => inner)
 }
@@ -175,7 +172,7 @@ async function bodyOf(response: Response, bytesMax = ANSWER_BYTES_MAX): Promise<
   return Buffer.concat(chunks)
 }
 
-/** Off the loop: a part has megabytes. */
+/** Hashes off the event loop, because a part is several megabytes. */
 async function sha256(bytes: Buffer): Promise<string> {
   return Buffer.from(await crypto.subtle.digest('SHA-256', bytes)).toString('hex')
 }

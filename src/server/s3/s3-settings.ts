@@ -1,37 +1,35 @@
-/**
- * Where a bucket is and who may use it: the variables that every S3 tool knows. Nothing else is asked for credentials.
- */
+/** S3 endpoint and credentials, from the standard AWS environment variables. No other source is consulted. */
 import { isIP } from 'node:net'
 
 export interface S3Settings {
   readonly bucket: string
-  /** Of the objects in it: '' or with a slash at its end. */
+  /** The key prefix: '' or a string that ends in a slash. */
   readonly prefix: string
-  /** Without a slash at its end. */
+  /** Has no trailing slash. */
   readonly endpoint: string
   /** The endpoint with the bucket in its path or in its host name, without a trailing slash. */
   readonly bucketUrl: string
   readonly region: string
   readonly accessKeyId: string
   readonly secretAccessKey: string
-  /** '' without. */
+  /** '' if there is none. */
   readonly sessionToken: string
 }
 
 const PLACE = /^s3:\/\/([a-z0-9][a-z0-9.-]{1,61}[a-z0-9])((?:\/[A-Za-z0-9_-][A-Za-z0-9._-]*)*)\/*$/
-/** A store that is no cloud has no regions, and takes any. */
+/** Self-hosted stores have no regions and accept any. */
 const ANY_REGION = 'us-east-1'
 
 export function isS3Place(place: string): boolean {
   return /^s3:\/\//i.test(place)
 }
 
-/** Some tools take a key and its secret in front of a bucket: what is shown of an address must not have them. */
+/** Redacts credentials, which some tools accept in front of the bucket, so that the URL can be shown. */
 export function withoutUser(address: string): string {
   return address.replace(/^([a-z][a-z\d+.-]*:\/\/).*@/is, '$1***@')
 }
 
-/** Throws what is missing or wrong, complete for people. */
+/** Throws an error, ready to show to users, if a setting is missing or invalid. */
 export function s3Settings(place: string, environment: NodeJS.ProcessEnv): S3Settings {
   const match = PLACE.exec(place)
   const refuse = (problem: string): Error =>
@@ -54,7 +52,7 @@ export function s3Settings(place: string, environment: NodeJS.ProcessEnv): S3Set
     accessKeyId === '' ? 'AWS_ACCESS_KEY_ID' : secretAccessKey === '' ? 'AWS_SECRET_ACCESS_KEY' : ''
   if (missing !== '') throw refuse(`${missing} is not set`)
   const url = endpoint === '' ? `https://s3.${region}.amazonaws.com` : endpoint
-  // It is not shown: people put passwords into addresses.
+  // The error omits the URL, because it may contain a password.
   if (!isEndpoint(url))
     throw refuse('AWS_ENDPOINT_URL_S3 wants an address such as https://s3.example.org, without a user in it')
   const style = value('AWS_S3_ADDRESSING_STYLE') || 'path'

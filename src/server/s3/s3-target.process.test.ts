@@ -1,4 +1,4 @@
-/** Backups in a real S3-compatible store: what is written comes back, and every failure is told as what it is. */
+/** Tests of backups in a real S3-compatible store: round trips, and the error reported for each failure. */
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
 import { SeededRandom } from '../../lib/random.ts'
@@ -43,7 +43,7 @@ function write(target: BackupTarget, name: string, bytes: Buffer): Promise<void>
   return call<void>((done) => writeObject(target, name, bytes, done))
 }
 
-/** A state that needs no simulated disk any more. */
+/** A backup source that no longer needs the simulated disk. */
 function heldSource(store: StoreFixture): BackupSource {
   const source = backupSource(store)
   const files = new Map<string, Buffer>()

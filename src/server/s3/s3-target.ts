@@ -1,4 +1,4 @@
-/** A bucket, or a part of one, as the place of backups. Large objects go in parts, so that memory is bounded. */
+/** An S3 bucket or prefix as a backup destination. Large objects use multipart upload, to bound memory. */
 import { errorCode } from '../../lib/coded-error.ts'
 import type { Random } from '../../lib/random.ts'
 import { isObjectName } from '../../storage/backup/names.ts'
@@ -9,16 +9,16 @@ import { toCallback } from '../seams/to-callback.ts'
 import { type Patience, S3Client, type S3Request, xmlElements, xmlText } from './s3-client.ts'
 import type { S3Settings } from './s3-settings.ts'
 
-/** The least that stores take as a part that is not the last is 5 MiB. */
+/** S3 requires at least 5 MiB for every part but the last. */
 const PART_BYTES = 8 * 1024 * 1024
-/** What says why there is nothing to read may be longer than what was to be read. */
+/** An error body may be longer than the range that was requested. */
 const REFUSAL_BYTES = 64 * 1024
 
 export interface S3Patience {
-  /** For what has megabytes. */
+  /** For requests that transfer megabytes. */
   readonly data: Patience
   readonly control: Patience
-  /** Who removes tables has a bounded time for it (storage/backup/take-backup.ts). */
+  /** The removal of SSTables must finish within a bounded time (storage/backup/take-backup.ts). */
   readonly removal: Patience
 }
 
@@ -65,7 +65,7 @@ class S3Target implements BackupTarget {
 
   removeUnfinished(beforeMs: number, done: Callback): void {
     const removal = this.#removeUnfinished(beforeMs).catch((error: unknown) => {
-      // Who may use a bucket may not always see its uploads; stores end old ones by rules of their own.
+      // Credentials may lack the right to list uploads. Stores expire old ones by their own rules.
       if (errorCode(error) !== 'REFUSED') throw error
     })
     toCallback(removal, done)
@@ -126,7 +126,7 @@ class S3Target implements BackupTarget {
     await deleteIfPresent(this.#client, { key: this.#prefix + name, patience: this.#patience.removal })
   }
 
-  /** Not by prefix: some stores take that for a whole name. Those that do not say when an upload began keep it. */
+  /** Lists without a prefix, which some stores treat as a whole key. Uploads without a start time are kept. */
   async #removeUnfinished(beforeMs: number): Promise<void> {
     for (let from: Readonly<Record<string, string>> | null = {}; from !== null; ) {
       const request = { method: 'GET', key: '', query: { uploads: '', ...from } } as const
@@ -145,7 +145,7 @@ class S3Target implements BackupTarget {
   }
 }
 
-/** One request, or one upload in parts once there is more than a part. */
+/** Writes an object with one PUT, or with a multipart upload once it fills a part. */
 class S3Writer implements ObjectWriter {
   readonly #client: S3Client
   readonly #key: string
@@ -154,9 +154,9 @@ class S3Writer implements ObjectWriter {
   #heldBytes = 0
   /** '' before the first part. */
   #uploadId = ''
-  /** Of all that was appended. */
+  /** The total number of bytes appended. */
   #size = 0
-  /** What the store calls each part. */
+  /** The ETag of each uploaded part. */
   readonly #tags: string[] = []
 
   constructor(client: S3Client, key: string, patience: S3Patience) {
@@ -177,7 +177,7 @@ class S3Writer implements ObjectWriter {
     toCallback(this.#abort(), () => done())
   }
 
-  /** The bytes are copied: the caller may use them again. */
+  /** Copies the bytes, so the caller may reuse its buffer. */
   async #append(bytes: Buffer): Promise<void> {
     for (let at = 0; at < bytes.length; ) {
       const piece = Buffer.from(bytes.subarray(at, at + PART_BYTES - this.#heldBytes))
@@ -255,7 +255,7 @@ class S3Writer implements ObjectWriter {
     }
   }
 
-  /** The answer to a request that put it together may have been lost. */
+  /** The response to an earlier request that completed the upload may have been lost. */
   async #isThere(): Promise<boolean> {
     const query = { 'list-type': '2', prefix: this.#key, 'max-keys': '1' }
     const request = { method: 'GET', key: '', query, patience: this.#patience.control } as const

@@ -1,4 +1,4 @@
-/** Folders for backups on a real disk: who may read them, what links do there, and what dead writers leave. */
+/** Tests of backup directories on a real disk: permissions, symbolic links, and leftovers of dead writers. */
 import assert from 'node:assert/strict'
 import {
   mkdirSync,

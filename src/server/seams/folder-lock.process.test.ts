@@ -1,4 +1,4 @@
-/** R8: a data folder is one process's: dead locks, races, long paths, folders that take no sockets, older programs. */
+/** Tests of the data directory lock (R8): stale locks, races, long paths, no socket support, older versions. */
 import assert from 'node:assert/strict'
 import { type ChildProcess, spawn } from 'node:child_process'
 import {
@@ -25,7 +25,7 @@ const NOBODY = 65_534
 const isLinux = process.platform === 'linux'
 const isRoot = process.getuid?.() === 0
 
-/** Another process that tries to lock a folder, says how that went, and keeps it until it is ended. */
+/** Another process that tries to lock a directory, reports the result, and holds it until it is killed. */
 class Rival {
   readonly process: ChildProcess
   /** 'locked', or the code, path and message of the refusal. */
@@ -149,7 +149,7 @@ test('a node of a program without sockets is respected while it uses the folder'
     mkdirSync(join(one, 'log'))
     writeFileSync(logOf(one), '')
   }
-  /** Stands for such a node, with `path` open; its claim is in `folder`. */
+  /** Imitates such a node, with `path` open and its PID file in `folder`. */
   const older = (path: string, title: string): ChildProcess => {
     const fd = openSync(path, 'r')
     const program = `process.title = '${title}'; process.stdin.resume(); process.stdout.write('up')`
@@ -213,7 +213,7 @@ test('a folder of another user is told as such', { skip: !isRoot }, async (t) =>
     return startFailure(Object.assign(new Error(error.message), error), config)
   }
   assert.match(await told(), /^Cannot use .* \(--data\): this user may not read and write there/)
-  // What a killed node of another user left: whether it lives cannot be asked.
+  // The lock of another user's killed node: there is no way to ask whether it is alive.
   const holder = new Rival(t, folder)
   await holder.answer
   await holder.kill()

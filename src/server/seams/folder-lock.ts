@@ -1,10 +1,12 @@
 /**
- * Keeps a folder for one process by a listening unix socket in it. The kernel finds that socket from every pid and
- * network namespace of the machine, and closes it when the process is gone with its last write, whatever ended it.
+ * The data directory lock: a listening Unix socket in the directory. The socket is reachable from every PID and network
+ * namespace of the machine, and the kernel closes it only after the process and its last write are gone, however it
+ * ended.
  *
- * Each process listens on a socket of its own, lock-<random>.sock, before it looks for others: so of two at least one
- * sees the other. It has the folder once a listing shows no socket but its own. Of those that are still looking the
- * lowest name goes on, so exactly one gets there. No name is used twice: what was removed as dead stays dead.
+ * Each process listens on its own socket, lock-<random>.sock, before it looks for others, so of any two at least one
+ * sees the other. A process holds the lock once a listing shows no socket but its own. Among processes that are still
+ * contending, the lowest name continues, so exactly one wins. Names are never reused, so a socket that was removed as
+ * dead stays dead.
  */
 import { randomBytes } from 'node:crypto'
 import { close, constants, open } from 'node:fs'
@@ -21,24 +23,24 @@ import { claimByPid, inUse } from './pid-claim.ts'
 
 const NAME = /^lock-[0-9a-f]{16}\.sock$/
 const NAME_BYTES = 8
-/** What fits into a socket's address; the system cuts a longer path in silence. */
+/** The longest path that fits a socket address. The system silently truncates longer ones. */
 const PATH_BYTES_MAX = process.platform === 'linux' ? 107 : 103
-/** A process that stands still answers nothing, and has the folder all the same. */
+/** A paused process does not respond, but still holds the lock. */
 const SILENT_MS = 2_000
 const ANSWER_BYTES_MAX = 1_000
 const LOOK_AGAIN_MS = 10
-/** Nobody listens: the process is gone, or it is the copy of a socket and none itself. */
+/** Nobody is listening: the process is gone, or the file is only a copy of a socket. */
 const DEAD = new Set(['ECONNREFUSED', 'ENOENT', 'ENOTSOCK'])
-/** Somebody listens: the queue is full, or the process ended while it answered. */
+/** Somebody is listening: the backlog is full, or the process exited while responding. */
 const BUSY = new Set(['EAGAIN', 'ECONNRESET', 'EPIPE'])
-/** Errors that say nothing about whether the file system has sockets. */
+/** Errors that say nothing about whether the file system supports sockets. */
 const PASSING = new Set(['EMFILE', 'ENFILE', 'ENOMEM', 'ENOBUFS', 'ENOSPC', 'EDQUOT', 'EIO'])
 
-/** What a process says of itself to others that want its folder. */
+/** What a process reports about itself to others that want the lock. */
 interface Holder {
   readonly pid: number
   readonly host: string
-  /** False while it is still looking for others. */
+  /** False while it is still contending for the lock. */
   readonly holds: boolean
 }
 
@@ -53,7 +55,7 @@ export async function lockFolder(folder: string, addressOf = socketAddress): Pro
   try {
     const gap = await claim.begin()
     if (gap === '') await claim.win()
-    // Behind the socket: of several containers with the same pid only the one that has the folder writes this.
+    // Written after the socket lock is won, so that of several containers with one PID only the holder writes it.
     const endPidClaim = await claimByPid(folder)
     return { gap, release: (done) => void endPidClaim().then(end).finally(done) }
   } catch (error) {
@@ -62,7 +64,7 @@ export async function lockFolder(folder: string, addressOf = socketAddress): Pro
   }
 }
 
-/** Who has the folder, for an error message; '' = nobody that can be found. Changes nothing. */
+/** Describes the lock holder for an error message, or returns '' if none is found. Changes nothing. */
 export async function folderUser(folder: string): Promise<string> {
   const names = (await readdir(folder)).filter((name) => NAME.test(name))
   const fd = await promisify(open)(folder, constants.O_RDONLY)
@@ -91,7 +93,7 @@ class SocketClaim {
     this.#server = createServer((socket) => this.#answer(socket)).unref()
   }
 
-  /** Listens, under a name that others look at only from then on. The value: why there can be no socket here, or ''. */
+  /** Listens, then renames the socket so that others see it. Returns a warning if sockets fail here, else ''. */
   async begin(): Promise<string> {
     const unfinished = `${this.#name}.new`
     try {
@@ -107,7 +109,7 @@ class SocketClaim {
     return ''
   }
 
-  /** Resolves when the folder is this process's. */
+  /** Resolves when this process holds the lock. */
   async win(): Promise<void> {
     const deadlineMs = performance.now() + SILENT_MS
     for (let others = await this.#others(); others.length > 0; others = await this.#others()) {
@@ -139,12 +141,12 @@ class SocketClaim {
   #answer(socket: Socket): void {
     const holder: Holder = { pid: process.pid, host: hostname(), holds: this.#holds }
     socket.on('error', () => {})
-    // Not only ended: whoever asked and then stands still would keep this process from ending.
+    // Also destroy it: a peer that connects and then stalls would keep this process from exiting.
     socket.end(JSON.stringify(holder), () => socket.destroy())
   }
 }
 
-/** A way to `name` in `folder` (open as `fd`) that is short enough for a socket; throws when there is none. */
+/** Returns a path to `name` in `folder` (open as `fd`) that fits a socket address, or throws. */
 export function socketAddress(folder: string, name: string, fd: number): string {
   const path = join(folder, name)
   const ways = [
@@ -164,7 +166,7 @@ function listen(server: Server, path: string): Promise<void> {
   })
 }
 
-/** Who listens there. One that gives up, or stands still, may say nothing. */
+/** Asks who listens on a socket. A process that is giving up or is paused may not respond. */
 function ask(path: string): Promise<Holder | 'dead'> {
   return new Promise((resolve, reject) => {
     const socket = connect({ path })
@@ -193,7 +195,7 @@ function holderOf(text: string): Holder {
   }
 }
 
-/** Fine when it is gone already. */
+/** Succeeds if the file is already gone. */
 async function remove(path: string): Promise<void> {
   await unlink(path).catch((error: Error) => {
     if (errorCode(error) !== 'ENOENT') throw error

@@ -1,9 +1,9 @@
-/** What the loop and the jobs thread say to each other: one job at a time, one answer per job. */
+/** Messages between the main thread and the jobs thread: one job at a time, and one response per job. */
 import type { JobSpec } from '../../storage/jobs.ts'
 
 export interface JobRequest {
   readonly spec: JobSpec
-  /** One Int32: not 0 = stop at the next yield. */
+  /** One Int32. A non-zero value stops the job at its next yield. */
   readonly cancelled: SharedArrayBuffer
 }
 
@@ -14,6 +14,6 @@ export type JobAnswer =
       readonly code: string
       readonly message: string
       readonly stack: string
-      /** A fault of the program: the process must not go on. */
+      /** The error is a bug, so the process must not continue. */
       readonly isBug: boolean
     }

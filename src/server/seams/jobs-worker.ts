@@ -1,6 +1,6 @@
 /**
- * The jobs thread: imports the catalog it is told to, then runs job after job, each to its end, blocking
- * where the disk blocks. It looks at the job's cancel flag at every yield.
+ * The jobs thread: imports the given catalog, then runs jobs one at a time to completion, with blocking disk I/O. It
+ * checks the job's cancel flag at every yield.
  */
 import { parentPort, workerData } from 'node:worker_threads'
 import { must } from '../../lib/assert.ts'
@@ -45,7 +45,7 @@ function answerOf(request: JobRequest): JobAnswer {
 }
 
 /**
- * A thread without work collects no garbage, and V8 does not count shared memory: the memtable of a flush and the
+ * An idle thread runs no GC, and V8 does not count shared memory. Without a forced GC, the memtable of a flush and the
  * buffers of a compaction would stay in memory until some later job.
  */
 const collect = collector()

@@ -1,4 +1,4 @@
-/** The last resort works at once, whatever the threads do (R4). */
+/** Tests that killSelf() takes effect immediately, whatever the threads are doing (R4). */
 import assert from 'node:assert/strict'
 import { spawnSync } from 'node:child_process'
 import { test } from 'node:test'

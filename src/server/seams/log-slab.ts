@@ -1,10 +1,9 @@
 /**
- * The memory that the loop and the log-writer thread share: a few control words and one slab of bytes. The
- * loop fills both, then raises SUBMITTED and wakes the thread; until the thread answers they are the
- * thread's.
+ * The memory shared by the main thread and the log-writer thread: a few control words and one slab of bytes. The main
+ * thread fills both, increments SUBMITTED and wakes the writer, which owns them until it responds.
  */
 
-/** Bytes of one hand-over; a larger write takes several. */
+/** The size of one submission. A larger write takes several. */
 export const SLAB_BYTES = 4 * 1024 * 1024
 
 /** Indexes of the control words. */
@@ -14,7 +13,7 @@ export const LENGTH = 2
 /** File offset = OFFSET_HIGH * 2^31 + OFFSET_LOW. */
 export const OFFSET_LOW = 3
 export const OFFSET_HIGH = 4
-/** 1: this hand-over ends the write, sync after it. */
+/** 1 if this submission is the last of its write, and must be followed by a sync. */
 export const SYNC = 5
 
 const CONTROL_BYTES = 64
@@ -35,5 +34,5 @@ export function logSlab(
   }
 }
 
-/** What the thread answers: null = done. */
+/** The writer's response; null means success. */
 export type LogAnswer = { readonly code: string; readonly message: string } | null

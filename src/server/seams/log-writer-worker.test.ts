@@ -1,4 +1,4 @@
-/** The log-writer thread by itself: one hand-over is handled once, however often the thread is woken. */
+/** Tests that the log-writer thread handles each submission once, however often it is woken. */
 import assert from 'node:assert/strict'
 import { closeSync, mkdtempSync, openSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -33,7 +33,7 @@ test('a wake-up without a new hand-over writes and answers nothing', async () =>
       Atomics.add(slab.control, SUBMITTED, 1)
       Atomics.notify(slab.control, SUBMITTED)
       await done
-      // Late wake-ups, as when the loop is held up between raising the number and waking the thread.
+      // Late wake-ups, as when the main thread stalls between incrementing the counter and notifying.
       for (let late = 0; late < 20; late++) Atomics.notify(slab.control, SUBMITTED)
     }
     assert.equal(answers, WRITES)

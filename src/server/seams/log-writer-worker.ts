@@ -1,6 +1,6 @@
 /**
- * The log-writer thread: waits for a hand-over, writes it, syncs when told to, answers. It blocks in the
- * kernel so that nothing else does: the loop goes on, and the thread pool stays free for reads.
+ * The log-writer thread: waits for a submission, writes it, syncs if asked to, and responds. It blocks in the kernel so
+ * that nothing else has to: the event loop keeps running, and the thread pool stays free for reads.
  */
 import { fdatasyncSync, writeSync } from 'node:fs'
 import { parentPort, workerData } from 'node:worker_threads'
@@ -38,8 +38,8 @@ function handle(): LogAnswer {
 }
 
 /**
- * A wake-up alone means nothing: the loop raises SUBMITTED first and wakes the thread after that, so a thread that
- * saw the number in between is woken once more, in vain. Handling that would write a slab that is being filled anew.
+ * Wake-ups can be spurious: the main thread increments SUBMITTED and then notifies, so a writer that saw the new value
+ * in between is woken once more. Acting on that would write a slab that is being refilled.
  */
 for (let handled = 0; ; handled = (handled + 1) | 0) {
   while (Atomics.load(control, SUBMITTED) === handled) Atomics.wait(control, SUBMITTED, handled)

@@ -1,8 +1,8 @@
 /**
- * The loop's side of the log-writer thread: write + fdatasync, in order, one in flight. One thread serves one
- * Disk and is started by the first write. Waking it is an Atomics.notify, its answer a posted message:
- * Atomics.waitAsync in its place measured no different. Syncing on the loop itself makes a lone client up to 1.5 times
- * as fast where a sync takes no time, not where it takes 0.3 ms; and the loop would hang with the disk (R4).
+ * The main thread's side of the log-writer thread: write + fdatasync, in order, one at a time. Each Disk has one
+ * thread, started by its first write. It is woken by Atomics.notify and responds with a posted message;
+ * Atomics.waitAsync measured no faster. Syncing on the event loop makes a single client up to 1.5 times as fast if a
+ * sync takes no time, but not if it takes 0.3 ms, and the loop would hang with the disk (R4).
  */
 import { Worker } from 'node:worker_threads'
 import { assert, must } from '../../lib/assert.ts'
@@ -28,12 +28,12 @@ interface LogWrite {
   readonly done: Callback
 }
 
-/** How far the write in flight has been handed over. */
+/** How much of the write in flight has been submitted. */
 interface Progress {
   chunk: number
-  /** Within that chunk. */
+  /** The offset within that chunk. */
   chunkOffset: number
-  /** Of the whole write. */
+  /** The bytes submitted of the whole write. */
   bytes: number
 }
 
@@ -43,7 +43,7 @@ export class LogWriter {
   #worker: Worker | null = null
   #progress: Progress = { chunk: 0, chunkOffset: 0, bytes: 0 }
   #closed = false
-  /** Why the thread is gone: what it had half done is not known, so nothing is tried again (R6). */
+  /** Why the thread died. Its last write may be half done, so nothing is retried (R6). */
   #death: Error | null = null
 
   /** The chunks must not change until `done`. */
@@ -62,7 +62,7 @@ export class LogWriter {
     this.#submit()
   }
 
-  /** Stops the thread; writes in flight must be done. A thread that hangs in the kernel is not waited for. */
+  /** Stops the thread; no write may be in flight. Does not wait for a thread that hangs in the kernel. */
   close(): void {
     assert(
       this.#queue.length === 0,
@@ -84,7 +84,7 @@ export class LogWriter {
     return worker
   }
 
-  /** Hands over what fits of the first write. */
+  /** Submits as much of the first queued write as fits in the slab. */
   #submit(): void {
     const { control } = this.#slab
     const write = must(this.#queue[0], 'log write')

@@ -1,4 +1,4 @@
-/** Passwords are worked on beside the loop, a few at a time, and beyond a bound refused. */
+/** Tests that passwords are hashed off the event loop, a few at a time, with a bounded queue. */
 import assert from 'node:assert/strict'
 import { pbkdf2Sync } from 'node:crypto'
 import { test } from 'node:test'

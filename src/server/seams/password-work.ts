@@ -1,6 +1,6 @@
 /**
- * Password work on Node's own threads, which files share with it: two at a time, so that a crowd of logins holds up
- * neither the loop nor the disk.
+ * Password hashing on Node's thread pool, which file I/O also uses. It runs two at a time, so that a burst of logins
+ * stalls neither the event loop nor the disk.
  */
 import { pbkdf2 } from 'node:crypto'
 import { limits } from '../../protocol/limits.ts'

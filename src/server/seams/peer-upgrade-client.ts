@@ -1,10 +1,11 @@
-/** The dialling side of an upgrade (transport/upgrade.ts) on a connected socket. */
+/** The client side of an HTTP upgrade (transport/upgrade.ts) on a connected socket. */
 import type { Socket } from 'node:net'
 import { readUpgradeHead, upgradeRequest } from '../../transport/upgrade.ts'
 
 /**
- * Asks the HTTP port at the other end of `socket` to speak the frames between nodes. `done` is called once: with null
- * when it agreed, whatever came behind being put back; not at all when the socket ends before (its owner sees that).
+ * Asks the HTTP port at the other end of `socket` to switch to the peer protocol. On success, `done` is called once
+ * with null, and any bytes after the response are put back. It is not called if the socket ends first; the socket's
+ * owner sees that.
  */
 export function askForUpgrade(socket: Socket, host: string, done: (error: Error | null) => void): void {
   let seen: Buffer = Buffer.alloc(0)

@@ -1,7 +1,7 @@
 /**
- * LOCK-<pid>: how programs without the lock's socket (folder-lock.ts) tell each other who uses a data folder. It is
- * written for them, and theirs are respected. Process ids are used again, and differ between containers: a claim of
- * this boot of the machine only says that there may be a node, and its open files say whether there is.
+ * The PID file LOCK-<pid>: how versions without the socket lock (folder-lock.ts) mark a data directory as in use. We
+ * write one for them and respect theirs. PIDs are reused and differ between containers, so a file from the current boot
+ * only means that there may be a node; the process's open files decide.
  */
 import { readFileSync } from 'node:fs'
 import { readdir, readFile, rename, rm, writeFile } from 'node:fs/promises'
@@ -11,16 +11,16 @@ import { codedError, errorCode } from '../../lib/coded-error.ts'
 import { mayOpenLog, processOn } from '../process-identity.ts'
 
 const NAME = /^LOCK-(\d+)$/
-/** A node that has nothing open yet shows within this time which folder is its own. */
+/** A starting node opens its directory within this time. */
 const STARTING_MS = 1_000
 const LOOK_AGAIN_MS = 20
 
-/** Writes this process's claim, then looks for others. The value removes it. Errors: LOCKED, system errors. */
+/** Writes our PID file, then checks for others. Returns its remover. Errors: LOCKED, system errors. */
 export async function claimByPid(folder: string): Promise<() => Promise<void>> {
   const own = `LOCK-${process.pid}`
   const path = join(folder, own)
   const end = (): Promise<void> => rm(path, { force: true })
-  // What stands under this process's own number is of a dead one, or of one in another container.
+  // A file with this process's own PID belongs to a dead process, or to one in another container.
   const isNumberTaken = await isOfThisBoot(folder, own)
   try {
     await writeFile(`${path}.tmp`, `${process.pid} ${machineBootId()}\n`, { mode: 0o600 })
@@ -50,7 +50,7 @@ async function isOfThisBoot(folder: string, name: string): Promise<boolean> {
   }
 }
 
-/** Throws when one of the claims stands for a node on this folder, or for one that does not show which it uses. */
+/** Throws if a node is using this directory, or if a claimant has not yet shown which one it uses. */
 async function refuseUser(folder: string, claimants: readonly number[]): Promise<void> {
   const deadlineMs = performance.now() + STARTING_MS
   for (;;) {
@@ -67,7 +67,7 @@ export function inUse(folder: string, who: string): Error {
   return codedError('LOCKED', what)
 }
 
-/** Process ids begin anew with each boot; '' where the system does not tell. */
+/** PIDs restart with each boot. Returns '' if the system has no boot id. */
 function machineBootId(): string {
   try {
     return readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim()

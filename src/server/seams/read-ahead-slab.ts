@@ -1,24 +1,24 @@
 /**
- * The memory that the loop and the threads that read ahead share: a few control words and a ring of places in files.
- * The loop fills a place before it raises GIVEN. A thread copies the place before it raises TAKEN, and has it only if
- * nobody else did: until then the loop does not fill it anew.
+ * The memory shared by the main thread and the read-ahead threads: a few control words and a ring of read requests. The
+ * main thread fills a slot before it increments QUEUED. A worker copies the slot before it increments TAKEN, and owns
+ * the request only if no other worker got there first. Until then the slot is not reused.
  */
 
-/** Places that may wait; a power of two. */
+/** The capacity of the ring; a power of two. */
 export const PLACES = 4_096
-/** Words of a place. Offset in the file = OFFSET_HIGH * 2^31 + OFFSET_LOW. */
+/** The words of a slot. File offset = OFFSET_HIGH * 2^31 + OFFSET_LOW. */
 export const FILE_DESCRIPTOR = 0
 export const LENGTH = 1
 export const OFFSET_HIGH = 2
 export const OFFSET_LOW = 3
 const PLACE_WORDS = 4
 
-/** Indexes of the control words. Both numbers wrap around. */
+/** Indexes of the control words. Both counters wrap around. */
 export const GIVEN = 0
 export const TAKEN = 1
-/** How many of a million reads come from the medium, by the latest ones of the threads. */
+/** A moving average of how many of the workers' reads miss the page cache, per million. */
 export const MEDIUM_SHARE = 2
-/** Who raises TAKEN to this tells the loop. */
+/** The worker that increments TAKEN to this value notifies the main thread. */
 export const AWAITED = 3
 const CONTROL_WORDS = 16
 
@@ -38,7 +38,7 @@ export function readAheadSlab(
   }
 }
 
-/** Where the words of the place with this number begin. */
+/** Returns the index of the first word of the slot for this request number. */
 export function placeAt(number: number): number {
   return (number & (PLACES - 1)) * PLACE_WORDS
 }

@@ -1,6 +1,6 @@
 /**
- * A thread that reads what the loop is about to need, and throws it away: the system has it in memory then
- * (read-ahead.ts).
+ * A read-ahead thread: reads blocks that the main thread will soon need and discards them, which loads them into the
+ * page cache (read-ahead.ts).
  */
 import { readSync } from 'node:fs'
 import { parentPort, workerData } from 'node:worker_threads'
@@ -25,21 +25,21 @@ const LATEST_SHARE = 1 / 32
 const { control, places } = readAheadSlab(workerData as SharedArrayBuffer)
 const port = must(parentPort, 'parent of the thread')
 const buffer = Buffer.allocUnsafeSlow(BUFFER_BYTES)
-/** What the process has read from media so far. */
+/** How much the process has read from disk so far. */
 let fromMedia = 0
 
 function readPlace(fd: number, offset: number, length: number): void {
   try {
     readSync(fd, buffer, 0, Math.min(length, BUFFER_BYTES), offset)
   } catch {
-    // Whoever needs these bytes reads them as well, and learns why they are not there.
+    // Whoever needs these bytes reads them too, and gets the error then.
     return
   }
   const { fsRead } = process.resourceUsage()
   const latest = fsRead === fromMedia ? 0 : MILLION
   fromMedia = fsRead
   const share = Atomics.load(control, MEDIUM_SHARE)
-  // Another thread may do the same just now: one read more or less changes little.
+  // This may race with another thread, but one lost sample changes little.
   Atomics.store(control, MEDIUM_SHARE, Math.round(share + (latest - share) * LATEST_SHARE))
 }
 
@@ -56,7 +56,7 @@ for (;;) {
   const length = word(LENGTH)
   const next = (number + 1) | 0
   if (Atomics.compareExchange(control, TAKEN, number, next) !== number) continue
-  // Before it reads: that takes no longer than the message, and a thread that hangs holds up nobody.
+  // Notify before reading: the read takes no longer than the message, and a hung thread then blocks nobody.
   if (Atomics.load(control, AWAITED) === next) port.postMessage(null)
   readPlace(fd, offset, length)
 }

@@ -1,4 +1,4 @@
-/** When files are read ahead. The test's own file is one that the system has in memory. */
+/** Tests of when read-ahead is active. The file that they read is in the page cache. */
 import assert from 'node:assert/strict'
 import { closeSync, openSync } from 'node:fs'
 import { type TestContext, test } from 'node:test'
@@ -8,7 +8,7 @@ import { until } from '../../testing/processes/wait.ts'
 import { ReadAhead } from './read-ahead.ts'
 import { GIVEN, PLACES } from './read-ahead-slab.ts'
 
-/** Units of 512 bytes in a block that does not begin with a page. */
+/** The number of 512-byte units in a block that is not page-aligned. */
 const BLOCK_UNITS = 16
 
 function fixture(t: TestContext) {
@@ -19,7 +19,7 @@ function fixture(t: TestContext) {
     ahead.close()
     closeSync(fd)
   })
-  /** The loop reads `count` blocks, each `every`-th from the medium. */
+  /** The main thread reads `count` blocks, and every `every`-th of them misses the page cache. */
   const blocks = (count: number, every: number): boolean => {
     for (let i = 1; i <= count; i++) {
       if (i % every === 0) units += BLOCK_UNITS
@@ -27,7 +27,7 @@ function fixture(t: TestContext) {
     }
     return ahead.isOn
   }
-  /** Reads of the threads alone turn it off. */
+  /** Only the workers' reads turn it off. */
   const off = (): Promise<boolean> =>
     until('reads from memory to be noticed', () => {
       for (let i = 0; i < 50; i++) ahead.read(fd, 0, 500)

@@ -1,10 +1,10 @@
 /**
- * Has places of files read by threads of its own before the loop needs them (G6), while the system asks the medium for
- * many of them. Linux counts what it asks media for: behind the loop's own reads that tells when it begins, behind
- * those of the threads when it is over.
+ * Read-ahead: dedicated threads load file ranges into the page cache before the main thread needs them (G6). It is
+ * active only while many reads go to disk. Linux counts a process's disk reads: sampled after the main thread's reads,
+ * the count turns read-ahead on, and sampled after the workers' reads, it turns it off.
  *
- * Nobody waits for these reads, closing a file included: by then its descriptor may be that of another one. To read a
- * place of that, too, changes nothing.
+ * Nothing waits for these reads, not even closing a file. The descriptor may then belong to another file, but reading
+ * that one is harmless.
  */
 import { Worker } from 'node:worker_threads'
 import {
@@ -22,19 +22,19 @@ import {
 } from './read-ahead-slab.ts'
 import { siblingModule } from './sibling-module.ts'
 
-/** As many places may wait for each thread at work before another one joins it: a quick medium needs no second. */
+/** The backlog per busy thread before another is added. A fast disk needs only one. */
 const PLACES_EACH = 32
 const THREADS_MAX = 4
-/** The loop's reads between two looks at what the process has read from media. */
+/** The number of main-thread reads between two samples of the disk read counter. */
 const LOOK_READS = 32
-/** Of these reads one in four comes from the medium: so much then, in units of 512 bytes, for blocks of 4 KiB. */
+/** The threshold in 512-byte units: one in four of those reads goes to disk, with 4 KiB blocks. */
 const LOOK_UNITS = (LOOK_READS / 4) * 8
-/** Of a million: the share of the threads' reads, at the beginning and at the end. */
+/** Per million: the initial share of the workers' reads that go to disk, and the share that ends it. */
 const SHARE_FIRST = 500_000
 const SHARE_MIN = 200_000
 
 interface Waiter {
-  /** GIVEN when it came. */
+  /** The value of QUEUED when the waiter arrived. */
   readonly number: number
   readonly done: () => void
 }
@@ -42,23 +42,23 @@ interface Waiter {
 export class ReadAhead {
   readonly #slab = readAheadSlab()
   readonly #threads: Worker[] = []
-  /** In the order of their numbers. */
+  /** Ordered by their numbers. */
   #waiters: Waiter[] = []
-  /** The first thread has started, which takes longer than what it will read. */
+  /** True once the first thread is running. Starting it takes longer than its reads. */
   #isUp = false
   #isOn = false
   readonly #fromMedia: () => number
-  /** Of the loop, since the last look, and what #fromMedia said then. */
+  /** The main thread's reads since the last sample, and the value of #diskReads at that sample. */
   #reads = 0
   #fromMediaBefore = 0
 
-  /** `fromMedia`: what this process has read from media so far, in units of 512 bytes. */
+  /** `diskReads` returns how much this process has read from disk so far, in 512-byte units. */
   constructor(fromMedia = () => process.resourceUsage().fsRead) {
     this.#fromMedia = fromMedia
     this.#fromMediaBefore = fromMedia()
   }
 
-  /** Whether it pays. */
+  /** Whether read-ahead is currently worthwhile. */
   get isOn(): boolean {
     if (!this.#isOn || Atomics.load(this.#slab.control, MEDIUM_SHARE) >= SHARE_MIN) return this.#isOn
     this.#fromMediaBefore = this.#fromMedia()
@@ -66,18 +66,18 @@ export class ReadAhead {
     return false
   }
 
-  /** The loop has read something itself. */
+  /** Called after each read on the main thread. */
   onRead(): void {
     if (this.#isOn || ++this.#reads < LOOK_READS) return
     this.#reads = 0
     const fromMedia = this.#fromMedia()
-    // Merges may have read it as well: then the threads find out.
+    // Compactions may have caused those disk reads; the workers then find that out.
     this.#isOn = fromMedia - this.#fromMediaBefore >= LOOK_UNITS
     this.#fromMediaBefore = fromMedia
     if (this.#isOn) Atomics.store(this.#slab.control, MEDIUM_SHARE, SHARE_FIRST)
   }
 
-  /** Does nothing when too many places wait (G7). */
+  /** Does nothing if the ring is full (G7). */
   read(fd: number, offset: number, length: number): void {
     const { control, places } = this.#slab
     const given = Atomics.load(control, GIVEN)
@@ -88,12 +88,12 @@ export class ReadAhead {
     places[at + OFFSET_HIGH] = Math.floor(offset / 2 ** 31)
     places[at + OFFSET_LOW] = offset % 2 ** 31
     Atomics.store(control, GIVEN, (given + 1) | 0)
-    // Only now: until the place was there the last thread could still fall asleep.
+    // Check only now: until the request was published, the last thread could still go to sleep.
     const waiting = this.#waitingBefore(given)
     if (waiting % PLACES_EACH === 0) this.#wakeOne(waiting / PLACES_EACH)
   }
 
-  /** Calls back, in a later turn, when nothing waits that was asked for so far. False: nothing does. */
+  /** Calls `done` asynchronously once all requests so far are taken. Returns false if they already are. */
   whenTaken(done: () => void): boolean {
     const number = Atomics.load(this.#slab.control, GIVEN)
     if (!this.#isUp || this.#isTaken(number)) return false
@@ -106,7 +106,7 @@ export class ReadAhead {
     for (const thread of this.#threads.splice(0)) void thread.terminate()
   }
 
-  /** Places ahead of that with this number. */
+  /** The number of requests waiting before the one with this number. */
   #waitingBefore(number: number): number {
     return (number - Atomics.load(this.#slab.control, TAKEN)) | 0
   }
@@ -115,7 +115,7 @@ export class ReadAhead {
     return ((Atomics.load(this.#slab.control, TAKEN) - number) | 0) >= 0
   }
 
-  /** Has a thread tell when the first waiter's turn has come; if it came before they knew, none would. */
+  /** Asks the workers to signal when the first waiter is due, then checks whether it already was. */
   #await(): void {
     const [first] = this.#waiters
     if (first === undefined) return
@@ -130,11 +130,11 @@ export class ReadAhead {
     for (const { done } of ready) done()
   }
 
-  /** `others` are at work. Whoever is awake goes on until no place waits. */
+  /** `others` threads are busy. A thread that is awake keeps going until the ring is empty. */
   #wakeOne(others: number): void {
     if (Atomics.notify(this.#slab.control, GIVEN, 1) > 0) return
     const { length } = this.#threads
-    // What gathers while the first one starts says nothing of the medium.
+    // A backlog that builds up while the first thread starts says nothing about the disk.
     if (length === 0 || (this.#isUp && length <= others && length < THREADS_MAX)) this.#start()
   }
 
@@ -147,7 +147,7 @@ export class ReadAhead {
       this.#isUp = true
     })
     thread.on('message', this.#onTaken)
-    // Without it the loop reads as before.
+    // Without the thread, the main thread simply does its own reads.
     thread.on('error', () => {
       this.#isUp = false
       for (const { done } of this.#waiters.splice(0)) done()

@@ -1,6 +1,6 @@
 /**
- * The thread that watches the loop's reads (read-watch.ts), and ends the process when one does not end (R4). Only time
- * in which this process ran counts: a tick counts as one, however late it comes.
+ * The watchdog thread (read-watch.ts): kills the process if a read on the main thread hangs (R4). Only time in which
+ * the process was running counts: each tick counts once, however late it comes.
  */
 import { write } from 'node:fs'
 import { workerData } from 'node:worker_threads'
@@ -16,13 +16,13 @@ function sleep(): void {
   Atomics.wait(nobody, 0, 0, TICK_MS)
 }
 
-/** Sockets first: a thread that hangs in the kernel keeps them open, even if its process was killed. */
+/** Closes sockets first: a thread that hangs in the kernel keeps them open even after SIGKILL. */
 function end(): void {
-  // Not by this thread: standard error may be a file on the disk that hangs.
+  // Write asynchronously, because standard error may be a file on the hung disk.
   write(2, `A read of the disk has not ended for ${deadMs / 1_000} s: the process ends\n`, () => {})
   sleep()
   closeSockets()
-  // The first process of a container survives that, until its loop runs again (ReadWatch.end()).
+  // PID 1 of a container survives this until its event loop runs again (ReadWatchdog.end()).
   process.kill(process.pid, 'SIGKILL')
 }
 

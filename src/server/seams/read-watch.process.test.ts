@@ -1,4 +1,4 @@
-/** What ends a process whose loop hangs in a read: each way is tried in a process of its own. */
+/** Tests of the watchdog for hung reads. Each case runs in its own process. */
 import assert from 'node:assert/strict'
 import { spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
@@ -7,8 +7,8 @@ import { test } from 'node:test'
 import { siblingModule } from './sibling-module.ts'
 
 /**
- * Arguments for Node: a program that has the export `name` of a module. Without --input-type: threads inherit that, and
- * refuse to load a file then.
+ * Returns Node arguments for a script that imports `name` from a module. It avoids --input-type, which threads inherit
+ * and which makes them refuse to load a file.
  */
 function program(module: URL, name: string, text: string): string[] {
   return ['-e', `import(${JSON.stringify(module.href)}).then(({ ${name} }) => {${text}})`]

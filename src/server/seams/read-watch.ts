@@ -1,6 +1,6 @@
 /**
- * Watches the loop while it reads a file: a disk that hangs holds it up, and every timer that would end the process
- * (R4). A thread that does nothing else ends it then (read-watch-worker.ts).
+ * A watchdog for synchronous reads on the event loop. A hung disk blocks the loop, including every timer that would end
+ * the process (R4), so a dedicated thread ends it instead (read-watch-worker.ts).
  */
 import { Worker } from 'node:worker_threads'
 import { killSelf } from './kill-self.ts'
@@ -8,9 +8,9 @@ import { siblingModule } from './sibling-module.ts'
 
 const DEAD_MS = 30_000
 
-/** What the thread gets. */
+/** The watchdog thread's workerData. */
 export interface ReadWatchData {
-  /** One shared word: the number of the read under way, or 0. The thread takes it away before it ends the process. */
+  /** One shared word: the number of the read in progress, or 0. The thread clears it before it kills. */
   readonly current: Int32Array
   /** A read that takes longer ends the process. */
   readonly deadMs: number
@@ -29,7 +29,7 @@ export class ReadWatch {
         name: 'read-watch',
       })
     } catch {
-      // The system has no thread to give.
+      // The system cannot create another thread.
       return
     }
     this.#worker.unref()
@@ -39,7 +39,7 @@ export class ReadWatch {
     })
   }
 
-  /** Without its thread nobody may read on the loop. */
+  /** Reads on the event loop are allowed only while the thread is running. */
   get isOn(): boolean {
     return this.#worker !== null
   }
@@ -49,7 +49,7 @@ export class ReadWatch {
     Atomics.store(this.#current, 0, this.#number)
   }
 
-  /** Does not return when the thread has begun to end the process: the loop may have lost its sockets. */
+  /** Does not return if the thread has started to kill the process: the sockets may already be closed. */
   end(): void {
     if (Atomics.exchange(this.#current, 0, 0) !== this.#number) killSelf()
   }

@@ -1,4 +1,4 @@
-/** The real clock where the system tells little. */
+/** Tests of the real clock when the system cannot report its uptime. */
 import assert from 'node:assert/strict'
 import { spawnSync } from 'node:child_process'
 import { test } from 'node:test'

@@ -5,7 +5,7 @@ import type { Clock, Timer } from '../../lib/clock.ts'
 
 /** Longest delay that setTimeout takes. */
 const TIMEOUT_MS_MAX = 2 ** 31 - 1
-/** From here on a wait is a millisecond longer at once: the loop would wake up early, for nothing, most times. */
+/** Delays from this length on get an extra millisecond; otherwise the loop would usually wake too early. */
 const LONG_MS = 5
 
 export class RealClock implements Clock {
@@ -31,8 +31,8 @@ export class RealClock implements Clock {
 }
 
 /**
- * Containers may have an uptime of their own there. Without a free descriptor os.uptime() tells the machine's instead,
- * which would look like a sleep of all the days between the two.
+ * A container may have its own /proc/uptime. Without a free descriptor, os.uptime() reports the host's instead, and the
+ * difference would look like a suspend of many days.
  */
 function linuxUptimeMs(): number {
   try {
@@ -42,9 +42,7 @@ function linuxUptimeMs(): number {
   }
 }
 
-/**
- * The loop's own time is coarse: a timer that wakes early by the process's clock is armed again for the rest.
- */
+/** The event loop's clock is coarse, so a timer that fires early by the process's clock is rearmed. */
 class RealTimer implements Timer {
   readonly #dueMs: number
   readonly #fn: () => void

@@ -1,4 +1,4 @@
-/** When the bytes of a real connection go to the kernel; everything else is in the conformance suite. */
+/** Tests of when a real connection passes its bytes to the kernel. The conformance suite covers the rest. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { realWaiter, settle } from '../../testing/conformance/harness.ts'

@@ -1,6 +1,6 @@
 /**
- * A Connection over a stream socket (TCP, or TLS over it). What is written during a turn leaves with flush(), or when
- * the running callback and what it queued with process.nextTick are done: in one write, small pieces copied together.
+ * A Connection over a stream socket (TCP or TLS). Writes are buffered until flush(), or until the running callback and
+ * its process.nextTick queue are done. They are then sent in one write, with small chunks coalesced.
  */
 import type { Socket } from 'node:net'
 import { readShared } from '../../frontends/connection/shared-reads.ts'
@@ -8,14 +8,14 @@ import { copyToKeep } from '../../lib/bytes.ts'
 import type { Connection, PeerIdentity } from '../../transport/network.ts'
 import { remoteOf } from './remote-address.ts'
 
-/** Pieces up to this size are copied together: cheaper than an entry of their own in a vectored write. */
+/** Chunks up to this size are coalesced, which is cheaper than their own entry in a vectored write. */
 const COPY_BYTES_MAX = 16 * 1024
 
 export class RealConnection implements Connection {
   readonly remote: string
   readonly identity: PeerIdentity | null
   readonly #socket: Socket
-  /** The TCP socket below a TLS one, else the same. */
+  /** The TCP socket underneath a TLS socket; otherwise the same as #socket. */
   readonly #carrier: Socket
   #pending: Buffer[] = []
   #pendingBytes = 0

@@ -1,6 +1,6 @@
 /**
- * The real Disk: the operating system's files through the thread pool, the log's writes through a thread of their own
- * (log-writer.ts), and what the system has in memory on the loop (warm-reads.ts).
+ * The real Disk. File operations use the thread pool, log writes use their own thread (log-writer.ts), and reads from
+ * the page cache run on the event loop (warm-reads.ts).
  */
 import {
   close,
@@ -45,7 +45,7 @@ const FLAGS: Readonly<Record<OpenMode, number>> = {
   write: constants.O_RDWR,
   create: constants.O_RDWR | constants.O_CREAT,
 }
-/** Chunks of one writev: the smallest limit of the systems we run on. */
+/** The most chunks in one writev: the smallest limit among the supported systems. */
 const CHUNKS_MAX = 1_024
 
 export class RealDisk implements Disk {
@@ -84,8 +84,8 @@ export class RealDisk implements Disk {
   }
 
   /**
-   * Durable on return, with every parent it made. Not by mkdir's own `recursive`: it never ends below a folder that
-   * exists but takes no folders (/proc).
+   * Creates the directory and its parents durably. It avoids mkdir's `recursive`, which loops forever under a directory
+   * that exists but allows no subdirectories (/proc).
    */
   makeFolder(folder: string, done: Callback): void {
     makeOne(folder, (error) => {
@@ -122,16 +122,14 @@ export class RealDisk implements Disk {
     toCallback(lockFolder(folder), done)
   }
 
-  /** Stops the threads of its own; writes of the log must be done. */
+  /** Stops the disk's threads. No log write may be in flight. */
   close(): void {
     this.#logWriter.close()
     this.#warmReads.close()
   }
 }
 
-/**
- * An open file. close() waits for what is in flight: the system may give the number to another file at once.
- */
+/** An open file. close() waits for operations in flight, because the descriptor may be reused at once. */
 class RealFile implements DiskFile {
   readonly path: string
   readonly #fd: number
@@ -154,7 +152,7 @@ class RealFile implements DiskFile {
     this.#readInto(bytes, 0, offset, done)
   }
 
-  /** Nothing else of this process can close the file meanwhile. */
+  /** The read is synchronous, so nothing in this process can close the file during it. */
   readNow(offset: number, into: Buffer, mayBlock = false): ReadNow {
     return this.#closing ? 'none' : this.#warmReads.read(this.#fd, offset, into, mayBlock)
   }
@@ -213,7 +211,7 @@ class RealFile implements DiskFile {
     })
   }
 
-  /** `chunks` has no empty ones: the system may write any part of what it is given. */
+  /** Continues after short writes. `chunks` must not contain empty buffers. */
   #writeFrom(chunks: Buffer[], offset: number, done: Callback): void {
     writev(this.#fd, chunks.slice(0, CHUNKS_MAX), offset, (error, count) => {
       const rest = error ? [] : without(chunks, count)
@@ -263,7 +261,7 @@ function without(chunks: Buffer[], count: number): Buffer[] {
   return rest
 }
 
-/** Makes one folder, unless there is one, and syncs its parent. */
+/** Creates one directory unless it exists, and syncs its parent. */
 function makeOne(folder: string, done: Callback): void {
   mkdir(folder, { mode: 0o700 }, (error) => {
     if (error === null) return syncFolder(dirname(folder), done)

@@ -20,7 +20,7 @@ const FLAGS: Readonly<Record<OpenMode, number>> = {
   create: constants.O_RDWR | constants.O_CREAT,
 }
 
-/** Counts what it opened, so that a job that failed leaves no file open. */
+/** Tracks the files that it opened, so that a failed job leaks none. */
 export class RealJobDisk implements JobDisk {
   readonly #open = new Set<RealJobFile>()
 

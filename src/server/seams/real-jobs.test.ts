@@ -1,4 +1,4 @@
-/** The jobs thread: order, errors, its death. */
+/** Tests of the jobs thread: ordering, errors, and the death of the thread. */
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { test } from 'node:test'

@@ -1,7 +1,7 @@
 /**
- * The real Jobs: one worker thread that runs one job at a time (jobs-worker.ts). When the thread dies, every
- * job it was given or waits for it fails with WORKER_DIED, and the next job starts a new one. Outputs are
- * structured clones: a Buffer arrives as a Uint8Array.
+ * The real Jobs: one worker thread that runs one job at a time (jobs-worker.ts). If the thread dies, all running and
+ * queued jobs fail with WORKER_DIED, and the next job starts a new thread. Outputs are structured clones, so a Buffer
+ * arrives as a Uint8Array.
  */
 import { Worker } from 'node:worker_threads'
 import { must } from '../../lib/assert.ts'
@@ -42,7 +42,7 @@ export class RealJobs implements Jobs {
     }
   }
 
-  /** Ends the thread wherever it is; its job and those that wait fail. */
+  /** Terminates the thread immediately. The running job and all queued jobs fail. */
   close(): void {
     void this.#worker?.terminate()
   }
@@ -52,7 +52,7 @@ export class RealJobs implements Jobs {
     try {
       this.#worker ??= this.#start()
     } catch (error) {
-      // The system has no thread to give.
+      // The system cannot create another thread.
       setImmediate(() => this.#onExit(error as Error))
       return
     }

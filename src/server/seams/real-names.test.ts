@@ -1,4 +1,4 @@
-/** Names as the system would search for them; the rest is in the conformance suite. */
+/** Tests of DNS search domains. The conformance suite covers the rest. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { searchedNames } from './real-names.ts'

@@ -1,7 +1,7 @@
 /**
- * What names stand for. Hosts are looked up by the system itself, with its file of hosts and its search domains. It has
- * no call for services, so SRV records are asked for here, under the names that the system would try. With name servers
- * of their own, all names are asked of those, exactly as they are.
+ * DNS resolution. Hosts are looked up by the system resolver, with its hosts file and search domains. It has no call
+ * for SRV records, so those are queried here, under the names that the system would try. If name servers are
+ * configured, all names are sent to them unchanged.
  */
 import { type LookupAllOptions, type LookupOptions, lookup, Resolver } from 'node:dns'
 import { readFile } from 'node:fs'
@@ -11,13 +11,13 @@ import type { Callback } from '../../storage/disk.ts'
 import type { Address } from '../../transport/network.ts'
 
 const SETTINGS = '/etc/resolv.conf'
-/** For each of two attempts with each server. */
+/** Two attempts per server, each with this timeout. */
 const ASK = { timeout: 2_000, tries: 2 } as const
 const ALL: LookupAllOptions = { all: true }
-/** As resolvers have it: more search domains are not used, nor more dots wanted. */
+/** The usual resolver limits on search domains and on ndots. */
 const DOMAINS_MAX = 6
 const DOTS_MAX = 15
-/** The name is there, without records of the kind that was asked for. */
+/** The name exists, but has no records of the requested type. */
 const NO_DATA = 'ENODATA'
 const NOT_FOUND = 'ENOTFOUND'
 
@@ -26,7 +26,7 @@ type Answer<T> = (error: Error | null, found: readonly T[]) => void
 export class RealNames {
   readonly #servers: readonly string[]
 
-  /** `servers`: IP addresses, with or without a port; none = those of the system. */
+  /** `servers` are IP addresses with optional ports. If empty, the system's servers are used. */
   constructor(servers: readonly string[] = []) {
     this.#servers = servers
   }
@@ -66,7 +66,7 @@ export class RealNames {
     })
   }
 
-  /** Under the first of the names that has records; one that cannot be asked for ends the search. */
+  /** Uses the first name that has records. A failed query ends the search. */
   #findServiceAt([name, ...others]: readonly string[], finish: Answer<Address>): void {
     this.#resolver().resolveSrv(name ?? '', (error, records) => {
       if (isAbsence(error) && others.length > 0) return this.#findServiceAt(others, finish)
@@ -74,7 +74,7 @@ export class RealNames {
     })
   }
 
-  /** A new one knows the present settings of the system. */
+  /** A new resolver picks up the system's current settings. */
   #resolver(): Resolver {
     const resolver = new Resolver(ASK)
     if (this.#servers.length > 0) resolver.setServers(this.#servers)
@@ -82,7 +82,7 @@ export class RealNames {
   }
 }
 
-/** The names that a resolver with these settings asks for, in order. */
+/** Returns the names that a resolver with these settings queries, in order. */
 export function searchedNames(name: string, settings: string): readonly string[] {
   if (name.endsWith('.')) return [name]
   let domains: readonly string[] = []
@@ -100,7 +100,7 @@ export function searchedNames(name: string, settings: string): readonly string[]
   return name.split('.').length > dots ? [name, ...longer] : [...longer, name]
 }
 
-/** Whoever found something succeeds; absence has one code. */
+/** Any result counts as success, and all kinds of absence map to one error code. */
 function finisher<T>(name: string, done: Callback<readonly T[]>): Answer<T> {
   return (error, found) => {
     if (found.length > 0) done(null, found)

@@ -1,4 +1,4 @@
-/** The real Network: TCP through node:net, with TLS over it when the node has a certificate. */
+/** The real Network: TCP through node:net, with TLS if the node has a certificate. */
 import { createConnection, createServer, type Socket } from 'node:net'
 import { codedError } from '../../lib/coded-error.ts'
 import { bracketed } from '../../lib/host-port.ts'
@@ -15,7 +15,7 @@ import { RealNames } from './real-names.ts'
 export class RealNetwork implements Network {
   readonly #tls: PeerTls | null
   readonly #names: RealNames
-  /** Connections of which nothing was heard yet, oldest first. */
+  /** Connections that have sent nothing yet, oldest first. */
   readonly #silent = new Set<Socket>()
 
   constructor(tls: PeerTls | null = null, names = new RealNames()) {
@@ -32,12 +32,12 @@ export class RealNetwork implements Network {
     server.once('error', onError)
     server.listen({ host: address.host, port: address.port, exclusive: true }, () => {
       server.off('error', onError)
-      // Out of descriptors while accepting: that connection is lost, the listener is not.
+      // Running out of descriptors in accept() loses that connection, but not the listener.
       server.on('error', () => {})
       const bound = server.address()
       const port = typeof bound === 'object' && bound !== null ? bound.port : address.port
       const close = (closed: Callback): void => {
-        // The server's own callback waits for the connections too; they are not the listener's.
+        // The server's own callback would also wait for the connections, which the listener does not own.
         server.close()
         setImmediate(() => closed(null))
       }
@@ -66,7 +66,7 @@ export class RealNetwork implements Network {
       })
     }
     if (!tls.takesPlain) return secure()
-    // A dialler speaks first, in either way; one that says nothing gets the time of a handshake.
+    // The dialler speaks first, with or without TLS. A silent one gets the handshake timeout.
     const isKnown = (bytes: Buffer): boolean => isTls(bytes) !== null
     const timer = tls.acceptor.whenTooLong(() => socket.destroy())
     const cancel = (): void => {
@@ -87,7 +87,7 @@ export class RealNetwork implements Network {
     })
   }
 
-  /** R20: the oldest gives way. */
+  /** R20: evicts the oldest silent connection. */
   #keepSilent(socket: Socket): void {
     this.#silent.add(socket)
     if (this.#silent.size <= limits.tlsHandshakes) return
@@ -95,7 +95,7 @@ export class RealNetwork implements Network {
   }
 }
 
-/** One attempt to connect: TCP, then TLS where it is spoken, all within one time limit. */
+/** One connection attempt: TCP, then TLS if enabled, all within one timeout. */
 class Dial {
   readonly #tls: PeerTls | null
   readonly #names: RealNames
@@ -130,7 +130,7 @@ class Dial {
     })
   }
 
-  /** The HTTP port there takes nodes in plain text only (server/config.ts refuses other settings). */
+  /** An HTTP port accepts peers only in plaintext (server/config.ts rejects other settings). */
   #upgrade(socket: Socket): void {
     const { host, port } = this.#address
     const failed = (error: Error): void => this.#fail(error)
@@ -143,7 +143,7 @@ class Dial {
       socket.off('end', ended)
       if (error !== null) return this.#fail(error)
       this.#succeed(new RealConnection(socket))
-      // It was paused: what came behind the answer belongs to the connection.
+      // The socket was paused, because the bytes after the response belong to the connection.
       socket.resume()
     })
   }
@@ -177,7 +177,7 @@ class Dial {
     })
   }
 
-  /** --tls-peer both: this peer is not told to speak TLS yet. */
+  /** --tls-peer both: this peer is not configured for TLS yet. */
   #connectPlain(failed: Socket): void {
     discard(failed)
     this.#connect((socket) => this.#succeed(new RealConnection(socket)))
@@ -198,7 +198,7 @@ class Dial {
   }
 }
 
-/** An error of the dying socket has no listener any more, and is nobody's business. */
+/** Ignores errors from the closing socket, which has no listener left. */
 function discard(socket: Socket): void {
   socket.on('error', () => {})
   socket.destroy()

@@ -1,6 +1,6 @@
 /**
- * The real Random: seeded from the operating system, whose generator also makes bytes(), because those become
- * ids and salts that nobody may guess.
+ * The real Random, seeded by the operating system. bytes() uses the system's generator directly, because its output
+ * becomes ids and salts that must be unguessable.
  */
 import { randomBytes } from 'node:crypto'
 import { type Random, SeededRandom } from '../../lib/random.ts'
@@ -24,7 +24,7 @@ export class RealRandom implements Random {
     return randomBytes(size)
   }
 
-  /** Independent of this one, whatever `label`. */
+  /** Returns an independent generator, whatever the label. */
   fork(_label: string): Random {
     return new RealRandom()
   }

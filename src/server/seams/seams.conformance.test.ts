@@ -1,4 +1,4 @@
-/** The conformance suites of src/testing over the real seams. */
+/** Runs the conformance suites of src/testing against the real seams. */
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

@@ -1,7 +1,7 @@
-/** Hands what a promise comes to to a callback. */
+/** An adapter from promises to callbacks. */
 import type { Callback } from '../../storage/disk.ts'
 
-/** In a turn of its own: what `done` throws is no failure of the promise. */
+/** Calls `done` outside the promise chain, so that an exception from it does not become a rejection. */
 export function toCallback<T>(promise: Promise<T>, done: Callback<T>): void {
   promise.then(
     (value) => setImmediate(done, null, value),

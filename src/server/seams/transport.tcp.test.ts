@@ -1,4 +1,4 @@
-/** The transport over real sockets: what the simulation cannot vouch for. */
+/** Tests of the transport over real sockets, for what the simulation cannot cover. */
 import assert from 'node:assert/strict'
 import { createConnection } from 'node:net'
 import { test } from 'node:test'
@@ -42,14 +42,14 @@ function open(name: string, clusterSecret = 's3cret', clock = new RealClock()): 
   })
 }
 
-/** No silence lasts for long by it: what is noticed is noticed without it. Timers fire as always. */
+/** A frozen clock, so that no failure can be detected by a silence timeout. Timers still fire. */
 class StandingClock extends RealClock {
   override monotonicMs(): number {
     return 0
   }
 }
 
-/** Waits until `condition` holds, looking once per turn of the event loop. */
+/** Waits until `condition` holds, checking once per event-loop iteration. */
 async function until(condition: () => boolean, what: string): Promise<void> {
   const deadlineMs = performance.now() + WAIT_MS
   while (!condition()) {

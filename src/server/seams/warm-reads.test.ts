@@ -1,4 +1,4 @@
-/** When the loop may read at once, and what it says of the disk, by a clock of the test's own. */
+/** Tests, with a fake clock, of when synchronous reads are allowed and how they are classified. */
 import assert from 'node:assert/strict'
 import { closeSync, openSync } from 'node:fs'
 import { type TestContext, test } from 'node:test'
@@ -11,7 +11,7 @@ class Loop {
   readonly reads = new WarmReads(() => this.#tick())
   readonly #fd = openSync(fileURLToPath(import.meta.url), 'r')
   nowMs = 0
-  /** What each read takes. */
+  /** How long each read takes. */
   readMs = 0
 
   constructor(t: TestContext) {

@@ -1,24 +1,24 @@
 /**
- * Reads on the loop, for what the system has in memory (DiskFile.readNow): there a read costs a tenth of one through
- * the thread pool. A disk that hangs would hold up the loop, too, and with it all that R4 asks of a node then. So
- * nothing is read at once while a log write waits long, nor without the thread that ends the process in its place, nor
- * when the reads of a turn have taken their time (G5).
+ * Synchronous reads from the page cache on the event loop (DiskFile.readNow), at a tenth of the cost of the thread
+ * pool. A hung disk would block the loop, and with it everything that R4 requires of a node. So such reads are refused
+ * while a log write is slow, while the watchdog thread is not running, and once the reads of one event-loop iteration
+ * have used up their budget (G5).
  */
 import { readSync } from 'node:fs'
 import type { ReadNow } from '../../storage/disk.ts'
 import { ReadAhead } from './read-ahead.ts'
 import { ReadWatch } from './read-watch.ts'
 
-/** G4: reads that take so long on average cost the loop more than a trip through the thread pool. */
+/** G4: reads that average this long cost the event loop more than a trip through the thread pool. */
 const COLD_MS = 0.15
-/** The latest read's share of the average. No read counts as longer than the other: a thread may lose its core. */
+/** The newest read's weight in the average, and a cap on each sample, since a thread may be preempted. */
 const LATEST_SHARE = 1 / 8
 const COUNTED_MS = 0.5
-/** A disk that lets the log wait for so long may be about to hang. */
+/** A disk that delays a log write for this long may be about to hang. */
 const LATE_MS = 50
-/** G5: what the reads of one turn may take, but for the last. */
+/** G5: the time budget for the reads of one event-loop iteration. The last read may exceed it. */
 const TURN_MS = 4
-/** From so much on the end of the turn is waited for: most turns take less, and need not be. */
+/** The budget reset is scheduled only once this much is spent, so most iterations need none. */
 const WAITING_MS = TURN_MS / 16
 
 export class WarmReads {
@@ -26,12 +26,12 @@ export class WarmReads {
   readonly ahead = new ReadAhead()
   /** Starts with the first read. */
   #watch: ReadWatch | null = null
-  /** What the latest reads took on average. */
+  /** The moving average of the read time. */
   #averageMs = 0
   #logWrites = 0
   /** When the log write in flight began. */
   #logWriteMs = 0
-  /** What reads took since the last turn whose end was waited for. */
+  /** The time spent in reads since the last budget reset. */
   #turnMs = 0
 
   constructor(now = () => performance.now()) {
@@ -49,7 +49,7 @@ export class WarmReads {
     try {
       length = readSync(fd, into, 0, into.length, offset)
     } catch {
-      // The asynchronous read that follows fails as well, and its error is looked at.
+      // The asynchronous read that follows fails too, and reports the error.
     }
     this.#watch.end()
     const tookMs = this.#now() - startMs
@@ -59,7 +59,7 @@ export class WarmReads {
     return this.#isCold(tookMs) ? 'cold' : 'warm'
   }
 
-  /** Those of one Disk are in flight one after the other. */
+  /** The log writes of one Disk run one at a time. */
   logWriteBegan(): void {
     if (this.#logWrites === 0) this.#logWriteMs = this.#now()
     this.#logWrites++
@@ -85,7 +85,7 @@ export class WarmReads {
     this.#turnMs = 0
   }
 
-  /** Behind a cold read the next slow one is cold, too, and the next quick one is not. */
+  /** After a cold read, the next slow read is also cold, and the next fast one is not. */
   #isCold(tookMs: number): boolean {
     this.#averageMs += (Math.min(tookMs, COUNTED_MS) - this.#averageMs) * LATEST_SHARE
     if (this.#averageMs <= COLD_MS) return false

@@ -1,7 +1,7 @@
 /**
- * The server side of TLS for one port: handshakes on sockets that others accepted. What strangers can make a node do is
- * bounded: each handshake has a deadline, there are at most `handshakesMax` of them (the oldest gives way, so that a
- * flood of silent connections keeps nobody out), and no more than a few begin in one turn of the loop.
+ * The server side of TLS for one port: handshakes on sockets that were already accepted. The work that unauthenticated
+ * clients can cause is bounded. Each handshake has a deadline. At most limits.tlsHandshakes are pending, and the oldest
+ * is evicted, so a flood of silent connections locks nobody out. Only a few start in each event-loop iteration.
  */
 import { constants } from 'node:crypto'
 import type { Socket } from 'node:net'
@@ -13,7 +13,7 @@ import { remoteOf } from '../seams/remote-address.ts'
 import type { TlsMaterial } from './material.ts'
 import { handshakeFailure } from './reasons.ts'
 
-/** Whether the other side must show a certificate: not asked for, verified when shown, or demanded. */
+/** Whether clients must present a certificate: not requested, verified if presented, or required. */
 export type ClientCertificates = 'none' | 'optional' | 'required'
 
 export interface AcceptorOptions {
@@ -23,9 +23,9 @@ export interface AcceptorOptions {
   readonly handshakeMs: number
   /** Application protocol (RFC 7301), e.g. 'http/1.1'; '' = none. */
   readonly protocol: string
-  /** What a client is told, over TLS, whose certificate is missing or no good; '' = nothing. */
+  /** The message sent over TLS to a client whose certificate is missing or invalid; '' sends none. */
   readonly refusal: string
-  /** Why a connection was refused. */
+  /** Called with the reason when a connection is refused. */
   readonly onRefused: (remote: string, reason: string) => void
 }
 
@@ -42,7 +42,7 @@ interface Pending {
 export class TlsAcceptor {
   readonly #options: AcceptorOptions
   readonly #server: Server
-  /** By both ends of the connection, oldest first. */
+  /** Keyed by both endpoints of the connection, oldest first. */
   readonly #pending = new Map<string, Pending>()
 
   constructor(options: AcceptorOptions) {
@@ -51,10 +51,10 @@ export class TlsAcceptor {
     this.#server = createServer({
       ...material.options,
       requestCert: clients !== 'none',
-      // Judged in #certificateRefusal, where the reason is known and can be told.
+      // Verified in #certificateRefusal, where the reason is known and can be reported.
       rejectUnauthorized: false,
       secureOptions: constants.SSL_OP_NO_RENEGOTIATION,
-      // Far behind the deadline here, which knows what to say, and leaves out when this process stood still.
+      // Much later than our own deadline, which gives a reason and discounts stalls of this process.
       handshakeTimeout: 10 * handshakeMs,
       allowHalfOpen: true,
       ...(protocol === '' ? {} : { ALPNProtocols: [protocol] }),
@@ -63,24 +63,24 @@ export class TlsAcceptor {
     this.#server.on('tlsClientError', (error, socket) => this.#failed(error, socket))
   }
 
-  /** Handshakes that are not finished. */
+  /** The number of pending handshakes. */
   get handshakes(): number {
     return this.#pending.size
   }
 
-  /** Calls `cut` when a handshake that begins now has taken too long. */
+  /** Calls `cut` when a handshake that starts now times out. */
   whenTooLong(cut: () => void): Timer {
     return setPatientTimer(this.#options.clock, this.#options.handshakeMs, cut)
   }
 
-  /** Handshakes from now on use another certificate; connections that stand are not touched. */
+  /** Uses a new certificate for future handshakes. Established connections are unaffected. */
   renew(material: TlsMaterial): void {
     this.#server.setSecureContext(material.options)
   }
 
   /**
-   * `done` is called when the other side has proven what it must; otherwise the socket is closed. Bytes that came
-   * before must have been put back.
+   * Calls `done` once the handshake and any certificate check succeed; otherwise closes the socket. Bytes that were
+   * already read must have been put back.
    */
   secure(socket: Socket, done: (secured: TLSSocket) => void): void {
     const key = keyOf(socket)
@@ -113,7 +113,7 @@ export class TlsAcceptor {
     sayGoodbye(secured, this.#options.refusal)
   }
 
-  /** Why the other side may not come in, or null. */
+  /** Returns the reason to refuse the client, or null. */
   #certificateRefusal(secured: TLSSocket): string | null {
     const { clients } = this.#options
     if (clients === 'none' || secured.authorized) return null
@@ -150,7 +150,7 @@ export class TlsAcceptor {
   }
 }
 
-/** A client that does not close its end is cut. */
+/** A client that does not close its end is disconnected. */
 function sayGoodbye(secured: TLSSocket, text: string): void {
   if (text === '') return void secured.destroy()
   secured.on('error', () => secured.destroy())
@@ -163,13 +163,13 @@ function hasCertificate(socket: TLSSocket): boolean {
   return Object.keys(socket.getPeerCertificate() ?? {}).length > 0
 }
 
-/** The same for a socket and what secures it; null when it is closed already. */
+/** The key is the same for a TCP socket and its TLS wrapper; null if the socket is already closed. */
 function keyOf(socket: Socket): string | null {
   const { remoteAddress, remotePort, localPort } = socket
   return remoteAddress === undefined ? null : `${remoteAddress} ${remotePort} ${localPort}`
 }
 
-/** A side that says nothing costs no handshake. */
+/** A client that sends nothing costs no handshake. */
 function whenReadable(socket: Socket, then: () => void): void {
   if (socket.readableLength > 0) return then()
   socket.once('data', (bytes: Buffer) => {
@@ -179,11 +179,11 @@ function whenReadable(socket: Socket, then: () => void): void {
   })
 }
 
-/** A handshake costs about half a millisecond, all in one go: a crowd of them must not hold up the loop. */
+/** A handshake blocks for about half a millisecond, so a burst of them must not stall the event loop. */
 const STARTS_PER_TURN = 4
 const waiting: (() => boolean)[] = []
 
-/** `start` says whether it began something: connections that are gone by then cost nothing. */
+/** `start` returns whether it started a handshake; connections that are gone by then do not count. */
 function startPaced(start: () => boolean): void {
   if (waiting.push(start) === 1) setImmediate(startSome)
 }

@@ -1,6 +1,6 @@
 /**
- * The client side of TLS between nodes: secures connections that were made, and resumes sessions with the peers it was
- * connected to before. Who the other side is, by name, is the transport's question (transport/network.ts, identity).
+ * The client side of TLS between nodes: secures established connections, and resumes sessions with earlier peers. The
+ * transport checks the peer's name (transport/network.ts, identity).
  */
 import type { Socket } from 'node:net'
 import { isIP } from 'node:net'
@@ -13,10 +13,10 @@ import {
 } from 'node:tls'
 import type { TlsMaterial } from './material.ts'
 
-/** Peers whose last session is kept. */
+/** The number of peers whose last session is cached. */
 const SESSIONS_MAX = 64
 
-/** A session, and the certificate that was shown when it began: resuming it shows none. */
+/** A session with the certificate from its first handshake, because resumption presents none. */
 interface Session {
   readonly ticket: Buffer
   readonly cert: PeerCertificate
@@ -32,13 +32,13 @@ export class TlsDialler {
     this.#context = createSecureContext(material.options)
   }
 
-  /** Connections from now on use another certificate. */
+  /** Uses a new certificate for future connections. */
   renew(material: TlsMaterial): void {
     this.#context = createSecureContext(material.options)
     this.#sessions.clear()
   }
 
-  /** `done` is called once. On an error the socket is still the caller's to close, and there is no certificate. */
+  /** Calls `done` once. On an error there is no certificate, and the caller must close the socket. */
   secure(socket: Socket, host: string, done: Done): void {
     const key = `${host} ${socket.remotePort}`
     const session = this.#sessions.get(key)
@@ -46,7 +46,7 @@ export class TlsDialler {
       socket,
       secureContext: this.#context,
       rejectUnauthorized: true,
-      // The name is checked when the other side has said which member it is.
+      // The name is checked later, once the peer has said which member it is.
       checkServerIdentity: () => undefined,
       ...(isIP(host) === 0 ? { servername: host } : {}),
       ...(session === undefined ? {} : { session: session.ticket }),

@@ -1,6 +1,6 @@
 /**
- * A node's certificate, key, authority and revocation list as read from their files, checked before anybody uses them:
- * a certificate that does not belong to the key is found here, not by the first client.
+ * TLS material: a node's certificate, key, CA and CRL, loaded from files and validated before use. A certificate that
+ * does not match its key is detected here, not by the first client.
  */
 import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto'
 import { createSecureContext, type SecureContextOptions } from 'node:tls'
@@ -10,9 +10,9 @@ import { listsEndAtMs } from './revocation-lists.ts'
 export interface TlsPaths {
   readonly cert: string
   readonly key: string
-  /** '' = none: nobody's certificate can be verified. */
+  /** '' if there is no CA, so no certificate can be verified. */
   readonly ca: string
-  /** '' = none: no certificate is taken for revoked. */
+  /** '' if there is no CRL, so no certificate counts as revoked. */
   readonly crl: string
 }
 
@@ -20,15 +20,15 @@ export interface TlsMaterial {
   readonly paths: TlsPaths
   readonly options: SecureContextOptions
   readonly notAfter: Date
-  /** When the revocation lists end, and with them every certificate, in milliseconds since 1970; Infinity without. */
+  /** When the CRLs expire, after which every certificate is refused, in Unix ms; Infinity without CRLs. */
   readonly listsEndAtMs: number
-  /** Tells one material from another: two certificates may have the same names and dates. */
+  /** Distinguishes materials, since two certificates may have the same names and dates. */
   readonly fingerprint: string
-  /** What is wrong with the files and does not keep them from being used. */
+  /** Problems in the files that do not prevent their use. */
   readonly warnings: readonly string[]
 }
 
-/** Reads and checks the files; throws with all that is wrong, and where. `passphrase` opens the key, '' = none. */
+/** Loads and validates the files, or throws with every problem. `passphrase` decrypts the key; '' = none. */
 export function loadMaterial(paths: TlsPaths, passphrase: string): TlsMaterial {
   const problems: string[] = []
   const warnings: string[] = []
@@ -56,7 +56,7 @@ export function loadMaterial(paths: TlsPaths, passphrase: string): TlsMaterial {
   if (own === undefined) {
     throw new Error(`The key in ${paths.key} does not belong to the certificate in ${paths.cert}`)
   }
-  // The node's own stands first (RFC 8446, 4.4.2), wherever it is in the file.
+  // The node's own certificate must come first (RFC 8446, 4.4.2), wherever it is in the file.
   const cert = [own, ...chain.filter((pem) => pem !== own)].join('')
   const options: SecureContextOptions = {
     cert,
@@ -74,7 +74,7 @@ export function loadMaterial(paths: TlsPaths, passphrase: string): TlsMaterial {
   return { paths, options, notAfter, listsEndAtMs: endAtMs, fingerprint, warnings }
 }
 
-/** Whole days until the certificate ends; negative afterwards. */
+/** Whole days until the certificate expires; negative afterwards. */
 export function daysLeft(material: TlsMaterial, nowMs: number): number {
   return Math.floor((material.notAfter.getTime() - nowMs) / 86_400_000)
 }
@@ -94,7 +94,7 @@ function privateKeyIn(path: string, passphrase: string): { pem: string; opened: 
   }
 }
 
-/** All lists of the file: a bundle of authorities has one of each. */
+/** Returns all CRLs in the file: a CA bundle has one for each CA. */
 function revocationListsIn(path: string): readonly string[] {
   const lists = readPem(path, '--tls-crl', 'revocation list')
   try {

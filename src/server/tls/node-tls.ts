@@ -1,6 +1,6 @@
 /**
- * All of a node's TLS: one certificate for its three ports, and its renewal while everything runs. A new certificate is
- * used only when all of it can be read and fits together; else the old one stays.
+ * A node's TLS setup: one certificate for its three ports, renewable at run time. A new certificate is used only if all
+ * its files are readable and consistent; otherwise the old one stays.
  */
 import type { Socket } from 'node:net'
 import { rawProblem } from '../../frontends/http/problem.ts'
@@ -15,21 +15,21 @@ import { TlsDialler } from './dialler.ts'
 import { daysLeft, loadMaterial, type TlsMaterial, type TlsPaths } from './material.ts'
 import type { PeerTls } from './peer-tls.ts'
 
-/** From so many days before its end on a certificate is warned of. */
+/** Warnings start this many days before a certificate expires. */
 const WARN_DAYS = 30
 const DAY_MS = 86_400_000
 const WANTS_CERTIFICATE = 'this port wants a client certificate that the authority of this cluster has signed'
 
 export class NodeTls {
   readonly ports: TlsPorts
-  /** Null: nodes speak to each other in plain (--tls-peer off). */
+  /** null if peers communicate in plaintext (--tls-peer off). */
   readonly peers: PeerTls | null
   readonly #logger: Logger
   readonly #clock: Clock
   readonly #users: { renew(material: TlsMaterial): void }[] = []
   #material: TlsMaterial
 
-  /** Throws when the certificate, its key or the authority cannot be used. */
+  /** Throws if the certificate, its key or the CA cannot be used. */
   constructor(config: NodeConfig, clock: Clock, logger: Logger) {
     this.#logger = logger
     this.#clock = clock
@@ -63,17 +63,17 @@ export class NodeTls {
     this.#tellValidity()
   }
 
-  /** When the certificate ends, in milliseconds since 1970. */
+  /** When the certificate expires, in Unix milliseconds. */
   get endsAtMs(): number {
     return this.#material.notAfter.getTime()
   }
 
-  /** Days until the certificate ends. */
+  /** Days until the certificate expires. */
   get daysLeft(): number {
     return daysLeft(this.#material, this.#clock.wallMs())
   }
 
-  /** Reads the files again. True when the certificate is another now; throws, and keeps the old, when it is no good. */
+  /** Reloads the files and returns whether they changed. If they are invalid, throws and keeps the old ones. */
   renew(config: NodeConfig): boolean {
     const material = loadMaterial(pathsOf(config), config.tlsKeyPassphrase)
     if (daysLeft(material, this.#clock.wallMs()) < 0) {

@@ -1,4 +1,4 @@
-/** TLS between nodes: both directions of it, and what a node's certificate says of its owner. */
+/** TLS between nodes, in both directions, and the peer identity derived from a certificate. */
 import type { Socket } from 'node:net'
 import { checkServerIdentity, type PeerCertificate } from 'node:tls'
 import type { PeerIdentity } from '../../transport/network.ts'
@@ -7,18 +7,18 @@ import type { TlsDialler } from './dialler.ts'
 
 /** What the network seam needs for TLS. */
 export interface PeerTls {
-  /** Plain text is taken, and dialled where a peer speaks no TLS (--tls-peer both). */
+  /** Accepts plaintext, and dials in plaintext if a peer has no TLS (--tls-peer both). */
   readonly takesPlain: boolean
   readonly acceptor: TlsAcceptor
   readonly dialler: TlsDialler
-  /** A dial or a connection failed, for a reason that somebody should know. */
+  /** Reports a failed dial or connection that the operator should know about. */
   readonly onRefused: (remote: string, reason: string) => void
 }
 
-/** Extended key usage of certificates that may serve (RFC 5280, 4.2.1.12): a client's has it not. */
+/** The serverAuth extended key usage (RFC 5280, 4.2.1.12), which client certificates lack. */
 const SERVER_AUTH = '1.3.6.1.5.5.7.3.1'
 
-/** What the other end has proven by this certificate, whose chain is verified already. */
+/** Returns the identity that a certificate proves. Its chain must already be verified. */
 export function identityOf(cert: PeerCertificate): PeerIdentity {
   return { covers: (name) => isOfNode(cert) && coversName(cert, name) }
 }
@@ -27,12 +27,12 @@ function isOfNode(cert: PeerCertificate): boolean {
   return cert.ext_key_usage === undefined || cert.ext_key_usage.includes(SERVER_AUTH)
 }
 
-/** The common name does not count. */
+/** Checks only the subject alternative names, not the common name. */
 function coversName(cert: PeerCertificate, name: string): boolean {
   return cert.subjectaltname !== undefined && checkServerIdentity(name, cert) === undefined
 }
 
-/** Calls back with the first bytes of a connection, which are put back, or not at all. */
+/** Calls `then` with the first bytes of a connection, which are put back. Never calls it if too few arrive. */
 export function peek(
   socket: Socket,
   enough: (bytes: Buffer) => boolean,

@@ -1,7 +1,7 @@
 /**
- * Files with certificates, keys and revocation lists (RFC 7468), as people have them: with a byte order mark, indented,
- * with text around them, in another order. A file that holds something else is told by what it is, and by the command
- * that makes the wanted one of it.
+ * A tolerant reader of PEM files (RFC 7468) with certificates, keys and CRLs. It accepts a byte order mark,
+ * indentation, surrounding text and any order. If a file holds something else, the error says what it is and gives the
+ * command that converts it.
  */
 import { createPrivateKey, X509Certificate } from 'node:crypto'
 import { readFileSync } from 'node:fs'
@@ -15,14 +15,14 @@ const LABELS: Readonly<Record<PemContent, string>> = {
   'revocation list': 'X509 CRL',
 }
 const BASE64_LINE = /.{1,64}/g
-/** The version of a PKCS#12 container (RFC 7292, 4): the first value in it, within so many bytes. */
+/** The version of a PKCS#12 container (RFC 7292, 4). It is the first value, within PKCS12_HEAD bytes. */
 const PKCS12_VERSION = Buffer.from([0x02, 0x01, 0x03])
 const PKCS12_HEAD = 8
 
 /**
- * The blocks of the wanted sort in the file, at least one. Throws with the file, `setting`, which names it ('' = none),
- * and what is there instead. With `warn`, certificates that are damaged are told to it and left out, while others stay:
- * one authority that cannot be read is no reason to refuse the rest of a bundle.
+ * Returns the file's blocks of the expected kind, at least one. Otherwise throws an error with the path, the `setting`
+ * that named it ('' = none) and what the file holds instead. With `warn`, damaged certificates are reported to it and
+ * skipped, as long as others remain: one unreadable CA is no reason to reject a whole bundle.
  */
 export function readPem(path: string, setting: string, wanted: PemContent, warn?: Warn): readonly string[] {
   const place = setting === '' ? path : `${path} (${setting})`
@@ -59,21 +59,21 @@ export function readPem(path: string, setting: string, wanted: PemContent, warn?
 export function blocksOf(text: string, label: string): string[] {
   const block = new RegExp(`-----BEGIN (${label})-----((?:(?!-----BEGIN )[\\s\\S])*?)-----END \\1-----`, 'g')
   return [...text.matchAll(block)].map(([, name = '', content = '']) => {
-    // Encrypted keys of the older form have lines of their own before the content.
+    // Encrypted keys in the legacy format have header lines before the content.
     const body = content.includes(':') ? content.trim() : wrapped(content)
     return `-----BEGIN ${name}-----\n${body}\n-----END ${name}-----\n`
   })
 }
 
-/** OpenSSL takes no long lines. */
+/** OpenSSL rejects long lines. */
 function wrapped(base64: string): string {
   return (base64.replace(/\s+/g, '').match(BASE64_LINE) ?? []).join('\n')
 }
 
-/** What stands around the blocks may be in any encoding. Throws for bytes that are no text. */
+/** The text around the blocks may be in any encoding. Throws for binary data. */
 function pemText(bytes: Buffer): string {
   const text = bytes.includes('-----BEGIN ') ? bytes.toString('latin1') : decodeText(bytes)
-  // Out of a variable or out of JSON, line ends come as two letters.
+  // Text from a variable or from JSON has its line ends escaped as two characters.
   return text.replaceAll('\\n', '\n').replace(/[\t ]*(?:\r\n?|\n)[\t ]*/g, '\n')
 }
 
@@ -81,7 +81,7 @@ function damage(at: number, count: number, place: string): string {
   return `${count === 1 ? 'The certificate' : `Certificate ${at + 1} of ${count}`} in ${place} is damaged`
 }
 
-/** PEM or DER; null when it is none. */
+/** Parses PEM or DER. Returns null if it is not a certificate. */
 function certificateIn(content: string | Buffer): X509Certificate | null {
   try {
     return new X509Certificate(content)
@@ -90,7 +90,7 @@ function certificateIn(content: string | Buffer): X509Certificate | null {
   }
 }
 
-/** What a file holds that is no text, and how to convert it; null when that cannot be told. */
+/** Says what a binary file holds and how to convert it, or returns null if it is not recognized. */
 function binaryReason(bytes: Buffer, path: string, wanted: PemContent): string | null {
   const convert = (command: string): string => `Convert it: openssl ${command} -in ${path} -out ${path}.pem`
   if (bytes.subarray(0, PKCS12_HEAD).includes(PKCS12_VERSION)) {
@@ -108,7 +108,7 @@ function binaryReason(bytes: Buffer, path: string, wanted: PemContent): string |
     : null
 }
 
-/** What a text holds instead, by the labels of its blocks. */
+/** Says what a text file holds instead, going by the labels of its blocks. */
 function textReason(text: string, path: string, wanted: PemContent): string {
   if (text.trim() === '') return 'it is empty'
   const label = /-----BEGIN ([A-Z0-9 ]+)-----/.exec(text)?.[1] ?? ''

@@ -1,4 +1,4 @@
-/** Why a TLS handshake failed, in words for the log: OpenSSL's are for those who know its source. */
+/** Readable log messages for TLS handshake failures, instead of OpenSSL's cryptic ones. */
 import type { TLSSocket } from 'node:tls'
 
 const REASONS: readonly (readonly [RegExp, string])[] = [
@@ -30,7 +30,7 @@ const REASONS: readonly (readonly [RegExp, string])[] = [
   [/ECONNRESET|EPIPE|UNEXPECTED_EOF/, 'it closed the connection during the handshake'],
 ]
 
-/** For a failure of either side's handshake. `socket` knows more when a certificate was refused. */
+/** Explains a client or server handshake failure. `socket` has the details if a certificate was refused. */
 export function handshakeFailure(error: NodeJS.ErrnoException, socket: TLSSocket | null): string {
   const refusal = socket?.authorizationError as unknown
   const text = refusal ? String(refusal) : `${error.code ?? ''} ${error.message}`

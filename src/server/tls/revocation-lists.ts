@@ -1,10 +1,10 @@
 /**
- * What a revocation list (RFC 5280, 5) says of itself: whose it is, and when it ends. OpenSSL checks certificates
- * against it, and refuses all of them once it has ended or is another authority's: a node must know before it uses one.
+ * CRL parsing (RFC 5280, 5): reads a list's issuer and expiry. OpenSSL checks certificates against the list, and
+ * refuses all of them if it has expired or is from another CA, so a node must know both before it uses one.
  */
 import { X509Certificate } from 'node:crypto'
 
-/** One value of DER (X.690, 8.1). */
+/** One DER value (X.690, 8.1). */
 interface Element {
   readonly tag: number
   readonly content: Buffer
@@ -21,20 +21,20 @@ const tags = {
   listExtensions: 0xa0,
   certificateExtensions: 0xa3,
 }
-/** Object identifiers (RFC 5280, 4.2.1.1 and 4.2.1.2), as they stand in DER. */
+/** Object identifiers (RFC 5280, 4.2.1.1 and 4.2.1.2), DER-encoded. */
 const AUTHORITY_KEY = '551d23'
 const SUBJECT_KEY = '551d0e'
 
-/** An authority, as a list names it: authorities may have the same name, and then their keys tell them apart. */
+/** A CA as a CRL identifies it. CAs with the same name are distinguished by their keys. */
 interface Authority {
   readonly name: string
-  /** Its key's identifier in hexadecimal, '' when it is not given. */
+  /** The key identifier in hexadecimal, or '' if absent. */
   readonly key: string
 }
 
 /**
- * When the `lists` (PEM each) stop to serve one of the `authorities` (PEM each) that have one among them, in
- * milliseconds since 1970; Infinity when they say no end, null when no authority has one.
+ * Returns the first time, in Unix ms, at which one of the `authorities` that have a CRL in `lists` has no valid one
+ * left. Both are arrays of PEM. Returns Infinity if the CRLs have no expiry, and null if no CA has one.
  */
 export function listsEndAtMs(lists: readonly string[], authorities: readonly string[]): number | null {
   const read = lists.map(listIn)
@@ -66,7 +66,7 @@ function subjectOf({ raw }: X509Certificate): Authority {
   return { name: nameOf(fields[4]), key: hexOf(key) }
 }
 
-/** What the extension `id` holds. `tag`: of the field that has the extensions. */
+/** Returns the value of the extension `id`. `tag` is that of the field with the extensions. */
 function extensionOf(fields: readonly Element[], tag: number, id: string): Element | undefined {
   const [extensions] = elementsOf(fields.find((field) => field.tag === tag)?.content)
   for (const { content } of elementsOf(extensions?.content)) {
@@ -80,14 +80,14 @@ function hexOf(element: Element | undefined): string {
   return element?.content.toString('hex') ?? ''
 }
 
-/** The fields of what is signed, without its version, which may be missing. */
+/** Returns the fields of the signed part, without its optional version. */
 function signedFields(der: Buffer, version: number): Element[] {
   const [signed] = elementsOf(elementsOf(der)[0]?.content)
   const fields = elementsOf(signed?.content)
   return fields[0]?.tag === version ? fields.slice(1) : fields
 }
 
-/** As names are compared (RFC 5280, 7.1): neither case nor further spaces count, nor the kind of text. */
+/** Normalizes a name for comparison (RFC 5280, 7.1), ignoring case, extra spaces and the string type. */
 function nameOf(name: Element | undefined): string {
   if (name === undefined) return ''
   if ((name.tag & CONSTRUCTED) !== 0) return elementsOf(name.content).map(nameOf).join('\n')
@@ -95,11 +95,11 @@ function nameOf(name: Element | undefined): string {
   return name.content.toString('latin1').trim().replace(/\s+/g, ' ').toLowerCase()
 }
 
-/** Infinity when there is none: the field may be missing. */
+/** Returns Infinity if the optional field is absent. */
 function timeOf(time: Element | undefined): number {
   if (time?.tag !== tags.utcTime && time?.tag !== tags.generalizedTime) return Number.POSITIVE_INFINITY
   const text = time.content.toString('latin1')
-  // RFC 5280, 4.1.2.5.1: two digits of a year are of 1950 to 2049.
+  // RFC 5280, 4.1.2.5.1: a two-digit year is between 1950 and 2049.
   const century = time.tag === tags.generalizedTime ? '' : text < '50' ? '20' : '19'
   const [, date = '', rest = ''] = /^(\d{8})(\d{6})Z$/.exec(century + text) ?? []
   const [year, month, day] = [date.slice(0, 4), date.slice(4, 6), date.slice(6)]
@@ -108,7 +108,7 @@ function timeOf(time: Element | undefined): number {
   return endsAtMs
 }
 
-/** The values that stand behind each other in `content`. */
+/** Returns the consecutive DER values in `content`. */
 function elementsOf(content: Buffer = Buffer.alloc(0)): Element[] {
   const found: Element[] = []
   for (let at = 0; at + 1 < content.length; ) {

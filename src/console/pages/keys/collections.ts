@@ -1,6 +1,6 @@
 /**
- * How each type of collection is read page by page and changed element by element. An element is replaced only while it
- * is as it was seen: a script looks and writes in one step.
+ * Paging and editing of each collection type. An element is replaced only if it is unchanged since it was read; a
+ * script compares and writes atomically.
  */
 import { randomId } from '../../../client/link/bytes.ts'
 import type { Key, Word } from '../../../client/web.ts'
@@ -8,7 +8,7 @@ import { bytesOf, glimpse, written } from '../../text/bytes.ts'
 
 const PAGE = 50
 export const SHOWN_CHARACTERS = 500
-/** A search for names asks so often for one page, and looks at so many each time. */
+/** A name search makes at most SCANS_MAX scans per page, each of SCANNED elements. */
 const SCANS_MAX = 50
 const SCANNED = 1_000
 const GLOB_BYTES = [...bytesOf('*?[]\\')]
@@ -18,7 +18,7 @@ export interface Element {
   readonly value: string
 }
 
-/** An element as it was read. Its value may be large: it becomes text only as far as it is needed. */
+/** An element as read. Its value may be large, so it is decoded only as far as needed. */
 export interface Row {
   readonly name: string
   readonly value: Key
@@ -26,20 +26,20 @@ export interface Row {
 
 export interface Page {
   readonly rows: readonly Row[]
-  /** Null at the end. */
+  /** null on the last page. */
   readonly next: string | null
 }
 
 type Ask = <T>(words: readonly Word[]) => Promise<T>
 
-/** Commands that change something answer 0 when they did not. */
+/** The commands for one collection type. A write command returns 0 if it changed nothing. */
 export interface Collection {
   readonly noun: string
-  /** Of the columns; null: there is no such one. */
+  /** Column titles; null if the column does not exist. */
   readonly titles: readonly [name: string, value: string | null]
-  /** The same of what a new element is made of. */
+  /** The field labels for a new element, likewise. */
   readonly asked: readonly [name: string | null, value: string | null]
-  /** What `sought` means. */
+  /** The label of the search box for `sought`. */
   readonly finder: string
   /** `cursor`: '' for the first page; `sought`: '' for all. */
   readonly page: (ask: Ask, key: Key, cursor: string, sought: string) => Promise<Page>
@@ -48,7 +48,7 @@ export interface Collection {
   readonly remove: (key: Key, element: Element) => Word[]
 }
 
-// A script that is refused half way is not undone. So each gives its last command first, too, where it changes nothing.
+// A script that is denied halfway is not rolled back, so each first tries its last command as a no-op.
 const SET_FIELD = `if redis.call('HGET', KEYS[1], ARGV[1]) ~= ARGV[2] then return 0 end
 local ends = redis.call('HPEXPIRETIME', KEYS[1], 'FIELDS', 1, ARGV[1])[1]
 local function keep()
@@ -61,7 +61,7 @@ return 1`
 const SET_ITEM = `if redis.call('LINDEX', KEYS[1], ARGV[1]) ~= ARGV[2] then return 0 end
 redis.call('LSET', KEYS[1], ARGV[1], ARGV[3])
 return 1`
-/** Lists remove by value: the item is given one that no other has. */
+/** Lists remove by value, so the item is first set to a unique value. */
 const REMOVE_ITEM = `if redis.call('LINDEX', KEYS[1], ARGV[1]) ~= ARGV[2] then return 0 end
 redis.call('LREM', KEYS[1], 1, ARGV[3])
 redis.call('LSET', KEYS[1], ARGV[1], ARGV[3])
@@ -185,13 +185,13 @@ function scan(command: string, rowsOf: (words: Key[]) => Row[]): Collection['pag
   }
 }
 
-/** The glob pattern of all names that have this part. */
+/** Returns a glob pattern that matches every name containing `part`. */
 function containing(part: string): Uint8Array {
   const literal = [...bytesOf(part)].flatMap((byte) => (GLOB_BYTES.includes(byte) ? [0x5c, byte] : [byte]))
   return Uint8Array.from([0x2a, ...literal, 0x2a])
 }
 
-/** One more than a page was asked for: it is the first of the next one. */
+/** One extra row was fetched; it is the first row of the next page. */
 function paged(rows: readonly Row[], cursorAt: (first: Row) => string): Page {
   const beyond = rows[PAGE]
   return { rows: rows.slice(0, PAGE), next: beyond === undefined ? null : cursorAt(beyond) }

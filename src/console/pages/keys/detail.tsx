@@ -1,4 +1,4 @@
-/** One key: what is known of it, its lifetime, its value or its elements, and deleting it. */
+/** The detail view of a key: its metadata, TTL, value or elements, and deletion. */
 import { useEffect, useState } from 'preact/hooks'
 import { clientOf } from '../../cluster/api.ts'
 import { bytesOf } from '../../text/bytes.ts'
@@ -15,9 +15,9 @@ import { StrandedEdit, Value } from './value.tsx'
 
 interface DetailProps {
   readonly place: Place
-  /** Another number: it may have changed. */
+  /** A counter that changes whenever the key may have changed. */
   readonly changes: number
-  /** Null: it is gone. */
+  /** Called with null if the key no longer exists. */
   readonly onRead: (row: KeyRow | null) => void
 }
 
@@ -134,7 +134,7 @@ function Lifetime({
   const [left] = useState(item.endsAtMs === null ? '' : span(item.endsAtMs - Date.now()))
   const [text, setText] = useState(left)
   const save = async (): Promise<void> => {
-    // What is shown is rounded down: to set it would end the key early.
+    // The displayed TTL is rounded down, so saving it would expire the key early.
     if (text === left) return
     const ttlMs = parseLifetime(text)
     const isChanged = await clientOf(place.database).expire(bytesOf(place.name), ttlMs)

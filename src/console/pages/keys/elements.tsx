@@ -1,4 +1,4 @@
-/** The elements of a collection: a page of them, and dialogs that add, edit and remove one. */
+/** The element view of a collection: one page of elements, with dialogs to add, edit and remove one. */
 import { useEffect, useState } from 'preact/hooks'
 import type { Word } from '../../../client/web.ts'
 import { clientOf } from '../../cluster/api.ts'
@@ -13,7 +13,7 @@ import { EDITED_BYTES, type Place } from './item.ts'
 
 interface Task extends Element {
   readonly kind: 'add' | 'change' | 'remove'
-  /** The value that it had when it was chosen. */
+  /** The element's value when it was selected. */
   readonly old: string
 }
 
@@ -26,7 +26,7 @@ interface ElementsProps {
 }
 
 export function Elements({ place, type, collection, revision, onChanged }: ElementsProps) {
-  /** Of the pages before this one, and of this one. */
+  /** The cursors of all pages up to and including the current one. */
   const [cursors, setCursors] = useState<readonly string[]>([''])
   const [task, setTask] = useDraft<Task>(`${type} ${place.database} ${place.name}`)
   const [sought, setSought] = useState('')
@@ -143,7 +143,7 @@ function TaskDialog({ place, collection, task, onTask, onChanged }: TaskProps) {
   const { noun, asked, add, change, remove } = collection
   const key = bytesOf(place.name)
   const seen = { name: task.name, value: task.old }
-  // The key is read again only now: if it is gone, so is this dialog with what was typed and why it failed.
+  // Reload the key only on close: if it is gone, the dialog would vanish with its input and its error.
   const onClose = (): void => {
     onTask(null)
     onChanged()

@@ -1,4 +1,4 @@
-/** The list of keys that were found: one stop for Tab, within which the arrows move. */
+/** The list of search results. It is a single tab stop, and the arrow keys move within it. */
 import { count, counted, span } from '../../text/format.ts'
 import { useNow } from '../../ui/hooks.ts'
 import { Button, Empty, isForbidden, Loading, Problem, Text } from '../../ui/parts.tsx'

@@ -1,4 +1,4 @@
-/** Reading and writing one key as the bytes that it is. Names and values are text as text/bytes.ts writes it. */
+/** Byte-exact reads and writes of one key. Names and values use the text encoding of text/bytes.ts. */
 import type { ItemJson } from '../../../client/keys/entry.ts'
 import { keyJson } from '../../../client/keys/key.ts'
 import { wholeMs } from '../../../client/keys/operations.ts'
@@ -6,7 +6,7 @@ import { fromBase64, toBase64, utf8 } from '../../../client/link/bytes.ts'
 import { linkTo } from '../../cluster/api.ts'
 import { bytesOf } from '../../text/bytes.ts'
 
-/** A larger value is not edited here. */
+/** Larger values cannot be edited in the console. */
 export const EDITED_BYTES = 256 * 1024
 
 export interface Place {
@@ -16,16 +16,16 @@ export interface Place {
 
 export interface Item extends ItemJson {
   readonly bytes: Uint8Array
-  /** When its lifetime ends, by the clock of this browser. */
+  /** When the key expires, by this browser's clock. */
   readonly endsAtMs: number | null
 }
 
 export interface Put {
   readonly bytes: Uint8Array
   readonly type: string | null
-  /** That the key must have; 0: it must not exist. */
+  /** The revision that the key must have; 0 means that it must not exist. */
   readonly revision: number
-  /** Null: it keeps the lifetime that it has. */
+  /** null keeps the current TTL. */
   readonly ttlMs: number | null
 }
 
@@ -44,7 +44,7 @@ export async function readItem({ database, name }: Place, signal?: AbortSignal):
   return item ? { ...item, bytes: bytesIn(item), endsAtMs: endOf(item.ttl_ms) } : null
 }
 
-/** False: the key has another revision, and nothing was written. */
+/** Returns false, and writes nothing, if the key has a different revision. */
 export async function putItem(
   { database, name }: Place,
   { bytes, type, revision, ttlMs }: Put,
@@ -64,7 +64,7 @@ export function endOf(ttlMs: number | null): number | null {
   return ttlMs === null ? null : Date.now() + ttlMs
 }
 
-/** As TYPE of Redis has it: of a string `type` is the media type. */
+/** Returns the type as Redis' TYPE does. For a string, `type` holds the media type instead. */
 export function typeOf({
   type,
   members,

@@ -1,20 +1,20 @@
-/** The keys that a search finds, in their order, as far as they were asked for; a watch keeps them true. */
+/** The result of a key search: sorted, loaded in steps on demand, and kept current by a watch. */
 import type { Entry } from '../../../client/web.ts'
 import { clientOf } from '../../cluster/api.ts'
 import { bytesOf, written } from '../../text/bytes.ts'
 import { Store } from '../../ui/store.ts'
 import { endOf, typeOf } from './item.ts'
 
-/** One step ends when it has found so many, or looked at so many. */
+/** A step ends after STEP_ROWS matches or STEP_KEYS scanned keys. */
 const STEP_ROWS = 100
 const STEP_KEYS = 50_000
 export const ROWS_MAX = 2_000
 
 export interface Search {
   readonly database: number
-  /** The beginning of names; `*` stands for anything. */
+  /** A name prefix; `*` is a wildcard. */
   readonly text: string
-  /** '' = all. */
+  /** '' matches all types. */
   readonly type: string
 }
 
@@ -32,7 +32,7 @@ export interface Found {
   readonly error: unknown
 }
 
-/** What the node is asked for; the rest of a search is judged here. */
+/** The prefix that is sent to the node. The rest of the pattern is matched in the browser. */
 export function prefixOf({ text }: Search): Uint8Array {
   return bytesOf(text.split('*')[0] ?? '')
 }
@@ -50,7 +50,7 @@ export function matches(text: string, name: string): boolean {
 export class KeyList {
   readonly found = new Store<Found>({ rows: [], looked: 0, isEnd: false, isBusy: true, error: null })
   readonly #search: Search
-  /** Changes of keys behind what is listed: the listing shows an earlier moment, and does not know them. */
+  /** Changes to keys beyond the loaded part. The listing reads an older snapshot, which lacks them. */
   readonly #ahead = new Map<string, KeyRow | null>()
   #entries: AsyncGenerator<Entry<unknown>> | null = null
 
@@ -91,7 +91,7 @@ export class KeyList {
     for (const [name, row] of ahead) this.note(name, row)
   }
 
-  /** Null: the key is gone. One that lies behind what is listed comes with a later step. */
+  /** Applies a change; null means deleted. A key beyond the loaded part appears in a later step. */
   note(name: string, row: KeyRow | null): void {
     const found = this.found.value
     const { rows, isEnd } = found

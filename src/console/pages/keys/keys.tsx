@@ -1,4 +1,4 @@
-/** The page of keys: a search and what it finds on one side, the chosen key and the watch on the other. */
+/** The Keys page: the search and its results on one side, the selected key and the watch on the other. */
 import { useMemo, useState } from 'preact/hooks'
 import { sleep } from '../../../client/link/scope.ts'
 import { view } from '../../cluster/monitor.ts'
@@ -17,7 +17,7 @@ import { BLANK_KEY, type KeyDraft, NewKey, TYPES } from './new-key.tsx'
 import { type Change, Watch } from './watch.tsx'
 
 const DATABASES = Array.from({ length: 16 }, (_, database) => database)
-/** Each listing pins a moment at the node: none is begun while somebody types. */
+/** Debounces the search, because each listing pins a snapshot on the node. */
 const TYPING_MS = 250
 
 export function Keys() {

@@ -1,4 +1,4 @@
-/** Makes a key of any type, with its first value or element. It overwrites nothing. */
+/** The dialog that creates a key of any type with its first value or element. It never overwrites. */
 import { wholeMs } from '../../../client/keys/operations.ts'
 import { clientOf } from '../../cluster/api.ts'
 import { bytesOf, written } from '../../text/bytes.ts'
@@ -12,7 +12,7 @@ import { putItem, readItem } from './item.ts'
 export const TYPES = ['string', ...Object.keys(COLLECTIONS)]
 const JSON_TYPE = 'JSON'
 const TAKEN = 'There is a key of this name already'
-/** In one step, so that no lifetime is given to the key of somebody else. The first PEXPIRE tries the right to it. */
+/** Atomic, so that the TTL is never set on another client's key. The first PEXPIRE checks the privilege. */
 const MAKE_WITH_LIFETIME = `if redis.call('EXISTS', KEYS[1]) == 1 then return 0 end
 redis.call('PEXPIRE', KEYS[1], ARGV[1])
 redis.call(unpack(ARGV, 2))

@@ -1,6 +1,6 @@
 /**
- * The editor of a string. It saves only over the revision that the edit began at, and keeps the lifetime and the media
- * type. What is not changed is written back byte for byte.
+ * The editor for string values. It saves only if the key still has the revision at which the edit began, and keeps the
+ * TTL and media type. Unchanged parts are written back byte for byte.
  */
 import { useMemo } from 'preact/hooks'
 import { changing } from '../../cluster/api.ts'
@@ -21,7 +21,7 @@ function useEdit({ database, name }: Place) {
   return useDraft<Edit>(`value ${database} ${name}`)
 }
 
-/** An edit whose string is gone stays in sight, so that it can be copied. */
+/** Keeps an edit visible after its string is gone, so that it can be copied. */
 export function StrandedEdit({ place }: { place: Place }) {
   const [edit, setEdit] = useEdit(place)
   if (edit === null) return null
@@ -102,7 +102,7 @@ function noteOn(text: string): string {
   return ESCAPES.test(text) ? '\\xNN stands for one byte.' : ''
 }
 
-/** Never under its own media type or name: a browser would run what it takes for a page. */
+/** Never uses the value's own media type or name: a browser would run anything that looks like a page. */
 function download(bytes: Uint8Array): void {
   const href = URL.createObjectURL(new Blob([bytes.slice()], { type: 'application/octet-stream' }))
   Object.assign(document.createElement('a'), { href, download: 'value.bin' }).click()

@@ -1,4 +1,4 @@
-/** Every change of the keys that are searched, as it happens. The newest ones are kept. */
+/** A live feed of changes to the keys that match the search. It keeps only the newest ones. */
 import { useRef, useState } from 'preact/hooks'
 import type { ItemJson } from '../../../client/keys/entry.ts'
 import { type KeyJson, keyIn, keyJson } from '../../../client/keys/key.ts'
@@ -15,9 +15,9 @@ import { type KeyRow, matches, prefixOf, type Search } from './key-list.ts'
 
 const KEPT = 200
 const SHOWN_CHARACTERS = 120
-/** Changes are shown so often, however many come. */
+/** The redraw interval, however many changes arrive. */
 const DRAW_MS = 250
-/** With more between two drawings the list of keys follows only the newest. */
+/** If more changes arrive between two redraws, only the newest are applied to the key list. */
 const PENDING_MAX = 1_000
 
 export interface Change {
@@ -25,9 +25,9 @@ export interface Change {
   readonly atMs: number
   readonly event: string
   readonly revision: number
-  /** Null: all keys are gone, or are others. */
+  /** null if all keys were flushed or swapped. */
   readonly name: string | null
-  /** Null: it is gone. */
+  /** null if the key is gone. */
   readonly row: KeyRow | null
   readonly value: string
 }
@@ -58,7 +58,7 @@ const COLUMNS: readonly TableColumn<Change>[] = [
 
 interface WatchProps {
   readonly search: Search
-  /** No change from now on is missed: what was read before is to be read again. */
+  /** Called once no further change can be missed. Anything read earlier must be read again. */
   readonly onReady: () => void
   readonly onChanges: (changes: readonly Change[]) => void
 }
@@ -123,7 +123,7 @@ export function Watch({ search, onReady, onChanges }: WatchProps) {
   )
 }
 
-/** Not by the watch of the library, which would parse JSON and round its numbers. */
+/** Bypasses the library's watch, which would parse JSON values and round their numbers. */
 async function* changesOf(search: Search, signal: AbortSignal, onReady: () => void): AsyncGenerator<Change> {
   const { database: db, text } = search
   const prefix = prefixOf(search)

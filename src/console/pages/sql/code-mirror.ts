@@ -1,6 +1,6 @@
 /**
- * The editor itself, loaded only with the page of SQL. It lives in a shadow root, where CodeMirror adopts its style
- * sheets instead of writing elements that the policy of the page forbids. Tab leaves it, as it leaves any field.
+ * The SQL editor, loaded only with the SQL page. It lives in a shadow root, where CodeMirror adopts its style sheets
+ * instead of adding style elements, which the CSP forbids. Tab leaves it like any other field.
  */
 import {
   acceptCompletion,
@@ -28,15 +28,15 @@ import { tags } from '@lezer/highlight'
 import { quoted } from '../../text/statements.ts'
 import type { Chosen } from './place.ts'
 
-/** Columns by table by namespace. */
+/** Column names, by namespace and then by table. */
 export type Catalog = ReadonlyMap<string, ReadonlyMap<string, readonly string[]>>
 
 export interface Editor {
-  /** What is selected, or else all. */
+  /** Returns the selection, or the whole text if nothing is selected. */
   chosen(): Chosen
-  /** Underlines the word at an offset until the next change; null takes that back. The selection stays. */
+  /** Underlines the word at an offset until the next edit; null clears the mark. Keeps the selection. */
   markFault(offset: number | null): void
-  /** Adds a statement behind what is there, and selects it. */
+  /** Appends a statement and selects it. */
   append(text: string): void
   setCatalog(catalog: Catalog): void
   destroy(): void
@@ -48,7 +48,7 @@ export interface EditorOptions {
   readonly onRun: () => void
 }
 
-/** Those that Kvorum has; PostgreSQL has a thousand. */
+/** Only the keywords that Kvorum supports; PostgreSQL has about a thousand. */
 const DIALECT = SQLDialect.define({
   ...PostgreSQL.spec,
   keywords:
@@ -145,7 +145,7 @@ export function openEditor(host: HTMLElement, { text, onInput, onRun }: EditorOp
   }
 }
 
-/** Left to itself Chromium gives the new text the colour of the old by an inline style, which the policy forbids. */
+/** By default Chromium copies the old text's colour to the new as an inline style, which the CSP forbids. */
 function typeOverSelection({ inputType, data }: InputEvent, view: EditorView): boolean {
   const { state } = view
   const { from, to, empty } = state.selection.main
@@ -158,7 +158,7 @@ function typeOverSelection({ inputType, data }: InputEvent, view: EditorView): b
 }
 
 function languageOf(catalog: Catalog) {
-  // CodeMirror would not double a quote within a name, and takes a dot in a key for a step down.
+  // CodeMirror does not escape quotes in a name, and treats a dot in a key as a path separator.
   const entry = (label: string) => ({ label, apply: quoted(label) })
   const level = <T, Children>(named: ReadonlyMap<string, T>, childrenOf: (one: T) => Children) =>
     Object.fromEntries(
@@ -172,7 +172,7 @@ function languageOf(catalog: Catalog) {
   return [support, DIALECT.language.data.of({ autocomplete: columnsOfNamedTables(catalog) })]
 }
 
-/** CodeMirror offers columns only behind the name of their table; people write them alone. */
+/** CodeMirror completes columns only after a table name, but people usually write them unqualified. */
 function columnsOfNamedTables(catalog: Catalog): CompletionSource {
   return (context) => {
     const word = context.matchBefore(/[\w.]*/)

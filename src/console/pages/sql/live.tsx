@@ -1,4 +1,4 @@
-/** A live query: the rows that changed last, the newest on top, kept true by what the node tells. */
+/** The live query view: the most recently changed rows, newest first, kept current by the node's stream. */
 import { useState } from 'preact/hooks'
 import { queryOf } from '../../../client/link/bytes.ts'
 import { hasCode } from '../../../client/link/error.ts'
@@ -31,7 +31,7 @@ class Copy {
 
   take({ schema, change_type: type, rows = [], old_values: olds = [] }: Message): void {
     this.schema = schema ?? this.schema
-    // Each connection begins with the rows as they are by then.
+    // Each connection starts with a fresh snapshot of the rows.
     if (schema !== undefined && type === undefined) this.rows.clear()
     if (type !== undefined) this.changes += Math.max(rows.length, olds.length)
     for (const row of type === 'delete' ? olds : rows) {

@@ -1,13 +1,13 @@
-/** The node tells the place of an error in what it was sent; people look for it in the editor. */
+/** Error positions: maps a position in the SQL that was sent to a position in the editor. */
 import { KvorumError } from '../../../client/link/error.ts'
 
-/** What is to be run, and what stands before it in the editor. */
+/** The text to run, and the editor's text before it. */
 export interface Chosen {
   readonly before: string
   readonly text: string
 }
 
-/** `sql` ends with what was chosen. The offset is that in the editor; null when the error has no place. */
+/** `sql` ends with the selected text. Returns the error and its editor offset, or null if it has none. */
 export function placed(error: unknown, sql: string, { before, text }: Chosen): [unknown, number | null] {
   if (!(error instanceof KvorumError) || error.details.line === undefined) return [error, null]
   const { line, column } = error.details as { line: number; column: number }

@@ -1,4 +1,4 @@
-/** What statements have answered: rows as a grid, a plan as its tree, all else as its message. */
+/** Statement results: rows as a grid, a plan as a tree, and anything else as its message. */
 import { useState } from 'preact/hooks'
 import type { Column } from '../../../client/web.ts'
 import { type Answer, cellText, type Result } from '../../cluster/sql.ts'
@@ -8,7 +8,7 @@ import { Button, Card, Empty, Text } from '../../ui/parts.tsx'
 import { Table, type TableColumn } from '../../ui/table.tsx'
 
 const NUMBERS = /^(SmallInt|Int|BigInt|Float|Double|Decimal)$/
-/** Of a longer cell the rest is shown when it is asked for. */
+/** Longer cells are truncated until the user expands them. */
 const CELL_CHARACTERS = 500
 
 export function Results({ answer }: { answer: Answer }) {

@@ -1,4 +1,4 @@
-/** The page of SQL: an editor, and below it results, a plan or a live query. What destroys asks for its name first. */
+/** The SQL page: an editor above results, a plan or a live query. Destructive statements need confirmation. */
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { hasCode, KvorumError } from '../../../client/link/error.ts'
 import { type Answer, runSql } from '../../cluster/sql.ts'
@@ -109,9 +109,9 @@ function useRunner(editor: EditorProps['editor'], onChanged: () => void) {
     const chosen = editor.current?.chosen() ?? { before: '', text: '' }
     const [first, second] = statementsOf(chosen.text)
     if (first === undefined || isBusy) return
-    // EXPLAIN is about the first statement: the others would run.
+    // EXPLAIN covers only the first statement: the others would run.
     if (way !== 'run' && second !== undefined) return refuse(ONE_ONLY)
-    // A live query is asked for in a URL, where no password belongs, not even one in a comment.
+    // A live query is sent in a URL, which must never contain a password, even in a comment.
     if (way === 'live' && first[0] !== 'select') return refuse(SELECT_ONLY)
     if (way === 'live') return begin(() => setLive(liveQueryOf(chosen.text)))
     const order = { sql: way === 'explain' ? `EXPLAIN ${chosen.text}` : chosen.text, chosen }

@@ -1,4 +1,4 @@
-/** The tables that the account may see: beside the editor, and for its completion. */
+/** The list of tables that the account may see, for the sidebar and for completion. */
 import { runSql } from '../../cluster/sql.ts'
 import { quoted } from '../../text/statements.ts'
 import type { Loaded } from '../../ui/hooks.ts'
