@@ -1,7 +1,7 @@
 /**
- * `npm run isolation -- [--statements N] [--seed S]`: generated statements of several users at one database, each held
- * against what the user is answered alone, from seed S on until there were so many. Prints what it did; ends with
- * status 1 and both answers when they differ.
+ * User isolation runner (`npm run isolation -- [--statements N] [--seed S]`): runs generated statements of several
+ * users against one database and compares each result with what the user gets alone. It runs seeds from S until N
+ * statements are done, and prints its progress. On a difference it prints both results and exits with status 1.
  */
 import { parseArgs } from 'node:util'
 import { compareUsers } from './isolation/comparison.ts'

@@ -1,4 +1,4 @@
-/** Patches of prototypes from outside, for planted mistakes: each returns what puts the old member back. */
+/** Monkey patching of prototypes, for injected bugs. Each function returns one that restores the original. */
 
 /** Replaces a method. */
 export function patch<T extends object, K extends keyof T>(

@@ -1,9 +1,9 @@
 /**
- * `npm run test:programs [-- NAME…] [-- --redis]`: the programs that people run on Redis' queues and locks, each
- * in its documented uses, on a cluster of three nodes; with --redis on redis-server, where all of them must pass
- * as well. It installs what is missing. `-- failover [--jobs N] [--kills N]`: BullMQ while leaders are killed; `--
- * large [--jobs N]`: the queue libraries' operations on a whole queue. Ends with status 1 when something failed, 2 when
- * something is not installed.
+ * Application test runner (`npm run test:programs [-- NAME…] [-- --redis]`): runs popular Redis queue and lock
+ * libraries, each in its documented use cases, on a three-node cluster. With --redis it runs them on redis-server,
+ * where they must also pass. It installs what is missing. `-- failover [--jobs N] [--kills N]` runs BullMQ while
+ * leaders are killed, and `-- large [--jobs N]` runs the queue libraries' operations on a whole queue. The exit status
+ * is 1 on a failure and 2 if something is not installed.
  */
 import { spawnSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
@@ -60,7 +60,7 @@ function areInstalled(programs: readonly UserProgram[]): boolean {
   return missing.length === 0
 }
 
-/** A server of its own for each program: what one leaves behind is not in the way of the next. */
+/** Each application gets its own server, so that its leftovers do not affect the next one. */
 async function onServer(use: (port: number) => Promise<{ readonly hasPassed: boolean }>): Promise<boolean> {
   if (!values.redis) {
     return withCluster({}, async (cluster) => {

@@ -1,6 +1,7 @@
 /**
- * Starts redis-server for tests that compare with it: the system's, or that of the version that Kvorum reports, which
- * scripts/install-test-packages.mjs puts into this checkout. No files, a free port, own process.
+ * redis-server launcher for comparison tests. It uses the system's server, or the version that Kvorum reports, which
+ * scripts/install-test-packages.mjs installs into this checkout. Each server is its own process on a free port, with no
+ * files.
  */
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
@@ -20,13 +21,13 @@ export interface RedisServer {
   stop(): Promise<void>
 }
 
-/** Where redis-server is, or null when this machine has none; with a `version`, one whose version begins so. */
+/** The path of redis-server, or null if there is none. `version` requires a version with that prefix. */
 export function findRedisServer(version = ''): string | null {
   const paths = version === '' ? PATHS : [INSTALLED, ...PATHS]
   return paths.find((path) => existsSync(path) && (version === '' || isOfVersion(path, version))) ?? null
 }
 
-/** For node:test, why tests with the server at `path` are skipped; in CI they are not, and fail without it. */
+/** The skip reason for node:test if `path` is null. In CI the tests fail instead. */
 export function skipWithout(path: string | null): string | false {
   if (path !== null || process.env.CI !== undefined) return false
   return 'no such redis-server here: `node scripts/install-test-packages.mjs` installs it, with micromamba 7.4 as well'
@@ -36,7 +37,7 @@ function isOfVersion(path: string, version: string): boolean {
   return spawnSync(path, ['--version'], { encoding: 'utf8' }).stdout?.includes(` v=${version}.`) ?? false
 }
 
-/** Starts the program at `path` with `further` options and waits until it answers; null: none was found. */
+/** Starts the binary at `path` with `extra` options and waits until it responds. Throws if `path` is null. */
 export async function startRedisServer(
   path: string | null,
   further: readonly string[] = [],

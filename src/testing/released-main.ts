@@ -1,14 +1,15 @@
 /**
- * Makes the files of `released/` with the program of another build, before or after a release:
+ * Fixture generator: creates the files in `released/` with the binary of another build, before or after a release.
  *
  *   node scripts/run.mjs testing/released-main.js DIST WRITTEN_BY LEVEL [KIND...]
  *
- * DIST is the folder `dist` of that build, LEVEL the engine level that it has, KIND one of replies, programs, folder,
- * backup and encrypted; all when none is named. For an older level than its own, change ENGINE_LEVEL in a copy of its
- * engine/level.js and run scripts/bundle.mjs there.
+ * DIST is that build's `dist` directory and LEVEL is its cluster version. KIND is one of replies, programs, folder,
+ * backup and encrypted; the default is all of them. For a version older than the build's own, change ENGINE_LEVEL in a
+ * copy of its engine/level.js and run scripts/bundle.mjs there.
  *
- * With each release: its commit and its level into `released/program.ts`, then this for that level. What a later
- * version cannot read or do any more fails the tests there from then on; the files of earlier levels stay as they are.
+ * For each release, record its commit and cluster version in `released/program.ts`, then run this for that version.
+ * From then on the tests there fail if a later version can no longer read or reproduce the fixtures. The files of
+ * earlier versions never change.
  */
 import assert from 'node:assert/strict'
 import { mkdtemp, rm } from 'node:fs/promises'
@@ -28,7 +29,7 @@ import { playSql } from './released/programs.ts'
 import { play } from './released/replies.ts'
 import { fillTables } from './released/tables.ts'
 
-/** The memtable has room for all that is to stay in the log. */
+/** The memtable is large enough for everything that must stay in the log. */
 const FOLDER_FLAGS = { ...SMALL_FILES, 'memtable-bytes': 1024 * 1024, 'memtable-log-bytes': 1024 * 1024 }
 
 const [dist = '', writtenBy = '', levelText = '', ...wanted] = process.argv.slice(2)
@@ -61,7 +62,7 @@ const kinds: Readonly<Record<string, () => Promise<void>>> = {
       if (level >= LEASES_LEVEL) await fillLeases(node, 'log')
       const held = await heldBy(node, level)
       assert.equal((await node.status()).counters.flushes, 1, 'only the first part is in tables')
-      // Not told to leave: the newest writes are in the log alone.
+      // Kill it without a clean shutdown, so that the newest writes are only in the log.
       await node.kill()
       await writeMade('folder', level, { writtenBy, node: node.name, files: await pack(folder), ...held })
     })

@@ -1,6 +1,7 @@
 /**
- * Q12: several users ask one database at once, and each of them one of his own, in which nobody else ever wrote a row:
- * whatever they ask, both answer the same. `compareUsers(seed)` draws the tables, the users and all that they ask.
+ * Differential test of user isolation (Q12). Several users query a shared database concurrently, and each also queries
+ * a private one in which nobody else ever wrote a row. Both must return the same for every request.
+ * `compareUsers(seed)` generates the tables, the users and their requests.
  */
 
 import fc from 'fast-check'
@@ -11,7 +12,7 @@ import { type Shape, shapes } from '../sql/arbitrary-statements.ts'
 import { RequestMaker } from './requests.ts'
 import { type Request, Side } from './side.ts'
 
-/** One name begins as another does; whoever stands behind may act as those before him. */
+/** One name is a prefix of another. Users later in the list may act as earlier ones. */
 const USERS = ['ann', 'anna', 'sam', 'dan', 'root'] as const
 const ACCOUNTS = [
   "CREATE USER ann PASSWORD 'x'",
@@ -20,7 +21,7 @@ const ACCOUNTS = [
   "CREATE USER dan PASSWORD 'x' ROLE dba",
 ]
 const ACTORS: readonly string[] = ['sam', 'dan', 'root']
-/** Later than anything that a database has written by itself. */
+/** Later than any timestamp that a database has written by itself. */
 const BEGIN_MS = 1_800_000_000_000
 const ROUND_MS = 1_000
 
@@ -32,7 +33,7 @@ interface Everywhere {
 
 export interface Compared {
   readonly statements: number
-  /** Answers that say what went wrong. */
+  /** Requests that returned an error. */
   readonly refused: number
   /** Messages of live queries. */
   readonly told: number
@@ -43,10 +44,10 @@ class Comparison {
   readonly #maker: RequestMaker
   readonly #common = new Side()
   readonly #alone = new Map<string, Side>()
-  /** What was done to tables and accounts, for databases that begin later. */
+  /** Schema and account changes so far, to replay on databases that are created later. */
   readonly #everywhere: Everywhere[] = []
   readonly #where: string
-  /** Some have so many rows that other ways lead to them. */
+  /** Some runs insert so many rows that other access paths are used. */
   readonly #isCrowded: boolean
   #nowMs = BEGIN_MS
   #columns = 0
@@ -111,7 +112,7 @@ class Comparison {
     this.#compare(`${user}: ${asked.text} ${JSON.stringify(asked.parameters)}`, together, alone)
   }
 
-  /** Tables are everybody's, and what changes them is told by nobody's rows. */
+  /** Tables are shared by all users, and the result of a schema change must not depend on anyone's rows. */
   #changeTable(): Promise<void> {
     const name = `more${this.#columns++}`
     const text =
@@ -121,7 +122,7 @@ class Comparison {
     return this.#doEverywhere('ann', text)
   }
 
-  /** A name is given to somebody else, who starts with nothing, as in a database that has just begun. */
+  /** Reuses a user name. The new user must start empty, as in a fresh database. */
   async #replaceUser(): Promise<void> {
     await this.#doEverywhere('root', 'DROP USER ann')
     await this.#doEverywhere('root', "CREATE USER ann PASSWORD 'y'")
@@ -163,7 +164,7 @@ function actingAs(owner: string, { text, parameters }: Request): Request {
   return { text: `EXECUTE AS USER '${owner}' (${text})`, parameters }
 }
 
-/** Throws a Violation where somebody is told something else than alone. */
+/** Throws a Violation if any user gets a different result than when alone. */
 export async function compareUsers(seed: number, rounds: number): Promise<Compared> {
   const comparison = new Comparison(seed)
   await comparison.begin()

@@ -1,4 +1,4 @@
-/** Generated statements of several users at one database: each is answered as if he were alone. */
+/** Tests of user isolation: generated statements of several users must each behave as if the user were alone. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { plantNodeMistake } from '../node-sim/planted.ts'

@@ -1,13 +1,13 @@
-/** Draws what users ask of tables in which each has rows of his own: every form of statement that reaches them. */
+/** Request generator for user tables, in which each user has separate rows. It covers every form of statement. */
 
 import fc from 'fast-check'
 import type { Random } from '../../lib/random.ts'
 import { type Shape, schemaOf, statementOn } from '../sql/arbitrary-statements.ts'
 import type { Request } from './side.ts'
 
-/** Statements that are drawn at once. */
+/** The number of statements generated per batch. */
 const DRAWN = 100
-/** Beside `o.t`, whose columns are drawn: keys and times that the database gives. */
+/** In addition to `o.t`, whose columns are random, this table has generated keys and timestamps. */
 const LOG = [
   `CREATE USER TABLE o.log (
     no BIGINT AUTO_INCREMENT PRIMARY KEY, word TEXT, at TIMESTAMP DEFAULT NOW(), n INT UNIQUE)`,
@@ -25,7 +25,7 @@ export class RequestMaker {
     this.#shape = shape
   }
 
-  /** What makes the tables. */
+  /** The statements that create the tables. */
   schema(): readonly string[] {
     const [drawn = []] = this.#sample(schemaOf(this.#shape), 1)
     return [
@@ -43,7 +43,7 @@ export class RequestMaker {
     return this.#broken()
   }
 
-  /** What a live query asks for. */
+  /** The SQL of a live query. */
   live(): string {
     const { columns } = this.#shape
     const column = this.#pick(columns).name
@@ -55,7 +55,7 @@ export class RequestMaker {
     ])
   }
 
-  /** Rows that make whoever owns them the largest of all. */
+  /** An INSERT so large that its owner has the most rows of all users. */
   many(): string {
     const from = 1_000 + this.#random.below(5) * MANY
     return `INSERT INTO o.t (id) VALUES ${Array.from({ length: MANY }, (_none, i) => `(${from + i})`).join()}`
@@ -78,7 +78,7 @@ export class RequestMaker {
     const word = this.#pick(['x', 'y', "it's", ''])
     const column = this.#pick(this.#shape.columns).name
     const requests: readonly Request[] = [
-      // By numbers that the database gave.
+      // By database-generated numbers.
       { text: 'SELECT *, _seq FROM o.t WHERE _seq > $1 ORDER BY _seq', parameters: [seq] },
       { text: 'SELECT COUNT(*), MAX(_seq) AS _seq FROM o.t WHERE _seq <= $1', parameters: [seq] },
       { text: 'UPDATE o.t SET id = id + 30 WHERE _seq = $1 RETURNING id, _seq', parameters: [seq] },
@@ -99,14 +99,14 @@ export class RequestMaker {
       plain(`INSERT INTO o.log (n) SELECT id FROM o.t WHERE ${column} IS NOT NULL ON CONFLICT DO NOTHING`),
       plain(`INSERT INTO o.t (id) SELECT MAX(id) + 1 FROM o.t RETURNING id`),
       plain(`INSERT INTO o.t (id, ${column}) SELECT id + 40, ${column} FROM o.t WHERE id < ${id}`),
-      // By the key, by a list of keys, by a range of it.
+      // By key, by key list and by key range.
       { text: 'SELECT * FROM o.t WHERE id = $1', parameters: [id] },
       { text: 'SELECT id FROM o.t WHERE id IN ($1, 3, 5, 1003)', parameters: [id] },
       { text: 'SELECT COUNT(*) FROM o.t WHERE id BETWEEN $1 AND 2000', parameters: [id] },
       plain('SELECT COUNT(*) FROM o.t'),
       plain('DELETE FROM o.t WHERE id >= 1000'),
       plain(`SET wide_statements = 'batches'; UPDATE o.t SET id = id + 10000 WHERE id >= 1000`),
-      // What is told of tables, and of live queries.
+      // Metadata about tables, and live queries.
       plain(`SUBSCRIBE TO o.t WHERE id > ${id} OPTIONS (last_rows=3)`),
       plain(`EXPLAIN ${this.#statement()}`),
       plain('SELECT * FROM system.tables ORDER BY table_id'),
@@ -119,7 +119,7 @@ export class RequestMaker {
     return this.#pick(requests)
   }
 
-  /** Texts that end too early, and values that do not fit. */
+  /** Truncated statements and invalid values. */
   #broken(): Request {
     const text = this.#statement()
     return this.#pick([

@@ -1,7 +1,7 @@
 /**
- * A database of the comparison: its users, what they are answered, and what their live queries tell them. All of it is
- * the text that a client gets over HTTP, but for what tells databases apart and not users: numbers that a database
- * gives as it goes stand there by the order in which a user was told them, and how long it took is left out.
+ * One database of the isolation comparison: its users, their results and their live query messages. Everything is the
+ * text that an HTTP client receives, normalized where databases legitimately differ: generated numbers are replaced by
+ * the order in which the user first saw them, and durations are omitted.
  */
 
 import { ROOT } from '../../api/execute.ts'
@@ -15,7 +15,7 @@ import { LiveStats } from '../../frontends/stats/live-stats.ts'
 import type { Value } from '../../sql/types/value.ts'
 import { SqlNode } from '../queries/sql-node.ts'
 
-/** A number that the user was told before; which one, counted from the first and round again. */
+/** Refers to a generated number that the user has seen, by its index modulo the count of such numbers. */
 export interface Told {
   readonly column: '_seq' | 'no'
   readonly told: number
@@ -26,15 +26,15 @@ export interface Request {
   readonly parameters: readonly (ParameterValue | Told)[]
 }
 
-/** Columns whose numbers every database gives in its own way. */
+/** Columns whose values each database generates differently. */
 const GIVEN: ReadonlySet<string> = new Set(['_seq', 'no'])
 const GIVEN_IN_JSON = /"(_seq|no)":"(\d+)"/g
 const TRANSACTION = /\(b1-\d+\)/g
 const CHECKPOINT = /,"last_seq_id":\d+/g
-/** Turns of the loop in which nobody hears anything: nothing is under way. */
+/** After this many event-loop iterations without a message, nothing is in flight. */
 const QUIET_TURNS = 3
 
-/** What one user was told, by the columns that it stood in. */
+/** The generated numbers that one user has seen, by column. */
 class GivenNumbers {
   readonly #columns = new Map<string, Map<string, number>>()
 
@@ -58,11 +58,11 @@ class GivenNumbers {
   }
 }
 
-/** As the door's own rows, but for given numbers. */
+/** Formats rows as the HTTP frontend does, but normalizes generated numbers. */
 class ComparedRows implements RowSink {
   readonly schema: string
   readonly #rows: JsonRows
-  /** Places of the columns, and their names. */
+  /** The indexes and names of the generated columns. */
   readonly #given: readonly (readonly [number, string])[]
   readonly #numbers: GivenNumbers
 
@@ -86,19 +86,19 @@ class ComparedRows implements RowSink {
 
 export class Side {
   readonly #node = new SqlNode()
-  /** By who owns the rows. */
+  /** Keyed by the owner of the rows. */
   readonly #numbers = new Map<string, GivenNumbers>()
   readonly #heard = new Map<string, string[]>()
   readonly #live = new Map<string, LiveSubscription>()
-  /** That were asked. */
+  /** The number of statements run so far. */
   statements = 0
 
-  /** Whatever is written from now on is written at that time. */
+  /** Sets the timestamp of all later writes. */
   setTime(ms: number): void {
     this.#node.executor.engine.beginEntry(ms)
   }
 
-  /** `owner`: whose rows it is about; the same as `user`, unless he acts as another. */
+  /** `owner` is the user whose rows are accessed. It differs from `user` when one user acts as another. */
   async ask(user: string, owner: string, { text, parameters }: Request): Promise<string> {
     const numbers = this.#numbersOf(owner)
     const values = parameters.map((value) =>
@@ -112,7 +112,7 @@ export class Side {
     return answerText(answer, text)
   }
 
-  /** Opens a live query in the place of the one that the user had. */
+  /** Opens a live query, replacing the user's previous one. */
   async listen(user: string, sql: string, from: Told | null, lastRows: number | null): Promise<void> {
     const heard = this.#heardBy(user)
     this.#live.get(user)?.close()
@@ -133,7 +133,7 @@ export class Side {
     this.#live.set(user, this.#node.executor.live.open(request, this.#node.options({ principal }), feed))
   }
 
-  /** Everything that the user's live query told since the last call. */
+  /** Returns the messages of the user's live query since the last call. */
   takeHeard(user: string): string {
     const numbers = this.#numbersOf(user)
     const messages = this.#heardBy(user).splice(0).join('\n')
@@ -145,13 +145,13 @@ export class Side {
       .replace(CHECKPOINT, '')
   }
 
-  /** Whoever has the name from now on was told nothing yet. */
+  /** Resets the state for this name, so that its next user has seen nothing. */
   forget(user: string): void {
     this.#live.get(user)?.close()
     for (const known of [this.#live, this.#heard, this.#numbers]) known.delete(user)
   }
 
-  /** Waits until live queries have told what there is to tell. */
+  /** Waits until live queries have delivered all pending messages. */
   async settle(): Promise<void> {
     if (this.#live.size === 0) return
     const told = (): number => [...this.#heard.values()].reduce((sum, { length }) => sum + length, 0)
@@ -189,7 +189,7 @@ export class Side {
 function answerText(answer: SqlAnswer, text: string): string {
   const failure = failureIn(answer, text)
   if (failure !== null) return `${failure.status} ${errorEnvelope(failure.error, 0)}`
-  // Admins alone may ask for it, and are told of the size of the whole table.
+  // Only admins may run EXPLAIN, and it shows the size of the whole table.
   if (/^explain/i.test(text)) return 'explained'
   return [...successPieces(answer, 0)].join('').replace(TRANSACTION, '()')
 }

@@ -1,6 +1,6 @@
 /**
- * A container of a pod, as far as Linux alone makes one: a network of its own, a read-only root with the pod's volumes
- * in it, the user and the environment of the pod, and the program of this build. Root only.
+ * A pod's container, built from plain Linux features: its own network, a read-only root with the pod's volumes, the
+ * pod's user and environment, and this build's binary. Requires root.
  */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { mkdirSync } from 'node:fs'
@@ -8,11 +8,11 @@ import { fileURLToPath } from 'node:url'
 
 const CHECKOUT = fileURLToPath(new URL('../../..', import.meta.url))
 const PATH = '/programs:/usr/local/bin:/usr/bin:/bin'
-/** Where the image's entry point is, and what it is told. */
+/** The image's entry point and its arguments. */
 const START = ['node', '/app/bin/kvorum.js', 'start'] as const
 const KEPT_OUTPUT = 100_000
 
-/** $1 = an empty folder, which becomes the root; the rest is as the variables say, up to the volumes. */
+/** $1 = an empty directory that becomes the root. The other arguments are named below, followed by the volumes. */
 const SETUP = `set -e
 root=$1 checkout=$2 node=$3 server=$4 search=$5 host=$6 user=$7; shift 7
 mount -t tmpfs tmpfs "$root"
@@ -45,15 +45,15 @@ export interface Volume {
 
 export interface ContainerOptions {
   readonly name: string
-  /** Words that run a program in the pod's network. */
+  /** The command prefix that runs an executable in the pod's network. */
   readonly prefix: readonly string[]
   readonly ip: string
-  /** An empty folder. */
+  /** An empty directory. */
   readonly root: string
   readonly user: number
   readonly volumes: readonly Volume[]
   readonly env: Readonly<Record<string, string>>
-  /** Instead of what the image starts. */
+  /** Overrides the image's command. */
   readonly command?: readonly string[] | undefined
   readonly dns: { readonly server: string; readonly search: string }
 }
@@ -91,7 +91,7 @@ export class Container {
     })
   }
 
-  /** Each step of the way here becomes the next one: it is the node's own. */
+  /** Every setup step execs the next one, so this is the pid of the node itself. */
   get pid(): number {
     return this.#child.pid ?? 0
   }

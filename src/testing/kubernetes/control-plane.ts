@@ -1,6 +1,6 @@
 /**
- * A Kubernetes cluster without machines: etcd, the API server and the controllers that Kvorum's objects need, on ports
- * of loopback. What runs the pods is in machine.ts.
+ * Kubernetes control plane without worker nodes: etcd, the API server and the controllers that Kvorum's objects need,
+ * on loopback ports. machine.ts runs the pods.
  */
 import { execFileSync, spawnSync } from 'node:child_process'
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -20,7 +20,7 @@ const CONTROLLERS = ['statefulset', 'endpointslice', 'disruption', 'persistentvo
 )
 const LIMIT_MS = 60_000
 
-/** Installs the programs unless they are there; false when that is not possible here. */
+/** Installs the binaries if they are missing. Returns false if that is not possible here. */
 export function installKubernetes(): boolean {
   const hasPrograms = (): boolean => existsSync(join(PROGRAMS, 'kube-apiserver'))
   if (!hasPrograms()) spawnSync(process.execPath, [INSTALLER, 'kubernetes'], { stdio: 'inherit' })
@@ -28,7 +28,7 @@ export function installKubernetes(): boolean {
 }
 
 export class ControlPlane {
-  /** For its files, and those of whoever uses it. */
+  /** Holds the files of the control plane and of its users. */
   readonly folder = mkdtempSync(join(tmpdir(), 'kvorum-kubernetes-'))
   readonly #programs: BackgroundProgram[] = []
   #port = 0
@@ -46,12 +46,12 @@ export class ControlPlane {
     }
   }
 
-  /** The real program, told which cluster it is about. */
+  /** The command for the real kubectl, configured for this cluster. */
   get kubectl(): readonly string[] {
     return [join(PROGRAMS, 'kubectl'), `--kubeconfig=${join(this.folder, 'kubeconfig')}`]
   }
 
-  /** An object, or a list of them; null when there is none. A body makes it a POST, or what `method` says. */
+  /** Returns an object or a list, or null on 404. A request with a body is a POST unless `method` is given. */
   async api<T>(path: string, body?: object, method = body === undefined ? 'GET' : 'POST'): Promise<T | null> {
     const { status, text } = await this.#ask(path, method, body)
     if (status === 404) return null
@@ -111,7 +111,7 @@ export class ControlPlane {
     await until('the namespace', () => this.api('/api/v1/namespaces/default'))
   }
 
-  /** Keys for service accounts, of which there are none; who is who; how to get here. */
+  /** Writes the service account keys (there are no such accounts), the token file and the kubeconfig. */
   #writeKeys(): void {
     const [key, pub] = [this.#path('accounts.key'), this.#path('accounts.pub')]
     execFileSync('openssl', ['genrsa', '-out', key, '2048'], { stdio: 'ignore' })
@@ -144,7 +144,7 @@ export class ControlPlane {
   #ask(path: string, method: string, body?: object): Promise<{ status: number; text: string }> {
     const type = method === 'PATCH' ? 'application/merge-patch+json' : 'application/json'
     const text = body === undefined ? '' : JSON.stringify(body)
-    // Without its length the body of a DELETE is lost.
+    // Without a content length, the body of a DELETE is lost.
     const headers = {
       authorization: `Bearer ${TOKEN}`,
       'content-type': type,

@@ -1,4 +1,4 @@
-/** The variables of a container: those of the image of deploy/docker, then those that its pod gives it. */
+/** The environment variables of a container: those of the image in deploy/docker, overridden by those of its pod. */
 import { readFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { must } from '../../lib/assert.ts'
@@ -22,7 +22,7 @@ export function environmentOf(podName: string, { env, resources }: PodContainer)
   return found
 }
 
-/** A quantity in Mi or Gi, as Kubernetes gives it to a container. */
+/** Converts a quantity in Mi or Gi to bytes, as Kubernetes does for a container. */
 function bytesOf(quantity: string): number {
   const [, count, unit] = must(/^(\d+)([MG])i$/.exec(quantity), quantity)
   return Number(count) * 1024 ** (unit === 'M' ? 2 : 3)

@@ -1,7 +1,6 @@
 /**
- * What a machine does for Kubernetes, for the pods of one namespace: starts and ends their containers as the objects
- * say, keeps their volumes, tells whether they are ready, and answers DNS for headless services. Each pod gets another
- * address.
+ * Fake kubelet for the pods of one namespace. It starts and stops their containers as the objects specify, keeps their
+ * volumes, reports readiness, and serves DNS for headless services. Each pod gets a different address.
  */
 import { createHash } from 'node:crypto'
 import { chmodSync, chownSync, mkdirSync, writeFileSync } from 'node:fs'
@@ -21,7 +20,7 @@ const NAMESPACE = '/api/v1/namespaces/default'
 const DOMAIN = 'default.svc.cluster.local'
 const LOOK_MS = 200
 const PROBE_MS = 5_000
-/** As many pods at a time. */
+/** The maximum number of pods at a time. */
 const ADDRESSES = 8
 
 interface Running {
@@ -29,7 +28,7 @@ interface Running {
   readonly place: { readonly host: string; readonly prefix: readonly string[] }
   container: Container
   restarts: number
-  /** What the API server was told. */
+  /** The status last reported to the API server. */
   told: string
   isEnding: boolean
 }
@@ -40,13 +39,13 @@ export class PodMachine {
   readonly #places: { host: string; prefix: readonly string[] }[]
   readonly #dns: DnsServer
   readonly #server: string
-  /** Added to what pods say. */
+  /** Added to the environment of every pod. */
   readonly #env: Readonly<Record<string, string>>
   /** By uid. */
   readonly #pods = new Map<string, Running>()
   readonly #loop: Promise<void>
   #isClosed = false
-  /** What ended the care for pods. */
+  /** The error that stopped the reconcile loop. */
   #failure: unknown = null
 
   private constructor(
@@ -71,7 +70,7 @@ export class PodMachine {
     return new PodMachine(plane, hosts, dns, env)
   }
 
-  /** What the containers of all running pods printed last. */
+  /** The recent output of the containers of all running pods. */
   get logs(): string {
     const logs = [...this.#pods.values()].map(
       ({ pod, container }) => `--- ${pod.metadata.name}\n${container.output}`,
@@ -79,7 +78,7 @@ export class PodMachine {
     return [...logs, this.#failure === null ? '' : `--- ${(this.#failure as Error).stack}`].join('\n')
   }
 
-  /** Has a file for each pod, with the process id of its container. */
+  /** Holds one file per pod, with the process id of its container. */
   get pidFolder(): string {
     return join(this.#plane.folder, 'pids')
   }
@@ -126,7 +125,7 @@ export class PodMachine {
     await this.#tell(running, await isReady(running))
   }
 
-  /** Its claims must be there, as for any pod. */
+  /** As for any pod, its volume claims must exist first. */
   async #start(pod: Pod): Promise<void> {
     const { name, uid } = pod.metadata
     const volumes = await this.#volumes(pod)
@@ -161,7 +160,7 @@ export class PodMachine {
     return made
   }
 
-  /** SIGTERM after what is to be done before; whoever takes too long is killed. */
+  /** Sends SIGTERM after the preStop hook, and SIGKILL after the grace period. */
   async #end(running: Running): Promise<void> {
     running.isEnding = true
     const { pod, container, place } = running
@@ -209,7 +208,7 @@ export class PodMachine {
     await this.#plane.api(`${NAMESPACE}/pods/${pod.metadata.name}/status`, { status }, 'PATCH')
   }
 
-  /** Null while a claim is missing, or about to go. */
+  /** Returns null while a claim is missing or being deleted. */
   async #volumes(pod: Pod): Promise<Volume[] | null> {
     const volumes: Volume[] = []
     for (const { name, mountPath, readOnly = false } of pod.spec.containers[0].volumeMounts) {
@@ -253,7 +252,7 @@ export class PodMachine {
     return folder
   }
 
-  /** As CoreDNS does it: from the endpoints of headless services. */
+  /** Builds the records from the endpoints of headless services, as CoreDNS does. */
   async #answerDns(): Promise<void> {
     const slices = await this.#plane.api<List<EndpointSlice>>(
       '/apis/discovery.k8s.io/v1/namespaces/default/endpointslices',
@@ -276,7 +275,7 @@ export class PodMachine {
   }
 }
 
-/** Its own probe, from outside as it is made there. */
+/** Runs the pod's readiness probe from outside the container, as Kubernetes does. */
 async function isReady({ pod, place }: Running): Promise<boolean> {
   const probe = pod.spec.containers[0].readinessProbe
   if (probe === undefined) return true

@@ -1,4 +1,4 @@
-/** What tests read of the objects of Kubernetes. */
+/** Types for the fields of Kubernetes objects that tests read. */
 
 export interface List<T> {
   readonly items: readonly T[]
@@ -28,7 +28,7 @@ interface Probe {
 export interface PodContainer {
   readonly name: string
   readonly image: string
-  /** Instead of the image's own. */
+  /** Overrides the image's command. */
   readonly command?: readonly string[]
   readonly env?: readonly {
     readonly name: string
@@ -47,12 +47,12 @@ export interface PodContainer {
   readonly ports?: readonly { readonly name: string; readonly containerPort: number }[]
   readonly startupProbe?: Probe
   readonly livenessProbe?: Probe
-  /** Without one it is ready as soon as it runs. */
+  /** Without a probe, the container is ready as soon as it runs. */
   readonly readinessProbe?: Probe
   readonly lifecycle?: { readonly preStop: { readonly exec: { readonly command: readonly string[] } } }
 }
 
-/** Neither a claim nor a secret: an empty folder. */
+/** A volume with neither a claim nor a secret is an empty directory. */
 export interface PodVolume {
   readonly name: string
   readonly persistentVolumeClaim?: { readonly claimName: string }

@@ -1,6 +1,6 @@
 /**
- * A headless Chromium (Debian's) with a page of the test, on an origin of its own, which sends back what it has to
- * tell. Without a page of the test's own it reads a watch by EventSource.
+ * Headless Chromium (Debian's) that runs a test page on its own origin. The page posts its messages back to the test.
+ * The default page reads a watch with EventSource.
  */
 import { spawn } from 'node:child_process'
 import { mkdtemp, rm } from 'node:fs/promises'
@@ -10,7 +10,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { findProgram } from './programs.ts'
 
-/** What the page tells: 'open', the data of an event, or of an error the reader's state (2 = it has given up). */
+/** A message from the page: 'open', an event's data, or an error with the reader's state (2 = it has given up). */
 export type PageMessage =
   | { readonly kind: 'open' }
   | { readonly kind: 'event' | 'error'; readonly data: string }
@@ -25,14 +25,14 @@ export class BrowserPage {
     this.#server = server
   }
 
-  /** The page is served from now on; no browser runs yet. */
+  /** Starts serving the page, without starting a browser. */
   static async serve(): Promise<BrowserPage> {
     const server = createServer()
     const page = new BrowserPage(server)
     server.on('request', (request, response) => {
       response.setHeader('content-type', 'text/html')
       if (request.method !== 'POST') return response.end(page.html)
-      // The page tells the next thing behind the answer: so they come in order.
+      // The page waits for the response before it posts again, so messages arrive in order.
       return void bodyOf(request).then((text) => {
         page.messages.push(JSON.parse(text))
         response.end()
@@ -50,7 +50,7 @@ export class BrowserPage {
     return `http://127.0.0.1:${(this.#server.address() as AddressInfo).port}`
   }
 
-  /** Starts the browser; `watch`: where the page opens an EventSource. */
+  /** Starts the browser. `watch` is the URL for the page's EventSource. */
   async open(watch = ''): Promise<void> {
     const folder = await mkdtemp(join(tmpdir(), 'kvorum-browser-'))
     const flags = [
@@ -71,7 +71,7 @@ export class BrowserPage {
     )
     const ended = new Promise((resolve) => child.once('exit', resolve))
     this.#end = async () => {
-      // The browser and the processes it made: a group of their own.
+      // The browser and its children form their own process group.
       if (child.pid !== undefined) process.kill(-child.pid, 'SIGKILL')
       await ended
       await rm(folder, { recursive: true, force: true, maxRetries: 10 })

@@ -1,22 +1,22 @@
-/** Clients spread evenly over nodes, each with one request under way, and when those of each node were answered. */
+/** Client load: clients spread evenly over nodes, each with one request in flight, and their reply times per node. */
 import type { NodeProcess } from './node-process.ts'
 import { until } from './wait.ts'
 
 export interface LoadClient {
   readonly node: NodeProcess
   readonly kind: string
-  /** What it writes, for messages. */
+  /** The key that it writes, for failure messages. */
   readonly key: string
   readonly acknowledged: number
-  /** Times that its connection broke. */
+  /** How often its connection broke. */
   readonly breaks: number
-  /** What it was told that no client should be told. */
+  /** Errors that it received and that no client should ever see. */
   readonly errors: readonly string[]
-  /** Ends after the request under way is answered. */
+  /** Stops once the request in flight is answered. */
   stop(): Promise<void>
 }
 
-/** Moments of answers, by node; clients add theirs. */
+/** Reply timestamps by node. Clients append to them. */
 export type Stamps = ReadonlyMap<NodeProcess, number[]>
 
 export function stampsOf(nodes: readonly NodeProcess[]): Stamps {
@@ -40,12 +40,12 @@ export class ClientLoad<Client extends LoadClient = LoadClient> {
     return this.clients.filter((client) => nodes.includes(client.node))
   }
 
-  /** Forgets when clients were answered; gap() looks at what comes from now on. */
+  /** Clears the reply times, so that gap() covers only what follows. */
   mark(): void {
     for (const stamps of this.#stamps.values()) stamps.length = 0
   }
 
-  /** Answers since mark() at a node. */
+  /** The number of replies from a node since mark(). */
   answersAt(node: NodeProcess): number {
     return this.#stamps.get(node)?.length ?? 0
   }
@@ -58,7 +58,7 @@ export class ClientLoad<Client extends LoadClient = LoadClient> {
     return Math.round(longest * 10) / 10
   }
 
-  /** Waits until clients of each of `nodes` were answered that often since mark(). */
+  /** Waits until each of `nodes` has sent `count` replies since mark(). */
   async answers(nodes: readonly NodeProcess[], count: number): Promise<void> {
     await until(`${count} answers at ${nodes.map((node) => node.name).join(', ')}`, (saw) => {
       saw(this.of(nodes).flatMap(({ errors }) => errors))
@@ -66,7 +66,7 @@ export class ClientLoad<Client extends LoadClient = LoadClient> {
     })
   }
 
-  /** Ends all clients; what is under way is answered first. */
+  /** Stops all clients once their requests in flight are answered. */
   async stop(): Promise<void> {
     await Promise.all(this.clients.map((client) => client.stop()))
   }

@@ -1,6 +1,6 @@
 /**
- * A cluster of real nodes on this machine for one test: free ports, a folder of its own, everything ended and
- * removed at the end, the nodes' states and logs shown when a test failed.
+ * Test cluster of real node processes on this machine. It has free ports and its own directory, cleans up at the end,
+ * and prints the nodes' states and logs if a test fails.
  */
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -18,7 +18,7 @@ const KiB = 1024
 const SHOWN_LINES = 40
 const STATE_MS = 2_000
 
-/** Flags with which logs rotate, memtables are flushed and followers need snapshots after little data. */
+/** Flags that cause log rotation, memtable flushes and snapshots for followers after only a little data. */
 export const SMALL_STORAGE: Readonly<Record<string, number>> = {
   'segment-bytes': 256 * KiB,
   'memtable-bytes': 256 * KiB,
@@ -28,46 +28,45 @@ export const SMALL_STORAGE: Readonly<Record<string, number>> = {
 }
 
 /**
- * For scenarios in which a node is away and no client may see an error: when one of the two others stands still, as on
- * a busy machine any process may, that is no loss of the majority yet; and a node that has just started may take long
- * to be one of them.
+ * For scenarios in which one node is down and no client may see an error. On a busy machine one of the other two may
+ * stall, which must not count as a loss of quorum, and a node that has just started may be slow to rejoin.
  */
 export const NO_REFUSALS = { 'silence-ms': 15_000, 'hold-ms': 100_000 } as const
 
-/** R15's own times, for scenarios that are about them: otherwise nodes are more patient here (NodeProcess). */
+/** The timeouts of R15, for scenarios that test them. NodeProcess uses longer ones by default. */
 export const RULE_TIMES: Readonly<Record<string, number>> = { 'silence-ms': 1_000, 'hold-ms': limits.holdMs }
 
-/** Where a node lives, when not beside the test. */
+/** Where a node runs, if not in the test's own environment. */
 export interface Place {
   readonly host: string
   readonly prefix: readonly string[]
 }
 
 export interface ClusterOptions {
-  /** Members at the beginning; 3 when not said. */
+  /** The number of initial members. Default 3. */
   readonly size?: number
   readonly flags?: Readonly<Record<string, string | number>>
-  /** Further flags by node, beginning with 0. */
+  /** Additional flags, indexed by node from 0. */
   readonly nodeFlags?: readonly Readonly<Record<string, string | number>>[]
   /** How to reach the nodes over TLS. */
   readonly tls?: TlsOptions
-  /** By node, beginning with 0; on this machine's loopback when not said. */
+  /** Indexed by node from 0. The default is this machine's loopback. */
   readonly places?: readonly Place[]
-  /** How far the nodes are from each other: each is reached by the others over a way of its own. */
+  /** Simulated distance between nodes: peers reach each node through its own slow link. */
   readonly way?: Pick<LongWayOptions, 'delayMs' | 'bytesPerMs'>
-  /** Folder for the data of a node, by node; below the test's own folder when not said. */
+  /** The data directory of each node. The default is inside the test's directory. */
   readonly dataFolders?: readonly string[]
-  /** The program that the nodes run first (NodeProcess.entry); this build's when not said. */
+  /** The entry point that the nodes run initially (NodeProcess.entry). The default is this build's. */
   readonly entry?: string
 }
 
 export class TestCluster {
   readonly nodes: NodeProcess[]
   readonly folder: string
-  /** By node; empty when nothing lies between them. */
+  /** Indexed by node. Empty if the nodes are connected directly. */
   readonly ways: readonly LongWay[]
   readonly #flags: Readonly<Record<string, string | number>>
-  /** The runner sets it as soon as a test of this file fails. */
+  /** The test runner sets the exit code as soon as a test in this file fails. */
   readonly #exitCodeBefore = process.exitCode
   #isShown = false
 
@@ -97,7 +96,7 @@ export class TestCluster {
     await Promise.all(nodes.map((node) => node.ready()))
   }
 
-  /** The leader that `nodes` (all that run) agree on, once they do; `other` is not accepted. */
+  /** Waits until `nodes` (by default all running ones) agree on a leader that is not `other`. */
   leader(
     nodes: readonly NodeProcess[] = this.running,
     other: NodeProcess | null = null,
@@ -111,7 +110,7 @@ export class TestCluster {
     })
   }
 
-  /** The nodes that are not `node`, those that run. */
+  /** All running nodes except `node`. */
   others(node: NodeProcess): NodeProcess[] {
     return this.running.filter((one) => one !== node)
   }
@@ -126,7 +125,7 @@ export class TestCluster {
     })
   }
 
-  /** A further node, not started; `cluster` is what it is told of the members. */
+  /** Adds a node without starting it. `cluster` is the member list that it is given. */
   async addProcess(name: string, cluster: string): Promise<NodeProcess> {
     const port = await freePorts(3)
     const node = new NodeProcess({
@@ -145,14 +144,14 @@ export class TestCluster {
     return node
   }
 
-  /** 'n1=host:port,…' of the nodes given. */
+  /** Formats the nodes as 'n1=host:port,…'. */
   static members(nodes: readonly NodeProcess[]): string {
     return nodes
       .map(({ options }) => `${options.name}=${formatHostPort(options.host, options.peerPort)}`)
       .join(',')
   }
 
-  /** Ends it; when a test has failed since it was made, what its nodes are at and say is shown first. */
+  /** Stops the cluster. If a test has failed since it was created, first prints the nodes' states and logs. */
   async close(): Promise<void> {
     if (process.exitCode !== this.#exitCodeBefore) await this.show()
     await Promise.all(this.nodes.map((node) => node.kill()))
@@ -171,7 +170,7 @@ export class TestCluster {
   }
 }
 
-/** In one line: what a person asks first who looks for a mistake. */
+/** A one-line summary of a node's state, for debugging. */
 async function stateOf(node: NodeProcess): Promise<string> {
   if (!node.isRunning) return 'does not run'
   const late = pause(STATE_MS).then(() => null)
@@ -181,7 +180,7 @@ async function stateOf(node: NodeProcess): Promise<string> {
   return JSON.stringify({ role, term, leader, commitIndex, appliedIndex, quorum, space, reasons })
 }
 
-/** Starts a cluster, waits until all of it is ready, runs `use`, and ends it in any case. */
+/** Starts a cluster, waits until all nodes are ready, runs `use`, and always stops the cluster. */
 export async function withCluster<T>(
   options: ClusterOptions,
   use: (cluster: TestCluster) => Promise<T>,
@@ -189,7 +188,7 @@ export async function withCluster<T>(
   return useCluster(await prepareCluster(options), use)
 }
 
-/** A cluster whose every node is ready, for the tests of one file: close it behind them. */
+/** Starts a cluster for all tests of a file and waits until it is ready. The caller must close it. */
 export async function openCluster(options: ClusterOptions): Promise<TestCluster> {
   const cluster = await prepareCluster(options)
   for (const node of cluster.nodes) node.start()
@@ -203,7 +202,7 @@ export async function openCluster(options: ClusterOptions): Promise<TestCluster>
   return cluster
 }
 
-/** The same for a cluster that was prepared otherwise. */
+/** Like withCluster(), for a cluster that is already prepared. */
 async function useCluster<T>(cluster: TestCluster, use: (cluster: TestCluster) => Promise<T>): Promise<T> {
   try {
     for (const node of cluster.nodes) node.start()

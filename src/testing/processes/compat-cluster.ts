@@ -1,4 +1,4 @@
-/** Clusters that are started as the users of two earlier HTTP systems start theirs: one port per node. */
+/** Compatibility clusters, started the way users of two earlier HTTP systems start theirs: one port per node. */
 import { mkdtemp } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -31,7 +31,7 @@ export async function vikCluster(): Promise<TestCluster> {
   return new TestCluster(nodes, folder, {})
 }
 
-/** The Django store's variable: every node is told the URLs of the others, and has no name of its own. */
+/** The Django store's variable: each node gets the URLs of the others and has no name of its own. */
 export async function storeCluster(): Promise<TestCluster> {
   const folder = await mkdtemp(join(tmpdir(), 'kvorum-store-'))
   const first = await freePorts(SIZE)

@@ -1,10 +1,10 @@
 /**
- * What a container makes of a process: ids of its own, beside the network of its place. For the `prefix` of a
- * NodeProcess; Linux and root only.
+ * PID namespaces, which give a node the process ids that it would have in a container, on top of its host's network.
+ * For the `prefix` of a NodeProcess. Requires Linux and root.
  */
 import type { Place } from './cluster.ts'
 
-/** All of it ends with the process that is ended, or with the test: a process 1 cannot kill itself. */
+/** The namespace ends when the outer process is killed or the test exits, because process 1 cannot kill itself. */
 const ENTER = ['setpriv', '--pdeathsig', 'KILL', 'unshare', '--fork', '--kill-child', '--pid', '--mount-proc']
 
 /** The node is process 1. */
@@ -12,7 +12,7 @@ export function inContainer({ host, prefix }: Place): Place {
   return { host, prefix: [...prefix, ...ENTER] }
 }
 
-/** The node is process 3, behind a process 2 that has nothing to do with it. */
+/** The node is process 3, and process 2 is unrelated to it. */
 export function behindAnother({ host, prefix }: Place): Place {
   return { host, prefix: [...prefix, ...ENTER, 'sh', '-c', 'sleep 1000 & "$@" & wait $!', 'sh'] }
 }

@@ -1,4 +1,4 @@
-/** Three etcd members on this machine (Debian's etcd-server), for figures beside ours. */
+/** A local etcd cluster of three members (Debian's etcd-server), for benchmark comparisons. */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -9,10 +9,10 @@ import { findProgram } from './programs.ts'
 import { until } from './wait.ts'
 
 export interface Etcd {
-  /** Client ports; the JSON gateway is at them, too. */
+  /** The client ports, which also serve the JSON gateway. */
   readonly ports: readonly number[]
   readonly pids: readonly number[]
-  /** The member that leads. */
+  /** The client port of the leader. */
   readonly leader: number
   close(): Promise<void>
 }

@@ -1,8 +1,8 @@
-/** Figures of a scenario: median and largest, and how loaded the machine was. */
+/** Statistics for scenarios: median, maximum, and the load on the machine. */
 import { readFileSync } from 'node:fs'
 import { cpus, loadavg } from 'node:os'
 
-/** Linux counts processor time in these. */
+/** The clock tick in which Linux counts CPU time. */
 const TICK_US = 10_000
 
 export interface Summary {
@@ -11,19 +11,19 @@ export interface Summary {
   readonly max: number
 }
 
-/** Median and maximum of what was measured; zeros of nothing. */
+/** Returns the median and the maximum, or zeros for no values. */
 export function summarize(values: readonly number[]): Summary {
   const sorted = [...values].sort((a, b) => a - b)
   const median = sorted[Math.floor((sorted.length - 1) / 2)] ?? 0
   return { count: sorted.length, median, max: sorted.at(-1) ?? 0 }
 }
 
-/** The machine during the measurement, to be read with every figure. */
+/** The state of the machine during a measurement, to be reported with every result. */
 export function machine(): { cores: number; load1: number } {
   return { cores: cpus().length, load1: Math.round((loadavg()[0] ?? 0) * 100) / 100 }
 }
 
-/** Processor time of the processes so far, user and system, in microseconds. */
+/** The user and system CPU time of the processes so far, in microseconds. */
 export function cpuUs(pids: readonly number[]): number {
   let ticks = 0
   for (const pid of pids) {

@@ -1,6 +1,6 @@
 /**
- * A disk that can be made to hang: a file with a filesystem of its own, which the kernel freezes. Whoever writes to it
- * or syncs it then waits inside the kernel, and no signal ends it, until it is thawed. Linux and root only.
+ * A disk that can be made to hang: a loop-mounted filesystem that the kernel freezes. Until it is thawed, writes and
+ * syncs block in the kernel and no signal interrupts them. Requires Linux and root.
  */
 import { execFile } from 'node:child_process'
 import { mkdir, rm, truncate, writeFile } from 'node:fs/promises'
@@ -18,7 +18,7 @@ export class FreezableDisk {
     this.#image = `${folder}.img`
   }
 
-  /** Mounts a new filesystem of `bytes` at `folder`, which is made; null when this machine does not let us. */
+  /** Creates `folder` and mounts a new filesystem of `bytes` there. Returns null if that is not permitted. */
   static async mount(folder: string, bytes: number): Promise<FreezableDisk | null> {
     const disk = new FreezableDisk(folder)
     await mkdir(folder, { recursive: true })
@@ -45,7 +45,7 @@ export class FreezableDisk {
     this.#isFrozen = false
   }
 
-  /** Processes on it must have ended. */
+  /** All processes that use the disk must have exited. */
   async unmount(): Promise<void> {
     await this.thaw()
     await run('umount', ['-l', this.folder])

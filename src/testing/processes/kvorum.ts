@@ -1,4 +1,4 @@
-/** Runs the command line: to its end, or until the test kills it. */
+/** CLI runner: runs `kvorum` until it exits or the test kills it. */
 import assert from 'node:assert/strict'
 import { type ExecFileException, execFile } from 'node:child_process'
 import { ENTRY, type NodeProcess } from './node-process.ts'
@@ -15,7 +15,7 @@ export interface KvorumResult {
 
 export interface RunningKvorum {
   readonly result: Promise<KvorumResult>
-  /** kill -9, and waits for the end. */
+  /** Sends SIGKILL and waits for the exit. */
   kill(): Promise<void>
 }
 
@@ -27,7 +27,7 @@ export function startKvorum(args: readonly string[]): RunningKvorum {
   return startProgram(process.execPath, [ENTRY, ...args])
 }
 
-/** Any program to its end. */
+/** Runs any executable to completion. */
 export function runProgram(program: string, args: readonly string[]): Promise<KvorumResult> {
   return startProgram(program, args).result
 }
@@ -63,8 +63,8 @@ export function peerAddress({ options: { host, peerPort } }: NodeProcess): strin
 }
 
 /**
- * The command line against a node, which must succeed; when the lead goes elsewhere meanwhile it says to ask again.
- * Gives what it prints.
+ * Runs a CLI command against a node, asserts success and returns its output. It retries if the CLI says to, which
+ * happens when the leader changes.
  */
 export async function askKvorum(node: NodeProcess, ...words: string[]): Promise<string> {
   const { status, stdout, stderr } = await until(`an answer to kvorum ${words.join(' ')}`, async () => {

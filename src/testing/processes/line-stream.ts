@@ -1,30 +1,30 @@
 /**
- * Lines of JSON from a GET that does not end, read as a client should: when the connection or the node is gone, it goes
- * on at the next one.
+ * Reader for an endless stream of JSON lines from a GET. Like a proper client, it resumes on the next node when the
+ * connection or the node is lost.
  */
 import assert from 'node:assert/strict'
 import { type ClientRequest, get, type IncomingMessage } from 'node:http'
 import { pause } from './wait.ts'
 
-/** Where it is read: a node, or what stands before several. */
+/** A node, or a proxy in front of several. */
 export interface WatchPlace {
   readonly options: { readonly host: string; readonly httpPort: number }
 }
 
 export interface LineStreamOptions {
   readonly nodes: readonly WatchPlace[]
-  /** The number of the first one. */
+  /** The index of the node to start with. */
   readonly at: number
-  /** What is asked for from now on. */
+  /** Builds the request for each new connection. */
   readonly request: () => { readonly path: string; readonly headers?: Readonly<Record<string, string>> }
-  /** Fails on what must never come. */
+  /** Handles a line, and throws if it is invalid. */
   readonly line: (line: never) => void
 }
 
 const RETRY_MS = 20
 
 export class LineStream {
-  /** Times that it went on at another node. */
+  /** How often it resumed on another node. */
   resumed = 0
   readonly #options: LineStreamOptions
   #at: number
@@ -44,7 +44,7 @@ export class LineStream {
     this.#request?.destroy()
   }
 
-  /** Throws what was wrong with a line. */
+  /** Throws the error of an invalid line, if there was one. */
   check(): void {
     if (this.#failure !== null) throw this.#failure
   }

@@ -17,7 +17,7 @@ export function listeningPorts(pid: number): number[] {
   return ports.sort((a, b) => a - b)
 }
 
-/** Where a descriptor leads to; '' when it was closed meanwhile. */
+/** The target of a file descriptor, or '' if it has been closed in the meantime. */
 function linkOf(path: string): string {
   try {
     return readlinkSync(path)

@@ -1,6 +1,6 @@
 /**
- * A copy of a table that a live query keeps, whatever becomes of the nodes: it goes on at another one from the last
- * `_seq` that it was told. Fails on what a client must never be told twice.
+ * A copy of a table maintained by a live query. When a node fails, it resumes on another one from the last `_seq` that
+ * it received. It fails on any duplicate that a client must never see.
  */
 import assert from 'node:assert/strict'
 import { rowsOf } from '../clients/sql-request.ts'
@@ -23,12 +23,12 @@ export class LiveCopy {
   changes = 0
   readonly #table: string
   readonly #stream: LineStream
-  /** By their ids. */
+  /** Keyed by id. */
   readonly #rows = new Map<unknown, Row>()
-  /** What it was told last; null: nothing yet. */
+  /** The last `_seq` received, or null if there is none yet. */
   #seq: number | null = null
 
-  /** Begins at the node of that number. */
+  /** Starts with the node at index `at`. */
   constructor(nodes: readonly WatchPlace[], at: number, table: string) {
     this.#table = table
     const sql = encodeURIComponent(`SELECT * FROM ${table}`)
@@ -42,7 +42,7 @@ export class LiveCopy {
     })
   }
 
-  /** Times that it went on at another node. */
+  /** How often it resumed on another node. */
   get resumed(): number {
     return this.#stream.resumed
   }
@@ -51,7 +51,7 @@ export class LiveCopy {
     this.#stream.close()
   }
 
-  /** Waits until it has what `node` answers. */
+  /** Waits until the copy matches the table on `node`. */
   async equals(node: WatchPlace): Promise<void> {
     const sql = `SELECT id, _seq FROM ${this.#table} ORDER BY id`
     const rows = JSON.stringify(await rowsOf(node, sql, { isStale: true }))

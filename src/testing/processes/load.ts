@@ -1,7 +1,7 @@
 /**
- * Unmodified clients that count: each increments a counter of its own, one command at a time, and keeps what
- * it was told. What a client may add by itself is counted too: ioredis sends again what was under way when
- * its connection broke; node-redis fails it, and the next increment is its caller's resend.
+ * Counter workload with unmodified clients: each increments its own counter, one command at a time, and records the
+ * outcomes. Retries by the client are accounted for: ioredis resends in-flight commands after a broken connection,
+ * while node-redis fails them, so that the next increment acts as the caller's retry.
  */
 
 import assert from 'node:assert/strict'
@@ -14,29 +14,29 @@ export const clientKinds = ['ioredis5', 'redis5', 'ioredis6', 'redis6'] as const
 export type ClientKind = (typeof clientKinds)[number]
 
 const RECONNECT_MS = 20
-/** node-redis 6 gives a command up after 5 s by itself, which would judge the machine. */
+/** node-redis 6 times out after 5 s by default, which would only test the speed of the machine. */
 export const PATIENT = { timeout: 120_000 }
 
-/** What one real client can do here. */
+/** The common interface of the real client libraries. */
 export interface Driver {
   increment(key: string): Promise<number>
   get(key: string): Promise<string | null>
   set(key: string, value: string): Promise<unknown>
-  /** Times that its connection broke. */
+  /** How often its connection broke. */
   readonly breaks: () => number
   close(): void
 }
 
-/** Clients that reconnect keep a process alive: whatever a scenario left open is closed at its end. */
+/** Reconnecting clients keep the process alive, so any that a scenario leaves open are closed at its end. */
 const open = new Set<Driver>()
 
-/** Closes every client that is open; for a scenario that failed. */
+/** Closes all open clients, for use after a failed scenario. */
 export function closeDrivers(): void {
   for (const driver of open) driver.close()
   open.clear()
 }
 
-/** Opens a client of that kind that reconnects for ever, until closeDrivers(). */
+/** Opens a client of this kind that keeps reconnecting until closeDrivers(). */
 async function openDriver(kind: ClientKind, node: NodeProcess): Promise<Driver> {
   const isIoredis = kind === 'ioredis5' || kind === 'ioredis6'
   const driver = await (isIoredis ? openIoredis(kind, node) : openNodeRedis(kind, node))
@@ -89,7 +89,7 @@ export class Counter implements LoadClient {
   acknowledged = 0
   /** Error replies of the server, and everything else that is not a broken connection. */
   readonly errors: string[] = []
-  /** Increments that failed with the connection, or that the client gave up: whether they count is not known. */
+  /** Increments with an unknown outcome, because the connection broke or the client timed out. */
   unknown = 0
   #isStopped = false
   #done: Promise<void> = Promise.resolve()
@@ -108,13 +108,13 @@ export class Counter implements LoadClient {
     this.#stamps = options.stamps
   }
 
-  /** Most increments that its library may have sent a second time, and those of unknown outcome. */
+  /** Upper bound on extra increments: those that the library may have resent, plus those of unknown outcome. */
   get mayAdd(): number {
     const outcomes = this.unknown + this.errors.filter((error) => error.includes('UNKNOWN')).length
     return this.kind.startsWith('ioredis') ? this.#driver.breaks() + outcomes : outcomes
   }
 
-  /** Times that its connection broke. */
+  /** How often its connection broke. */
   get breaks(): number {
     return this.#driver.breaks()
   }
@@ -123,9 +123,7 @@ export class Counter implements LoadClient {
     this.#done = this.#run()
   }
 
-  /**
-   * Ends after the increment under way is answered; a client that gets no answer is given up after `limitMs`.
-   */
+  /** Stops once the increment in flight is answered, or gives up after `limitMs`. */
   async stop(limitMs = 120_000): Promise<void> {
     this.#isStopped = true
     const late = new AbortController()
@@ -166,7 +164,7 @@ function isConnectionError(error: Error): boolean {
   return /socket|connection|ECONN|EPIPE/i.test(`${error.name} ${error.message}`)
 }
 
-/** node-redis 6 gives up after 5 s by itself: how slow the machine was, not what the server said. */
+/** A timeout in node-redis 6 (5 s by default) reflects the speed of the machine, not a reply from the server. */
 function isClientTimeout(error: Error): boolean {
   return error.constructor.name === 'TimeoutError'
 }
@@ -195,8 +193,8 @@ export class Load extends ClientLoad<Counter> {
   }
 
   /**
-   * Compares every counter, read through `node`, with what its client was told. `beyond`: how much more than
-   * its acknowledged increments a counter may show. Gives the sum of what is beyond.
+   * Compares every counter, read through `node`, with its acknowledged increments. `beyond` is the excess that a
+   * counter may show. Returns the total excess.
    */
   async judge(node: NodeProcess, beyond: (counter: Counter) => number): Promise<number> {
     const connection = await node.connect()

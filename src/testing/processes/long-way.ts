@@ -1,7 +1,7 @@
 /**
- * A long or slow way to a port of this machine, for real processes: a TCP proxy on loopback whose bytes arrive later,
- * in order, and no faster than a limit. All connections over one way share it, one queue in each direction, as they
- * would a line: what is urgent waits behind what was sent before, and senders wait when the queue is full.
+ * Slow network link for real processes: a loopback TCP proxy that delays bytes, keeps their order and limits bandwidth.
+ * As on a real link, all connections share one queue per direction, so urgent data waits for earlier data, and senders
+ * block when the queue is full.
  */
 import { connect, createServer, type Server, type Socket } from 'node:net'
 
@@ -14,7 +14,7 @@ export interface LongWayOptions {
   readonly bytesPerMs?: number
 }
 
-/** What a line takes in before its senders must wait. */
+/** How much the link buffers before senders must wait. */
 const QUEUE_MS = 100
 const HOST = '127.0.0.1'
 
@@ -41,7 +41,7 @@ export class LongWay {
     })
   }
 
-  /** Breaks every connection; new ones are taken. */
+  /** Resets every connection. New ones are still accepted. */
   reset(): void {
     for (const socket of this.#sockets) socket.resetAndDestroy()
   }
@@ -62,7 +62,7 @@ export class LongWay {
   #carry(from: Socket, to: Socket, direction: 'there' | 'back'): void {
     const { delayMs, bytesPerMs = Number.POSITIVE_INFINITY } = this.#options
     this.#sockets.add(from)
-    /** When `bytes` that come now arrive; nothing overtakes. */
+    /** The delay until `bytes` that are sent now arrive. Order is preserved. */
     const arrivesInMs = (bytes: number): number => {
       const nowMs = performance.now()
       this.#freeMs[direction] = Math.max(this.#freeMs[direction], nowMs) + bytes / bytesPerMs

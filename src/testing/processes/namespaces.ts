@@ -1,19 +1,19 @@
 /**
- * Hosts of their own for nodes: network namespaces joined by a bridge, which the test reaches as well. Hosts
- * can be cut off from each other, silently and in one direction too, while the test still reaches all of
- * them: their neighbour entries are made to point nowhere. Linux, iproute2 and root only.
+ * Virtual hosts for nodes: network namespaces joined by a bridge that the test can also reach. Hosts can be partitioned
+ * from each other, silently and even in one direction, by pointing their neighbor entries at a nonexistent address. The
+ * test still reaches all of them. Requires Linux, iproute2 and root.
  */
 import { execFile } from 'node:child_process'
 import { promisify } from 'node:util'
 import type { Place } from './cluster.ts'
 
 const run = promisify(execFile)
-/** Of a host's traffic, as it sees it. */
+/** The direction of traffic, as seen from the host. */
 export type Direction = 'both' | 'out' | 'in'
 
 const NOWHERE = '02:00:00:00:00:01'
 
-/** Whether this machine lets us: root, and `ip netns` works. */
+/** Whether this process can create network namespaces: it is root, and `ip netns` works. */
 export async function hasNamespaces(): Promise<boolean> {
   const name = `kvprobe${process.pid}`
   try {
@@ -36,7 +36,7 @@ export class Hosts {
     this.places = places
   }
 
-  /** Makes `count` hosts on a subnet drawn at random. */
+  /** Creates `count` hosts on a random subnet. */
   static async open(count: number): Promise<Hosts> {
     const tag = `kv${process.pid}`
     const subnet = `10.${100 + Math.floor(Math.random() * 100)}.${Math.floor(Math.random() * 250)}`
@@ -53,12 +53,12 @@ export class Hosts {
     return hosts
   }
 
-  /** Where the hosts reach this machine. */
+  /** The address at which the hosts reach this machine. */
   get gateway(): string {
     return `${this.#subnet}.254`
   }
 
-  /** Nothing that host `from` sends reaches host `to` any more. */
+  /** Drops everything that host `from` sends to host `to`. */
   async cutOneWay(from: number, to: number): Promise<void> {
     const address = `${this.#subnet}.${11 + to}`
     await this.#ip(
@@ -77,8 +77,8 @@ export class Hosts {
   }
 
   /**
-   * Cuts a host off from all others; the test still reaches it. out: what it sends is lost; in: what is sent to it.
-   * Either ends the connections in time, because TCP hears of nothing that arrived.
+   * Isolates a host from all others; the test still reaches it. 'out' drops what it sends and 'in' drops what is sent
+   * to it. Either eventually breaks its connections, because TCP receives no acknowledgments.
    */
   async cutOff(host: number, direction: Direction = 'both'): Promise<void> {
     for (const other of this.#others(host)) {
@@ -102,14 +102,14 @@ export class Hosts {
     }
   }
 
-  /** What each host sends leaves it at no more than this rate, the test's own answers included. */
+  /** Limits the outgoing bandwidth of each host, including its responses to the test. */
   async limit(mbitPerSecond: number): Promise<void> {
     const shape = ['tbf', 'rate', `${mbitPerSecond}mbit`, 'burst', '64kb', 'latency', '300ms']
     for (let i = 0; i < this.places.length; i++)
       await run('tc', ['-n', `${this.#tag}n${i}`, 'qdisc', 'replace', 'dev', 'eth0', 'root', ...shape])
   }
 
-  /** Removes everything; processes in the namespaces must have ended. */
+  /** Removes everything. All processes in the namespaces must have exited. */
   async close(): Promise<void> {
     const names = [`${this.#tag}hub`, ...this.places.map((_, i) => `${this.#tag}n${i}`)]
     for (const name of names) await this.#ip('netns', 'delete', name).catch(() => {})

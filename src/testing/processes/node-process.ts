@@ -1,6 +1,6 @@
 /**
- * One real node: a child process with its own folder and ports, killed by its process id only. What it prints
- * is kept and shown when a test fails.
+ * Node process for tests: a child process with its own directory and ports, which is only ever killed by its pid. Its
+ * output is kept and shown when a test fails.
  */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { get } from 'node:http'
@@ -12,20 +12,20 @@ import { type Reply, replyText } from '../../client/reply.ts'
 import type { TlsOptions } from '../../client/socket.ts'
 import { until } from './wait.ts'
 
-/** The program of this build. */
+/** The entry point of this build. */
 export const ENTRY = fileURLToPath(new URL('./node-main.js', import.meta.url))
-/** The same on a machine whose wall clock is wrong. */
+/** The same with a skewed wall clock. */
 export const WRONG_CLOCK_ENTRY = fileURLToPath(new URL('./wrong-clock-main.js', import.meta.url))
 /** The same with injected bugs in commands. */
 export const FAULTY_APPLY_ENTRY = fileURLToPath(new URL('./faulty-apply-main.js', import.meta.url))
 const KEPT_OUTPUT = 200_000
-/** For one look at /readyz; the next look follows. */
+/** Timeout of one /readyz probe. Another probe follows. */
 const ASK_MS = 2_000
 const CONNECT_MS = 60_000
 const COMMAND_MS = 60_000
 /**
- * A busy machine makes nodes slow, which is no failure: they refuse nothing for it that the rules' own times would
- * refuse. Flags of a test go first.
+ * A busy machine makes nodes slow, which is not a failure. These timeouts are longer than those of the rules, so that
+ * slowness does not cause refusals. A test's flags take precedence.
  */
 const PATIENCE = { KVORUM_SILENCE_MS: '3000', KVORUM_HOLD_MS: '30000' }
 
@@ -36,22 +36,19 @@ export interface NodeOptions {
   readonly httpPort: number
   readonly peerPort: number
   readonly data: string
-  /** Further flags without dashes. */
+  /** Additional flags, without dashes. */
   readonly flags: Readonly<Record<string, string | number>>
-  /**
-   * Words before the program, e.g. ['ip', 'netns', 'exec', 'n1']; they must exec, so that the pid is the
-   * node's.
-   */
+  /** A command prefix, such as ['ip', 'netns', 'exec', 'n1']. It must exec, so that the pid is the node's. */
   readonly prefix?: readonly string[]
-  /** How to reach it over TLS, when that is what its ports speak. */
+  /** Client TLS options, if the node's ports use TLS. */
   readonly tls?: TlsOptions
-  /** Words behind `start` instead of the flags made of the above, which must say the same. */
+  /** Arguments after `start` that replace the flags built from the fields above. They must agree with those. */
   readonly words?: readonly string[]
   /** Added to the environment. */
   readonly env?: Readonly<Record<string, string>>
 }
 
-/** Ends with the tests' process at the latest. */
+/** Processes that are killed when the test process exits, at the latest. */
 const running = new Set<ChildProcess>()
 process.once('exit', () => {
   for (const child of running) child.kill('SIGKILL')
@@ -59,7 +56,7 @@ process.once('exit', () => {
 
 export class NodeProcess {
   readonly options: NodeOptions
-  /** What the next start runs: this build's program, or node-main.js of another one. */
+  /** The entry point for the next start: this build's, or node-main.js of another build. */
   entry = ENTRY
   #child: ChildProcess | null = null
   #exited: Promise<number | null> = Promise.resolve(null)
@@ -82,7 +79,7 @@ export class NodeProcess {
     return this.#child !== null
   }
 
-  /** Everything it printed since the first start, or the newest part of it. */
+  /** Its output since the first start, truncated to the most recent part. */
   get output(): string {
     return this.#output
   }
@@ -117,12 +114,12 @@ export class NodeProcess {
     if (this.#child?.kill(signal) !== true) throw new Error(`${this.name} is not running`)
   }
 
-  /** Resolves with its exit status (null after a signal) once it has ended. */
+  /** Resolves with the exit status (null after a signal) once the process has exited. */
   exited(): Promise<number | null> {
     return this.#exited
   }
 
-  /** kill -9, and waits for the end. */
+  /** Sends SIGKILL and waits for the exit. */
   async kill(): Promise<void> {
     if (this.#child === null) return
     this.#child.kill('SIGKILL')
@@ -134,7 +131,7 @@ export class NodeProcess {
     await this.ready()
   }
 
-  /** Waits until /readyz says yes; fails at once when the process ends. */
+  /** Waits until /readyz succeeds. Fails immediately if the process exits. */
   async ready(): Promise<void> {
     await until(`${this.name} to be ready`, async () => {
       if (this.#child === null) return 'ended'
@@ -166,7 +163,7 @@ export class NodeProcess {
     return Connection.open(server, { ...limits, tls })
   }
 
-  /** One command over a connection of its own. An error reply is thrown. */
+  /** Runs one command on a new connection. Throws on an error reply. */
   async command(name: string, ...args: Argument[]): Promise<Reply> {
     const connection = await this.connect()
     try {

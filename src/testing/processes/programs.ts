@@ -1,6 +1,6 @@
 /**
- * Programs of Debian packages that some tests use: where they are, running them to an end with input, and running them
- * in the background until the test is over.
+ * External executables from Debian packages that some tests use: locating them, running them to completion with input,
+ * and running them in the background.
  */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { existsSync } from 'node:fs'
@@ -11,22 +11,22 @@ const KEPT_OUTPUT = 64 * 1024
 
 export interface ProgramResult {
   readonly status: number
-  /** Of both streams, in the order of arrival. */
+  /** stdout and stderr, in order of arrival. */
   readonly output: string
 }
 
-/** The program's path, or null when this machine has none. */
+/** The path of the executable, or null if it is not installed. */
 export function findProgram(name: string): string | null {
   return FOLDERS.map((folder) => `${folder}/${name}`).find((path) => existsSync(path)) ?? null
 }
 
-/** Why a test that needs these programs is skipped; null = it runs. In CI a missing program is a failure. */
+/** The skip reason for a test that needs these executables, or null. In CI a missing one is a failure. */
 export function lacksPrograms(...names: readonly string[]): string | null {
   const missing = names.filter((name) => findProgram(name) === null)
   return missing.length === 0 || process.env.CI !== undefined ? null : `${missing.join(', ')}: not installed`
 }
 
-/** Runs a program to its end with `input` on stdin; 1 when a signal ended it. */
+/** Runs an executable to completion with `input` on stdin. The status is 1 if a signal ended it. */
 export function runWithInput(name: string, args: readonly string[], input = ''): Promise<ProgramResult> {
   return new Promise((resolve, reject) => {
     const child = spawn(findProgram(name) ?? name, args, { timeout: LIMIT_MS })
@@ -43,7 +43,7 @@ export function runWithInput(name: string, args: readonly string[], input = ''):
   })
 }
 
-/** A program in the background; its newest output is kept, to be shown when a test fails. */
+/** A background process. Its most recent output is kept, to be shown when a test fails. */
 export class BackgroundProgram {
   readonly #child: ChildProcess
   readonly #ended: Promise<void>

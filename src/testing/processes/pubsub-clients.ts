@@ -1,6 +1,6 @@
 /**
- * Unmodified clients that publish and subscribe. A publisher counts in the same transaction, so that every acknowledged
- * message has its number in the log's order; a subscriber keeps what it got, cut where its connection broke.
+ * Pub/sub workload with unmodified clients. A publisher increments a counter in the same transaction, which numbers
+ * every acknowledged message in log order. A subscriber records its messages, split where its connection broke.
  */
 
 import { type ClientKind, PATIENT } from './load.ts'
@@ -11,15 +11,15 @@ export const CHANNEL = 'messages'
 const NUMBERS = 'messages:count'
 const RECONNECT_MS = 20
 
-/** What a publisher was told: its message is the `number`-th of all. */
+/** An acknowledged message, and its position among all messages. */
 export interface Acknowledged {
   readonly number: number
   readonly message: string
 }
 
-/** One connection that publishes, one transaction at a time; nothing is sent twice. */
+/** A publishing connection that runs one transaction at a time and never resends. */
 interface PublishDriver {
-  /** The number of the message. */
+  /** Returns the number of the message. */
   publish(message: string): Promise<number>
   close(): void
 }
@@ -28,7 +28,7 @@ export class Publisher {
   readonly node: NodeProcess
   readonly name: string
   readonly acknowledged: Acknowledged[] = []
-  /** Refused or without an answer: they may have been published or not. */
+  /** Messages that were refused or got no reply. They may or may not have been published. */
   failed = 0
   readonly #driver: PublishDriver
   #isStopped = false
@@ -44,7 +44,7 @@ export class Publisher {
     this.#done = this.#run()
   }
 
-  /** Ends after the answer to what is under way. */
+  /** Stops once the request in flight is answered. */
   async stop(): Promise<void> {
     this.#isStopped = true
     await this.#done
@@ -111,11 +111,11 @@ function numberIn(reply: unknown): number {
   return reply
 }
 
-/** One connection that subscribed to CHANNEL, again after each break. */
+/** A connection that subscribes to CHANNEL, and resubscribes after every reconnect. */
 export class Subscriber {
   readonly node: NodeProcess
   readonly kind: ClientKind
-  /** What each of its connections got, in order; the last one is open. */
+  /** The messages of each connection, in order. The last connection is still open. */
   readonly segments: string[][] = [[]]
   #close: () => void = () => {}
 
@@ -130,12 +130,12 @@ export class Subscriber {
     return subscriber
   }
 
-  /** Times that its connection broke. */
+  /** How often its connection broke. */
   get breaks(): number {
     return this.segments.length - 1
   }
 
-  /** What its present connection got. */
+  /** The messages of the current connection. */
   get current(): readonly string[] {
     return this.segments[this.breaks] ?? []
   }

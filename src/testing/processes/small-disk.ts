@@ -1,6 +1,4 @@
-/**
- * A really small filesystem for a node: a tmpfs, and a file that takes and gives back its space. Root only.
- */
+/** A very small filesystem for a node: a tmpfs, with a filler file that takes and frees its space. Requires root. */
 import { execFile } from 'node:child_process'
 import { mkdir, open, rm } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -16,7 +14,7 @@ export class SmallDisk {
     this.folder = folder
   }
 
-  /** Mounts `bytes` at `folder`, which is made; null when this machine does not let us. */
+  /** Creates `folder` and mounts `bytes` there. Returns null if that is not permitted. */
   static async mount(folder: string, bytes: number): Promise<SmallDisk | null> {
     await mkdir(folder, { recursive: true })
     try {
@@ -27,7 +25,7 @@ export class SmallDisk {
     }
   }
 
-  /** Takes up to `bytes` of it, less when there is no more. */
+  /** Uses up to `bytes` of space, or less if the disk fills up. */
   async fill(bytes = Number.POSITIVE_INFINITY): Promise<void> {
     const file = await open(join(this.folder, 'filler'), 'a')
     const block = Buffer.alloc(BLOCK, 1)
@@ -40,7 +38,7 @@ export class SmallDisk {
     }
   }
 
-  /** Gives everything back that fill() took. */
+  /** Frees all space that fill() took. */
   async free(): Promise<void> {
     await rm(join(this.folder, 'filler'), { force: true })
   }

@@ -1,7 +1,7 @@
 /**
- * SQL clients over HTTP that write until they are stopped: rows with keys of their own, counters, and transfers between
- * accounts that all of them share. A client whose node is away sends the same request to the next one, until it knows
- * what became of it: every write counts exactly once, whoever dies.
+ * SQL workload over HTTP. Clients write until stopped: rows with their own keys, counters, and transfers between shared
+ * accounts. If a client's node is down, it resends the request to the next node until it knows the outcome, so every
+ * write must count exactly once, whichever node dies.
  */
 import assert from 'node:assert/strict'
 import { must } from '../../lib/assert.ts'
@@ -12,9 +12,9 @@ import { pause } from './wait.ts'
 
 const ACCOUNTS = 8
 const BALANCE = 1_000
-/** Keys of one client. */
+/** The size of one client's key range. */
 const KEYS = 10_000_000
-/** Acknowledged writes between two looks through another node. */
+/** Acknowledged writes between two checks through another node. */
 const WRITES_PER_LOOK = 8
 const RETRY_MS = 20
 const PAGE = 5_000
@@ -27,11 +27,11 @@ const TABLES = {
 }
 
 interface Kind {
-  /** The client's write of that number; the same text each time. */
+  /** The client's write with this number. The text is the same on every call. */
   readonly write: (client: number, number: number) => string
-  /** Sent with a key under which it takes effect once; else its own primary key tells a repeat. */
+  /** Whether it is sent with an idempotency key. Otherwise its primary key detects a repeat. */
   readonly hasKey: boolean
-  /** What every node must answer behind `count` acknowledged writes. */
+  /** A query, and the rows that every node must return after `count` acknowledged writes. */
   readonly look: (client: number, count: number) => readonly [sql: string, rows: readonly unknown[][]]
 }
 
@@ -52,7 +52,7 @@ const KINDS: Readonly<Record<string, Kind>> = {
       const source = (client + number) % ACCOUNTS
       const target = (source + 1 + (number % (ACCOUNTS - 1))) % ACCOUNTS
       const amount = 1 + (number % 5)
-      // One account is found by its key, one by a search.
+      // One account is found by its key, the other by a scan.
       return `BEGIN; UPDATE load.accounts SET balance = balance - ${amount} WHERE id = ${source};
         UPDATE load.accounts SET balance = balance + ${amount} WHERE name = 'account ${target}';
         INSERT INTO load.transfers (id, source, target, amount)
@@ -64,7 +64,7 @@ const KINDS: Readonly<Record<string, Kind>> = {
 }
 const kinds = Object.keys(KINDS)
 
-/** The client's rows from its newest one on: that one, and nothing beyond. */
+/** A query for the client's rows from its newest one on. It must return only that row. */
 function newestOf(table: string, client: number, count: number): readonly [string, readonly unknown[][]] {
   const [newest, end] = [client * KEYS + count - 1, (client + 1) * KEYS]
   return [`SELECT id FROM load.${table} WHERE id >= ${newest} AND id < ${end}`, [[String(newest)]]]
@@ -114,9 +114,9 @@ class SqlClient implements LoadClient {
     }
   }
 
-  /** Asks the node `from` places behind its own, then the next ones, until one has done it; null when it is refused. */
+  /** Tries the node `from` positions after its own, then the next ones, until one succeeds. Null if refused. */
   async #send(from: number, sql: string, options: SqlOptions = {}): Promise<SqlReply | null> {
-    // A scenario that fails ends its nodes, and that its clients.
+    // A failing scenario stops its nodes, which in turn stops the clients.
     for (let sent = 0; this.#nodes.some((node) => node.isRunning); sent++) {
       const node = must(this.#nodes[(this.#number + from + sent) % this.#nodes.length], 'node')
       if (sent >= this.#nodes.length) await pause(RETRY_MS)
@@ -137,18 +137,18 @@ class SqlClient implements LoadClient {
   }
 }
 
-/** The row was inserted by a request that broke. */
+/** An earlier attempt, whose connection broke, has inserted the row. */
 function isThere({ error }: SqlReply): boolean {
   return error?.sqlstate === '23505'
 }
 
-/** A node that was restarted, and whose doors are open already. */
+/** The node was restarted, and is listening but not yet ready. */
 function isStarting({ error }: SqlReply): boolean {
   return /this node is not ready/i.test(error?.message ?? '')
 }
 
 export class SqlLoad extends ClientLoad<SqlClient> {
-  /** Makes the tables, then `count` clients, alternating kinds on each node. */
+  /** Creates the tables and starts `count` clients, alternating kinds on each node. */
   static async start(nodes: readonly NodeProcess[], count: number): Promise<SqlLoad> {
     const [node] = nodes as [NodeProcess]
     const tables = Object.entries(TABLES).map(([name, columns]) => `CREATE TABLE load.${name} (${columns})`)
@@ -164,7 +164,7 @@ export class SqlLoad extends ClientLoad<SqlClient> {
     return new SqlLoad(clients, stamps)
   }
 
-  /** Behind stop(), with all applied everywhere: what each node holds itself, against what the clients were told. */
+  /** Compares each node's local data with the acknowledged writes. Call it after stop(), once all is applied. */
   async judge(nodes: readonly NodeProcess[]): Promise<void> {
     for (const { key, kind, errors } of this.clients)
       assert.deepEqual(errors, [], `${key} (${kind}) saw errors`)
@@ -217,7 +217,7 @@ export class SqlLoad extends ClientLoad<SqlClient> {
   }
 }
 
-/** All that a node has of a table itself, the versions of rows included. */
+/** Reads a node's local copy of a table, including the row versions. */
 async function allRows(node: NodeProcess, table: string): Promise<unknown[][]> {
   const rows: unknown[][] = []
   for (;;) {

@@ -1,13 +1,13 @@
 /**
- * Tests that know who leads. On a busy machine another node may be elected at any moment, which is what a cluster is
- * for, and no failure: such a test is judged by a run in which nobody was.
+ * Retry helper for tests that assume a particular leader. On a busy machine an election may happen at any time. That is
+ * not a failure, so only a run without an election counts.
  */
 import type { TestCluster } from './cluster.ts'
 
 /** A check that fails this often fails for another reason. */
 const RUNS = 10
 
-/** Runs `check` behind `look`, which looks who leads; when it fails and the term changed meanwhile, both run again. */
+/** Runs `findLeader` and then `check`. If the check fails and the term has changed, it runs both again. */
 export async function steady(
   cluster: TestCluster,
   check: () => Promise<void>,

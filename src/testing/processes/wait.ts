@@ -1,22 +1,22 @@
 /**
- * Waiting for conditions of real processes: never for a time. The limits only say when a test has failed; they are so
- * long that a machine which does many other things at once does not reach them.
+ * Polling for conditions of real processes, instead of sleeping. The timeouts only decide when a test has failed, and
+ * are long enough that even a very busy machine does not reach them.
  */
 import { setTimeout as delay } from 'node:timers/promises'
 
 const POLL_MS = 15
 const LIMIT_MS = 120_000
-/** Of what was seen last, in characters. */
+/** The maximum length, in characters, of the last observed value in an error message. */
 const SHOWN = 4_000
 
-/** A short pause of a load generator or between two looks; rejects when `signal` ends it. */
+/** A short pause in a load generator or between polls. Rejects if `signal` aborts it. */
 export function pause(ms: number, signal?: AbortSignal): Promise<void> {
   return delay(ms, undefined, signal === undefined ? {} : { signal })
 }
 
 /**
- * The first result that is neither null nor false. After `limitMs` it throws, and says `what` was waited for, what was
- * `seen` at the last look, and what that look threw.
+ * Polls until the result is neither null nor false, and returns it. After `limitMs` it throws an error with `what`, the
+ * last value passed to `saw`, and whatever the last poll threw.
  */
 export async function until<T>(
   what: string,

@@ -1,6 +1,6 @@
 /**
- * A reader of GET /v1/watch that does what a client should: goes on at another node from the last event it saw. It
- * keeps what came, and fails on what a watch must never do: go back, or repeat itself.
+ * Client for GET /v1/watch that resumes on another node from the last event it saw. It records the events and fails if
+ * the watch goes backwards or repeats one.
  */
 import assert from 'node:assert/strict'
 import { LineStream, type WatchPlace } from './line-stream.ts'
@@ -27,7 +27,7 @@ export class WatchReader {
   readonly #stream: LineStream
   #lastId: string
 
-  /** Begins behind `after`, at the node of that number; `query` says which keys. */
+  /** Starts after the event `after`, on the node at index `at`. `query` selects the keys. */
   constructor(nodes: readonly WatchPlace[], at: number, query: string, after: string) {
     this.#lastId = after
     this.#stream = new LineStream({
@@ -41,7 +41,7 @@ export class WatchReader {
     })
   }
 
-  /** Times that it went on at another node. */
+  /** How often it resumed on another node. */
   get resumed(): number {
     return this.#stream.resumed
   }
@@ -50,7 +50,7 @@ export class WatchReader {
     this.#stream.close()
   }
 
-  /** Waits until an event of that revision or a later one has come, or the reader is known to have got there. */
+  /** Waits until an event of this revision or a later one has arrived. */
   async reached(revision: number): Promise<void> {
     await until(`a watch to reach revision ${revision}`, () => {
       this.#stream.check()
@@ -69,7 +69,7 @@ export class WatchReader {
   }
 }
 
-/** An id without a place stands behind all of its revision. */
+/** An id without a position within its revision sorts after all events of that revision. */
 function isAfter(id: string, last: string): boolean {
   const [revision = 0, sub = Number.POSITIVE_INFINITY] = id.split('-').map(Number)
   const [lastRevision = 0, lastSub = Number.POSITIVE_INFINITY] = last.split('-').map(Number)

@@ -1,7 +1,6 @@
 /**
- * Writes keys of its own, 'prefix:0' and on, pipelined over one connection, and knows which were
- * acknowledged: those below `acknowledged`, since replies come in order. Ends at the first failure, or when
- * told.
+ * Key writer: writes 'prefix:0', 'prefix:1' and so on, pipelined on one connection. Replies arrive in order, so exactly
+ * the keys below `acknowledged` are acknowledged. It stops at the first failure or on request.
  */
 import assert from 'node:assert/strict'
 import type { Connection } from '../../client/connection.ts'
@@ -12,7 +11,7 @@ const PAGE = 500
 
 export interface WriterOptions {
   readonly prefix: string
-  /** Keys to write; Infinity = until stop(). */
+  /** The number of keys to write. Infinity means until stop(). */
   readonly count: number
   /** Length of each value. */
   readonly valueBytes: number
@@ -29,7 +28,7 @@ export class Writer {
   #acknowledged = 0
   #isStopped = false
   #done: Promise<void> = Promise.resolve()
-  /** Why it ended, when it did not end as told. */
+  /** The error that stopped it, if any. */
   failure: Error | null = null
 
   constructor(options: WriterOptions) {
@@ -40,7 +39,7 @@ export class Writer {
     return this.#options.prefix
   }
 
-  /** Keys below it are written. */
+  /** All keys below this number are written. */
   get acknowledged(): number {
     return this.#acknowledged
   }
@@ -115,7 +114,7 @@ export class Writer {
   }
 }
 
-/** Writes through `node` until everything is acknowledged; a failure is thrown. */
+/** Writes through `node` until everything is acknowledged. Throws on a failure. */
 export async function writeAll(node: NodeProcess, options: WriterOptions): Promise<Writer> {
   const writer = new Writer(options)
   writer.start(await node.connect())

@@ -1,4 +1,4 @@
-/** node-main.ts on a machine whose wall clock is a thousand days ahead, or CLOCK_AHEAD_MS of its environment. */
+/** node-main.ts with a wall clock that is ahead by CLOCK_AHEAD_MS from the environment, or by a thousand days. */
 const AHEAD_MS = Number(process.env.CLOCK_AHEAD_MS ?? 1_000 * 86_400_000)
 const rightNow = Date.now
 

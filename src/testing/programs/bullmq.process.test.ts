@@ -1,4 +1,4 @@
-/** BullMQ as its users run it, on a cluster of three nodes. `npm run test:programs` runs the other programs as well. */
+/** Test of unmodified BullMQ on a three-node cluster. `npm run test:programs` also runs the other applications. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { withCluster } from '../processes/cluster.ts'

@@ -1,7 +1,7 @@
 /**
- * BullMQ while leaders are killed: jobs are added through one node, workers at every node run them, and each time
- * that a further share of them is done the leader gets kill -9 and starts again. Every job must be run and told as
- * completed; how many ran more than once, as BullMQ allows when a worker loses its node, is counted.
+ * BullMQ failover test: jobs are added through one node and run by workers on every node. Each time another share of
+ * the jobs is done, the leader is killed with SIGKILL and restarted. Every job must run and be reported as completed.
+ * Jobs that ran more than once, which BullMQ allows when a worker loses its node, are counted.
  */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { replyText } from '../../client/reply.ts'
@@ -18,7 +18,7 @@ const LIMIT_MS = 3_600_000
 export interface FailoverOptions {
   readonly jobs: number
   readonly kills: number
-  /** Is told each step. */
+  /** Receives a progress message for each step. */
   readonly say: (text: string) => void
 }
 
@@ -26,7 +26,7 @@ export interface FailoverResult {
   readonly seconds: number
   /** Jobs that were run more than once. */
   readonly again: number
-  /** The longest time in which no job was run while a node was away. */
+  /** The longest time in which no job ran while a node was down. */
   readonly longestGapMs: number
   /** The longest time from a kill until that node was ready again. */
   readonly longestStartMs: number
@@ -91,7 +91,7 @@ class Failover {
     this.#longestStartMs = Math.max(this.#longestStartMs, performance.now() - sinceMs)
   }
 
-  /** At other times a gap says nothing of failovers: the last jobs wait until their locks are over. */
+  /** At other times a gap says nothing about failover: the last jobs wait for their locks to expire. */
   #noteGap(nowMs: number): void {
     if (this.#isAway) this.#longestGapMs = Math.max(this.#longestGapMs, nowMs - this.#lastMs)
   }

@@ -1,7 +1,7 @@
 /**
- * The programs that people run on Redis' queues and locks, unmodified, each in the uses that its own documentation
- * shows: the scripts beside this file, which run as a user's would and know nothing of Kvorum. Which there are,
- * whether what they need is installed, and running one against a server.
+ * Catalog and runner of the application tests: popular Redis queue and lock libraries, unmodified, each in the use
+ * cases that its own documentation shows. The scripts next to this file run as a user's would and know nothing about
+ * Kvorum.
  */
 import { spawn } from 'node:child_process'
 import { existsSync } from 'node:fs'
@@ -9,14 +9,14 @@ import { fileURLToPath } from 'node:url'
 
 const ROOT = fileURLToPath(new URL('../../../', import.meta.url))
 const FOLDER = `${ROOT}src/testing/programs/`
-/** Where scripts/install-test-packages.mjs puts them. */
+/** Where scripts/install-test-packages.mjs installs the packages. */
 const PACKAGES = `${ROOT}.tmp/programs/node_modules/`
 const PYTHON = `${ROOT}.tmp/queues/bin/python`
 const LIMIT_MS = 1_200_000
 
 export interface UserProgram {
   readonly name: string
-  /** The file that must be there, or it is not installed. */
+  /** A file that exists only if the application is installed. */
   readonly needs: string
   readonly command: string
   readonly args: readonly string[]
@@ -39,11 +39,11 @@ export const LARGE_PROGRAMS: readonly UserProgram[] = [
 
 export interface ProgramRun {
   readonly hasPassed: boolean
-  /** Of both streams, in the order of arrival. */
+  /** stdout and stderr, in order of arrival. */
   readonly output: string
 }
 
-/** For node:test, why a test with a program is skipped; in CI it is not, and fails without it. */
+/** The skip reason for node:test if the application is missing. In CI the test fails instead. */
 export function skipWithoutProgram({ name, needs }: UserProgram): string | false {
   if (existsSync(needs) || process.env.CI !== undefined) return false
   return `no ${name} here: \`node scripts/install-test-packages.mjs\` installs it`
@@ -55,7 +55,7 @@ export function findUserProgram(name: string): UserProgram {
   return found
 }
 
-/** Runs it to its end against the server at this port of 127.0.0.1; `see` gets what it prints at once. */
+/** Runs an application to completion against this port of 127.0.0.1, streaming its output to `onOutput`. */
 export function runUserProgram(
   { command, args }: Pick<UserProgram, 'command' | 'args'>,
   port: number,
@@ -81,7 +81,7 @@ export function runUserProgram(
   })
 }
 
-/** A script of FOLDER for Node. */
+/** The command that runs a Node.js script from this directory. */
 export function nodeScript(file: string, ...args: readonly string[]): Pick<UserProgram, 'command' | 'args'> {
   return { command: process.execPath, args: ['--test-reporter=spec', `${FOLDER}${file}`, ...args] }
 }

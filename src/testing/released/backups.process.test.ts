@@ -1,6 +1,6 @@
 /**
- * Backups that released versions made are restored whole, with their log archive. The clock is set to an hour after
- * they were made, when their leases are still live.
+ * Tests that backups from released versions are restored completely, including their log archive. The clock is set to
+ * an hour after they were taken, when their leases are still live.
  */
 import assert from 'node:assert/strict'
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'

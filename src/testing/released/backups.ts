@@ -1,6 +1,4 @@
-/**
- * Makes the small backups: a node puts one into a place by itself, and the log of what is written then.
- */
+/** Generator of the backup fixtures: a node takes a scheduled backup and archives the log of later writes. */
 import { mkdir, mkdtemp, readdir, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -17,10 +15,10 @@ import { fillTables, tablesOf } from './tables.ts'
 const KEY = 'a key that everybody may know: it encrypts nothing of value'
 const LOG_PIECE = /^\d{16}-(\d{16})\.log$/
 
-/** From this level on there are backups. */
+/** The first cluster version with backups. */
 export const BACKUP_LEVEL = 6
 
-/** `entry`: the program that makes it, which is at that level. */
+/** `entry` is the binary that takes the backup. It must be at this cluster version. */
 export async function makeBackup(
   kind: 'backup' | 'encrypted',
   { entry, level, writtenBy }: { readonly entry: string; readonly level: number; readonly writtenBy: string },
@@ -51,7 +49,7 @@ export async function makeBackup(
     const held = await withCluster({ ...node, flags: { ...SMALL_FILES, ...backups } }, (cluster) =>
       madeBy(cluster.node(0), level, place),
     )
-    // A running node joins small files of the log.
+    // Pack only after the node has stopped, because a running node merges small log files.
     await writeMade(kind, level, { writtenBy, key, files: await pack(place), ...held })
   } finally {
     await rm(folder, { recursive: true, force: true })

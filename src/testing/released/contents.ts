@@ -1,6 +1,6 @@
 /**
- * What the small data folders hold: everything that has a form of its own on disk, first flushed to tables, then in the
- * log only. And how a node tells what it holds.
+ * Contents of the data directory fixtures: everything that has its own on-disk format, once flushed to SSTables and
+ * once only in the log. This file also reads a node's contents back.
  */
 import type { Argument, Connection } from '../../client/connection.ts'
 import { type Reply, replyText } from '../../client/reply.ts'
@@ -9,7 +9,7 @@ import { httpRequest } from '../clients/http-client.ts'
 import type { NodeProcess } from '../processes/node-process.ts'
 import { until } from '../processes/wait.ts'
 
-/** Small files, and a memtable that is flushed by what fill() writes. */
+/** Small files, and a memtable small enough that fill() flushes it. */
 export const SMALL_FILES = {
   'segment-bytes': 64 * 1024,
   'memtable-bytes': 64 * 1024,
@@ -18,16 +18,16 @@ export const SMALL_FILES = {
 } as const
 
 export const DATABASES = [0, 1, 2, 15]
-/** The year 2100: no clock of a test comes near. */
+/** The year 2100, far beyond any test's clock. */
 export const FAR_MS = 4_102_444_800_000
-/** Of a DUMP. */
+/** The length of a DUMP payload's footer. */
 const FOOTER = 10
 const SCRIPT = "return redis.call('incrby', KEYS[1], ARGV[1])"
 
-/** What a node holds, as JSON has it: by database, then by key. */
+/** A node's contents as JSON, by database and then by key. */
 export type Contents = Readonly<Record<string, unknown>>
 
-/** With what programs of `level` know: one part in tables, one in the log. */
+/** Writes everything that cluster version `level` supports: one part into SSTables and one into the log. */
 export async function fill(node: NodeProcess, level: number): Promise<void> {
   await fillPart(node, level, 'table')
   const connection = await node.connect()
@@ -37,7 +37,7 @@ export async function fill(node: NodeProcess, level: number): Promise<void> {
   await fillPart(node, level, 'log')
 }
 
-/** `part`: what its keys begin with. */
+/** `part` is the key prefix. */
 export async function fillPart(node: NodeProcess, level: number, part: string): Promise<void> {
   const connection = await node.connect()
   const run = async (...words: readonly [string, ...Argument[]]): Promise<void> => {
@@ -62,7 +62,7 @@ export async function fillPart(node: NodeProcess, level: number, part: string): 
   await run('CONFIG', 'SET', 'notify-keyspace-events', 'Kx')
   if (level >= SCRIPTS_LEVEL) await run('EVAL', SCRIPT, 1, `${part}:counter`, 7)
   if (level >= COLLECTIONS_LEVEL) {
-    // One of each is small, one has rows of its own.
+    // One of each type is packed, and one has a row per member.
     for (const count of [3, 400]) {
       const names = Array.from({ length: count }, (_, i) => `${part} ${i} of ${count}`)
       await run('SADD', `${part}:set:${count}`, ...names)
@@ -75,7 +75,7 @@ export async function fillPart(node: NodeProcess, level: number, part: string): 
   connection.close()
 }
 
-/** Reads everything through the doors. */
+/** Reads everything through the client protocols. */
 export async function contentsOf(node: NodeProcess): Promise<Contents> {
   const connection = await node.connect()
   const contents: Record<string, unknown> = {
@@ -96,7 +96,7 @@ export async function contentsOf(node: NodeProcess): Promise<Contents> {
   return contents
 }
 
-/** Without the version and the checksum that end each DUMP: another program may write another version. */
+/** Strips the version and checksum from each DUMP, because another binary may write another version. */
 export function withoutFooters(contents: Contents): unknown {
   const { setting, ...databases } = contents
   const stripped = JSON.parse(JSON.stringify(databases), (_key, value) =>
@@ -107,7 +107,7 @@ export function withoutFooters(contents: Contents): unknown {
   return { setting, ...stripped }
 }
 
-/** When the last key was written, by the clock of the node then. */
+/** The time of the last write, by the clock of the node that wrote it. */
 export function madeMs(contents: Contents): number {
   const times = JSON.stringify(contents).matchAll(/"updated_at":"([^"]+)"/g)
   return Math.max(...Array.from(times, ([, time]) => Date.parse(time ?? '')))
@@ -124,7 +124,7 @@ async function put(node: NodeProcess, key: string, type: string, idempotencyKey:
   if (status >= 300) throw new Error(`PUT ${key}: ${status} ${text}`)
 }
 
-/** Overwrites one key until everything so far is in tables. */
+/** Overwrites one key until everything written so far is in SSTables. */
 async function flush(node: NodeProcess, connection: Connection): Promise<void> {
   const before = (await node.status()).counters.flushes ?? 0
   await until('a flush', async () => {
@@ -133,7 +133,7 @@ async function flush(node: NodeProcess, connection: Connection): Promise<void> {
   })
 }
 
-/** Revisions, times and type; what is left of a lifetime differs from day to day. */
+/** A key's revisions, timestamps and type. The remaining TTL is omitted because it changes daily. */
 async function factsOf(node: NodeProcess, key: string): Promise<unknown> {
   const path = `/v1/kv/${encodeURIComponent(key)}?format=json`
   const { ttl_ms: _, ...facts } = (await httpRequest(node.options.httpPort, path)).json()

@@ -1,4 +1,4 @@
-/** R7: error texts have their old wording below ERROR_TEXTS_LEVEL, wherever they can be seen. */
+/** Tests of R7: below ERROR_TEXTS_LEVEL, error texts keep their old wording wherever they are visible. */
 import assert from 'node:assert/strict'
 import { resolve } from 'node:path'
 import { test } from 'node:test'

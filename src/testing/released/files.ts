@@ -1,6 +1,7 @@
 /**
- * What programs of released versions wrote and answered, as small files of the repository (gzipped JSON), one of each
- * kind for each engine level; backups and programs of SQL from level 6 on. `released-main.ts` makes them.
+ * Compatibility fixtures: what released versions wrote and replied, stored in the repository as small gzipped JSON
+ * files. There is one of each kind per cluster version; backups and SQL write plans exist from version 6 on.
+ * `released-main.ts` generates them.
  */
 import { existsSync } from 'node:fs'
 import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises'
@@ -13,22 +14,22 @@ import { RELEASED } from './program.ts'
 import type { SqlSession } from './programs.ts'
 import type { Session } from './replies.ts'
 
-/** The sources' folder: what is no program is not copied to dist/. */
+/** The source directory, because data files are not copied to dist/. */
 const FOLDER = fileURLToPath(new URL('../../../src/testing/released', import.meta.url))
 
-/** The newest level that has files: the released one, or that of this build once its files are generated. */
+/** The newest cluster version with fixtures: the released one, or this build's once they are generated. */
 export const LAST_STORED_LEVEL = existsSync(pathOf('replies', ENGINE_LEVEL))
   ? ENGINE_LEVEL
   : RELEASED.engineLevel
 
 interface Kinds {
   readonly folder: {
-    /** The node's name: a folder belongs to one for ever. */
+    /** The node's name, to which a data directory belongs permanently. */
     readonly node: string
-    /** By path inside the folder, in base64. */
+    /** File contents in base64, keyed by relative path. */
     readonly files: Readonly<Record<string, string>>
     readonly contents: Contents
-    /** From the level on that has them. */
+    /** Present from the cluster version that introduced SQL tables. */
     readonly tables?: Contents
     /** Sorted sets, lists and streams, likewise. */
     readonly orders?: Contents
@@ -36,26 +37,26 @@ interface Kinds {
   }
   readonly replies: Session
   readonly programs: SqlSession
-  /** A place for backups: one backup, and the log behind it. */
+  /** A backup destination with one backup and the log after it. */
   readonly backup: StoredPlace
-  /** The same with a key. */
+  /** The same, encrypted. */
   readonly encrypted: StoredPlace
 }
 
 interface StoredPlace {
-  /** '' = without encryption. */
+  /** '' means no encryption. */
   readonly key: string
   readonly files: Readonly<Record<string, string>>
-  /** At the end of the log. */
+  /** The contents at the end of the log. */
   readonly contents: Contents
-  /** From the level on that has them. */
+  /** Present from the cluster version that introduced SQL tables. */
   readonly tables: Contents
   /** Sorted sets, lists and streams, likewise. */
   readonly orders?: Contents
   readonly leases?: Contents
 }
 
-/** Which program made it, and what. */
+/** A fixture, and the build that wrote it. */
 type Made<Kind extends keyof Kinds> = Kinds[Kind] & { readonly writtenBy: string }
 
 export async function readMade<Kind extends keyof Kinds>(kind: Kind, level: number): Promise<Made<Kind>> {
@@ -74,7 +75,7 @@ function pathOf(kind: keyof Kinds, level: number): string {
   return join(FOLDER, `${kind}-level-${level}.json.gz`)
 }
 
-/** The files of a data folder; locks are of the process, not of the data. */
+/** Reads the files of a data directory, except lock files, which belong to the process. */
 export async function pack(folder: string): Promise<Record<string, string>> {
   const files: Record<string, string> = {}
   for (const entry of await readdir(folder, { recursive: true, withFileTypes: true })) {

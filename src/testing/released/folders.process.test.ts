@@ -1,6 +1,6 @@
 /**
- * Data directories that released versions wrote open whole: every value, TTL, revision and lease. The clock is set to
- * an hour after they were written, when their leases are still live.
+ * Tests that data directories from released versions open intact: every value, TTL, revision and lease. The clock is
+ * set to an hour after they were written, when their leases are still live.
  */
 import assert from 'node:assert/strict'
 import { mkdtemp, rm } from 'node:fs/promises'
@@ -35,7 +35,7 @@ for (let level = FIRST_LEVEL; level <= LAST_STORED_LEVEL; level++) {
     }
     await withFolder(level, HOUR_MS, async (node) => {
       await judge(node)
-      // What this program made of it: a state and tables of its own.
+      // Reopen what this version has made of it, with its own state and SSTables.
       await node.kill()
       await node.restart()
       await judge(node)
@@ -43,7 +43,7 @@ for (let level = FIRST_LEVEL; level <= LAST_STORED_LEVEL; level++) {
     })
   })
 
-  // Clocks were kept in two forms: from WALL_TIME_LEVEL on in that of today.
+  // The clock has had two stored formats. The current one is used from WALL_TIME_LEVEL on.
   if (level !== FIRST_LEVEL && level !== RELEASED.engineLevel) continue
   test(`R12: what is written to one of engine level ${level} at once, days later, has the day's date`, async () => {
     await withFolder(level, 5 * DAY_MS, async (node, aheadMs) => {
@@ -76,7 +76,7 @@ for (const [days, flags] of [
   })
 }
 
-/** A node on what a released program wrote, on a machine whose clock shows `laterMs` after that. */
+/** Runs a node on a released version's data, with the clock set to `laterMs` after it was written. */
 async function withFolder(
   level: number,
   laterMs: number,

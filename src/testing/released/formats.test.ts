@@ -1,6 +1,6 @@
 /**
- * What nodes of released versions say to each other and find in their logs. An older node takes an unknown kind of
- * entry for damage and ends itself; it skips an unknown type of frame.
+ * Tests of the frame types and log entry kinds of released versions. An older node treats an unknown entry kind as
+ * corruption and exits, but skips an unknown frame type.
  */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -8,18 +8,18 @@ import { EntryKind } from '../../protocol/entry.ts'
 import { VERSION_MAX, VERSION_MIN } from '../../transport/hello.ts'
 import { FrameType } from '../../transport/types.ts'
 
-/** With the engine level from which on each may be proposed. */
+/** Each with the cluster version from which it may be proposed. */
 const ENTRY_KINDS = {
   commands: { number: 1, level: 1 },
   session: { number: 2, level: 1 },
   config: { number: 3, level: 1 },
   tick: { number: 4, level: 1 },
   empty: { number: 5, level: 1 },
-  // Proposed only when every member knows a level above the first.
+  // Proposed only when every member supports a cluster version above the first.
   level: { number: 7, level: 2 },
 }
 
-/** Of commit bbcc6d8, which speaks protocol version 2. */
+/** As of commit bbcc6d8, which speaks protocol version 2. */
 const FRAME_TYPES = {
   ping: 1,
   pong: 2,

@@ -1,4 +1,6 @@
-/** Leases with keys: what the stored data directories, backups and replies hold from cluster version 9 on. */
+/**
+ * Lease fixtures: the leases and keys in the stored data directories, backups and replies from cluster version 9 on.
+ */
 import assert from 'node:assert/strict'
 import { replyText } from '../../client/reply.ts'
 import { internalCommands } from '../../engine/commands/command-table.ts'

@@ -1,4 +1,4 @@
-/** Commands on sorted sets, lists, streams and places: what sessions (replies.ts) hold from engine level 8 on. */
+/** Reply fixtures for sorted set, list, stream and geo commands, in sessions (replies.ts) from cluster version 8 on. */
 import { toByteString } from '../../lib/bytes.ts'
 import { bulkOf } from '../../protocol/reply-elements.ts'
 import { EngineClient, type Word } from '../engine/engine-client.ts'
@@ -14,7 +14,7 @@ const RANDOM_COMMANDS = 2_400
 const DUMPED = ['zset:small', 'zset:deep', 'list:long', 'list:tree', 'stream:tree', 'stream:empty']
 const PART = 'forms'
 
-/** Options of Redis' commands on these types, those that Kvorum does not have included. */
+/** The options of Redis commands on these types, including those that Kvorum does not support. */
 export const ORDER_OPTIONS = `
   NX XX GT LT CH INCR WITHSCORE WITHSCORES BYSCORE BYLEX REV LIMIT COUNT MATCH NOSCORES WEIGHTS AGGREGATE RANK MAXLEN
   MINID NOMKSTREAM KEEPREF DELREF ACKED BLOCK FULL ENTRIESADDED BY GET ASC ALPHA STORE STOREDIST ANY WITHDIST
@@ -22,13 +22,13 @@ export const ORDER_OPTIONS = `
   .trim()
   .split(/\s+/)
 
-/** For a new engine, in which database 0 is the physical database 1. It leaves no keys. */
+/** Must run on a new engine, in which database 0 is physical database 1. It leaves no keys behind. */
 export function orderSession(level: number): Word[][] {
   const made = [...orderCommands(PART), ...changeCommands(PART)].map((words) => [...words])
   return [...made, ...dumps(made), ...ofNodes(), ['FLUSHALL'], ...random(level), ['FLUSHALL']]
 }
 
-/** There and back again. */
+/** Round-trips keys through DUMP and RESTORE. */
 function dumps(made: readonly Word[][]): Word[][] {
   const client = new EngineClient()
   for (const words of made) client.run(...words)
@@ -42,7 +42,7 @@ function dumps(made: readonly Word[][]): Word[][] {
   })
 }
 
-/** What nodes write to the log by themselves, and what follows from it. */
+/** Commands that nodes write to the log themselves, and their consequences. */
 function ofNodes(): Word[][] {
   const putBack = ['internal|putback', 1]
   return [
@@ -52,7 +52,7 @@ function ofNodes(): Word[][] {
     [...putBack, 'set', 1, 'expired set', 'taken', 1],
     ['internal|settings', 'stream-node-max-entries', 7],
     ['XTRIM', `${PART}:stream:tree`, 'MAXLEN', '~', 20],
-    // A digest of the state falls among these.
+    // A state digest falls among these commands.
     ...Array.from({ length: 100 }, (_, i) => ['LINDEX', `${PART}:list:tree`, i]),
   ]
 }

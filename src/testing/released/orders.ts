@@ -1,6 +1,6 @@
 /**
- * Sorted sets, lists and streams in each form that they are stored in (docs/internals/collections.md): what data
- * folders and backups hold from engine level 8 on.
+ * Ordered collection fixtures: sorted sets, lists and streams in each stored encoding (docs/internals/collections.md),
+ * for the data directories and backups from cluster version 8 on.
  */
 import assert from 'node:assert/strict'
 import type { Connection } from '../../client/connection.ts'
@@ -10,15 +10,15 @@ import { FAR_MS } from './contents.ts'
 
 export type Words = readonly [string, ...(string | number)[]]
 
-/** Of their own: each part of contents.ts flushes or swaps databases of the one before. */
+/** A separate database, because each part of contents.ts flushes or swaps the databases of the previous part. */
 const DATABASE = 3
-/** Longer than what stands in an entry of any type. */
+/** Too long to be stored inline in an entry of any type. */
 const LONG = 'long '.repeat(60)
 
 const times = <T>(count: number, make: (i: number) => T): T[] =>
   Array.from({ length: count }, (_, i) => make(i))
 
-/** `part`: what the keys begin with. None of the commands is refused. */
+/** `part` is the key prefix. All of these commands succeed. */
 export function orderCommands(part: string): Words[] {
   const key = (name: string): string => `${part}:${name}`
   const expiring = ['zset:small', 'zset:rows', 'list:ends', 'list:tree', 'stream:ends', 'stream:tree']
@@ -26,12 +26,12 @@ export function orderCommands(part: string): Words[] {
     ...sortedSets(key),
     ...lists(key),
     ...streams(key),
-    // Of the older types, too, some must outlast the later parts.
+    // Some keys of the older types must also survive the later parts.
     ['SADD', key('set:rows'), ...times(20, (i) => `${LONG}${i}`)],
     ['HSET', key('hash:rows'), 'long', LONG, ...times(20, (i) => [`${LONG}${i}`, i]).flat()],
     ['HPEXPIREAT', key('hash:rows'), FAR_MS, 'FIELDS', 1, 'long'],
     ...expiring.map((name, i): Words => ['PEXPIREAT', key(name), FAR_MS + i]),
-    // More rows than go with their record.
+    // It has more rows than are deleted along with their record.
     ['COPY', key('zset:deep'), key('gone')],
     ['DEL', key('gone')],
   ]
@@ -40,14 +40,14 @@ export function orderCommands(part: string): Words[] {
 function sortedSets(key: (name: string) => string): Words[] {
   return [
     ['ZADD', key('zset:small'), '-inf', 'a', -1.5, 'b', 0, '', 0.1, 'c', 0.1, 'd', 1e300, 7, '+inf', 'e'],
-    // In its record, and a skiplist to clients.
+    // Stored in its record, but reported to clients as a skiplist.
     ['ZADD', key('zset:long'), 1, LONG, 2, 'short'],
     [
       'ZADD',
       key('zset:rows'),
       ...times(150, (i) => [((i * 37) % 150) / 4 - 9, `member ${i} of a tree`]).flat(),
     ],
-    // One score and a long common beginning make long separators, and so several levels of inner nodes.
+    // Equal scores and a long common prefix produce long separators, and so several levels of inner nodes.
     ['ZADD', key('zset:deep'), ...times(40, (i) => [1, `${LONG.slice(0, 120)}${i}`]).flat()],
     ['GEOADD', key('zset:places'), 13.361389, 38.115556, 'Palermo', -70.66, -33.45, 'Santiago'],
     ['ZUNIONSTORE', key('zset:union'), 2, key('zset:small'), key('zset:long'), 'WEIGHTS', 2, 0.5],
@@ -79,7 +79,7 @@ function streams(key: (name: string) => string): Words[] {
   ]
 }
 
-/** Of what orderCommands() made: at the ends and inside. */
+/** Modifies the keys of orderedCollectionCommands(), at the ends and in the middle. */
 export function changeCommands(part: string): Words[] {
   const key = (name: string): string => `${part}:${name}`
   return [
@@ -95,7 +95,7 @@ export function changeCommands(part: string): Words[] {
   ]
 }
 
-/** `earlier`: a part that is in tables or in a backup by now, whose rows the log is to change. */
+/** `earlier` is a part that is already in SSTables or in a backup, and whose rows the log should change. */
 export async function fillOrders(node: NodeProcess, part: string, earlier?: string): Promise<void> {
   const connection = await node.connect()
   await connection.command('SELECT', DATABASE)
@@ -111,7 +111,7 @@ export async function fillOrders(node: NodeProcess, part: string, earlier?: stri
   connection.close()
 }
 
-/** By key. */
+/** Returns the contents, by key. */
 export async function ordersOf(node: NodeProcess): Promise<Readonly<Record<string, unknown>>> {
   const connection = await node.connect()
   await connection.command('SELECT', DATABASE)
@@ -124,7 +124,7 @@ export async function ordersOf(node: NodeProcess): Promise<Readonly<Record<strin
   return seen
 }
 
-/** A range walks the leaves alone: buckets, counts and separators answer the other questions. */
+/** A range only walks the leaves. The other queries exercise the buckets, counts and separators. */
 async function factsOf(connection: Connection, key: string): Promise<unknown[]> {
   const ask = async (...words: Words): Promise<unknown> => told(await connection.command(...words))
   const type = await ask('TYPE', key)
@@ -150,7 +150,7 @@ async function factsOf(connection: Connection, key: string): Promise<unknown[]> 
   }
 }
 
-/** As JSON can hold it, infinite scores included. */
+/** Converts a reply to JSON values, including infinite scores. */
 function told(reply: Reply): unknown {
   if ('items' in reply) return reply.items.map(told)
   if ('pairs' in reply) return reply.pairs.map((pair) => pair.map(told))

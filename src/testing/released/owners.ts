@@ -1,4 +1,4 @@
-/** Users and rows of their own, from the first account until nothing of a dropped one is left: for programs.ts. */
+/** User fixtures for programs.ts: users and their rows, from the first account to the purge of a dropped user. */
 import {
   type Account,
   accountKey,
@@ -55,7 +55,7 @@ function change(sql: SqlEngine, name: string, edit: (before: Account | null) => 
   return after
 }
 
-/** As the leader proposes it. */
+/** Proposes the removals as the leader would. */
 function removeDue(sql: SqlEngine): void {
   for (const [{ code }, dueAt] of [
     [sweep, dueRange],

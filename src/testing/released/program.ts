@@ -1,6 +1,6 @@
 /**
- * The program as it was released, built from the history of this repository: for clusters of both versions. Where there
- * is no history (an unpacked archive, a shallow clone) there is none.
+ * The released binary, built from this repository's history, for mixed-version clusters. It is unavailable without the
+ * history, as in an unpacked archive or a shallow clone.
  */
 import { existsSync } from 'node:fs'
 import { mkdir, rename, rm, symlink } from 'node:fs/promises'
@@ -10,15 +10,15 @@ import { runProgram } from '../processes/kvorum.ts'
 
 export const RELEASED: { readonly commit: string; readonly engineLevel: number } = {
   commit: 'a04a0808',
-  /** What it can execute (engine/level.ts). */
+  /** The highest cluster version that it supports (engine/level.ts). */
   engineLevel: 9,
 }
 
 const ROOT = fileURLToPath(new URL('../../..', import.meta.url))
-/** What its build needs; the settings of the linter must not lie below ours. */
+/** What its build needs. Its linter configuration is left out, because it must not be nested below ours. */
 const PARTS = ['src', 'scripts', 'package.json', 'tsconfig.json']
 
-/** Its node-main.js, for NodeProcess.entry; null when the history does not have the commit. Built once. */
+/** Builds it once and returns its node-main.js for NodeProcess.entry, or null if the commit is not in the history. */
 export async function releasedEntry(): Promise<string | null> {
   const folder = join(ROOT, '.tmp', `released-${RELEASED.commit}`)
   const entry = join(folder, 'dist', 'testing', 'processes', 'node-main.js')

@@ -1,4 +1,7 @@
-/** Nodes of two versions execute the same log: what released programs wrote of SQL does what it did then. */
+/**
+ * Tests that SQL write plans from released versions still have the same effects, because nodes of two versions execute
+ * the same log.
+ */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { SQL_LEVEL } from '../../engine/level.ts'
