@@ -42,8 +42,8 @@ const PARTS: Readonly<Record<SizeName, Part>> = {
   entryCacheBytes: { cost: 1, least: 2 * MiB, most: limits.entryCacheBytes, weight: 4 },
   // Always at least three memtables. With less, queries wait for each other while writes are flushed.
   snapshotMemoryBytes: { cost: 1, least: 12 * MiB, most: limits.snapshotMemoryBytes, weight: 18 },
-  // One kind can take three quarters, and the largest HTTP body counts as limits.jsonBodyBytes. Uncollected copies come
-  // on top.
+  // One share of the byte budget can take three quarters of it, and the largest HTTP body counts as
+  // limits.jsonBodyBytes. Uncollected copies come on top.
   clientBytes: { cost: 1.7, least: 48 * MiB, most: limits.clientBytes, weight: 21 },
 }
 

@@ -1,4 +1,4 @@
-/** The failover loop: which requests are repeated, at which node, and with which idempotency key. */
+/** Tests of the failover loop: which requests are repeated, at which node, and with which idempotency key. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { KvorumError, type Outcome } from './error.ts'
