@@ -1,6 +1,6 @@
 /**
- * A table in memory and random statements on it, each as SQL text and as what it does to the model. What a statement
- * means is written down here once more, without anything of the engine's.
+ * Model of a SQL table, and a generator of random statements, each as SQL text and as its effect on the model. The
+ * semantics are implemented here independently of the engine.
  */
 
 import type { Random } from '../../lib/random.ts'
@@ -15,7 +15,7 @@ export interface ModelRow {
 
 export type ModelTable = ReadonlyMap<number, ModelRow>
 
-/** What a statement leaves, and how many rows it changed; null: it fails. */
+/** The table after a statement and the number of rows changed. A failing statement gives null instead. */
 export interface ModelOutcome {
   readonly table: ModelTable
   readonly count: number
@@ -97,7 +97,7 @@ export class StatementMaker {
     }
   }
 
-  /** INSERT … SELECT, out of the way of most rows. */
+  /** INSERT … SELECT with shifted ids, which avoid most existing rows. */
   #copy(): ModelStatement {
     const { text, holds } = this.#condition()
     const by = 1 + this.#random.below(IDS)
@@ -199,7 +199,7 @@ export class StatementMaker {
   }
 }
 
-/** Rows go, then others come: constraints are judged at the end. */
+/** Removes rows and adds others. Constraints are checked at the end. */
 function exchange(
   table: ModelTable,
   left: readonly ModelRow[],

@@ -1,6 +1,6 @@
 /**
- * Random commands on a few keys that hold values of every type by turns, in two databases, for comparisons with a real
- * redis-server: what works on any type, what refuses another one, and what replaces it.
+ * Generator of random commands on a few keys whose type keeps changing, in two databases, for differential tests
+ * against redis-server. It covers commands that accept any type, reject other types, or overwrite them.
  */
 import { SeededRandom } from '../../lib/random.ts'
 import type { Word } from './engine-client.ts'
@@ -8,7 +8,7 @@ import type { Word } from './engine-client.ts'
 const KEYS = ['a', 'b', 'c', 'd']
 const FIELDS = ['f', 'g', '7']
 const FAR_SECONDS = 20_000_000_000
-/** On strings, with any other type refused or replaced. */
+/** String commands, which reject or overwrite any other type. */
 const STRINGS: readonly (readonly Word[])[] = [
   ['GET'],
   ['GETDEL'],
@@ -53,7 +53,7 @@ export class TypeScript {
   readonly #withTimes: boolean
   #entries = 0
 
-  /** `withTimes`: the redis-server knows fields that expire. */
+  /** `withTimes`: the redis-server supports TTLs on hash fields. */
   constructor(seed: number, withTimes: boolean) {
     this.#random = new SeededRandom(seed)
     this.#withTimes = withTimes
@@ -103,7 +103,7 @@ export class TypeScript {
     }
   }
 
-  /** Of lists, sorted sets and streams. */
+  /** Commands on lists, sorted sets and streams. */
   #ordered(key: Word, target: Word): Word[] {
     switch (this.#random.below(6)) {
       case 0:
@@ -111,7 +111,7 @@ export class TypeScript {
       case 1:
         return ['ZADD', key, ...this.#pairs().flatMap((name, i) => [i % 2 === 0 ? i / 8 : -i, name])]
       case 2:
-        // Not every one is above the last.
+        // Some ids are not above the stream's last id.
         return ['XADD', key, `${++this.#entries - this.#random.below(3)}-1`, ...this.#pairs()]
       case 3:
         return this.#pick([
@@ -148,7 +148,7 @@ export class TypeScript {
     return [name as Word, key, ...rest]
   }
 
-  /** Some make large collections, with values that are rows of their own. */
+  /** Some results make large collections, with values long enough to get their own rows. */
   #pairs(): Word[] {
     const count = this.#random.below(12) === 0 ? 200 : 1 + this.#random.below(3)
     return Array.from({ length: count }, (_, number) => {

@@ -1,15 +1,15 @@
-/** Random commands that wait for elements, a moment only, for comparisons with a real redis-server. */
+/** Generator of random blocking commands with short timeouts, for differential tests against redis-server. */
 import { SeededRandom } from '../../lib/random.ts'
 import type { Word } from './engine-client.ts'
 
 const KEYS = ['a', 'b', 'c', 'L1', 'X1', 'none', 'text']
-/** None is 0, or so long that anybody would have to wait for it. */
+/** No timeout is 0 or long enough to slow the test. */
 const TIMEOUTS = ['0.001', '0.002', '1e-3', '.001', '0.0015']
 const ODD_TIMEOUTS = ['-1', '-2.5', 'x', '', ' 1', 'nan', '1e30', '9223372036854775807']
 const ENDS = ['LEFT', 'RIGHT', 'right', 'MIN']
 const COUNTS = ['1', '3', '0', '-1', 'x']
 
-/** A stream of commands; the same seed gives the same ones. */
+/** A deterministic sequence of commands for each seed. */
 export class WaitingScript {
   readonly #random: SeededRandom
 

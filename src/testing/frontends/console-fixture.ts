@@ -1,4 +1,7 @@
-/** Doors over a fake executor that serve a small console, and requests as its page makes them; without a browser. */
+/**
+ * Console fixture: frontends over a fake executor that serve a minimal console, and the requests that its page would
+ * make. It needs no browser.
+ */
 import assert from 'node:assert/strict'
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -36,7 +39,7 @@ export class ConsoleFixture {
     this.origin = `http://127.0.0.1:${fixture.doors.httpPort}`
   }
 
-  /** Closed behind the test. */
+  /** Opens a fixture that is closed after the test. */
   static async open(
     t: TestContext,
     config: Partial<DoorsConfig> = {},
@@ -59,7 +62,7 @@ export class ConsoleFixture {
     return httpRequest(this.fixture.doors.httpPort, path, options)
   }
 
-  /** As the page does. */
+  /** Posts with the headers that the page sends. */
   post(path: string, body: object, headers: Headers = {}): Promise<HttpAnswer> {
     const own = { 'x-kvorum-console': '1', origin: this.origin, 'sec-fetch-site': 'same-origin' }
     return this.ask(path, { method: 'POST', body, headers: { ...own, ...headers } })
@@ -73,7 +76,7 @@ export class ConsoleFixture {
     return loginOf(await this.post('/console/session', {}, { cookie }))
   }
 
-  /** With the password of root. */
+  /** Runs a command as root. */
   async command(...body: string[]): Promise<void> {
     const headers = { authorization: `Bearer ${PASSWORD}` }
     const answer = await this.ask('/v1/command', { method: 'POST', body, headers })
@@ -90,7 +93,7 @@ export class ConsoleFixture {
     return this.ask('/console', { method: 'POST', body, headers })
   }
 
-  /** Which of the three still open something. */
+  /** Which of the login's cookie and two tickets are still accepted. */
   async standing(login: Login, origin = this.origin): Promise<string[]> {
     const holds = {
       cookie: (await this.post('/v1/command', ['PING'], { cookie: login.cookie })).status !== 401,
@@ -101,7 +104,7 @@ export class ConsoleFixture {
   }
 }
 
-/** What a browser reads in the page's attribute. */
+/** Decodes the boot attribute of the page as a browser would. */
 export function bootOf({ text }: HttpAnswer): Boot {
   const [, attribute] = /^<meta content="([^"<>]*)">$/.exec(text) ?? assert.fail(text)
   const characters: Headers = { '&quot;': '"', '&lt;': '<', '&gt;': '>', '&amp;': '&' }

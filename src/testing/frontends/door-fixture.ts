@@ -1,6 +1,6 @@
 /**
- * Doors on free loopback ports over a fake executor, and a client that sends and reads plain bytes: for tests
- * of what really goes over the wire.
+ * Frontend fixture: listeners on free loopback ports over a fake executor, and a client that sends and reads raw bytes,
+ * for tests of the wire protocols.
  */
 import { connect, type Socket } from 'node:net'
 import { type Doors, openDoors } from '../../frontends/doors.ts'
@@ -18,7 +18,7 @@ import { spoilReads } from './spoiled-reads.ts'
 spoilReads()
 
 const LIMIT_MS = 120_000
-/** Of what was received, in the message of a wait that ran out. */
+/** How many received bytes a timeout error shows. */
 const SHOWN = 500
 
 export interface DoorFixture {
@@ -131,7 +131,7 @@ export class RawClient {
     return taken
   }
 
-  /** Waits until the door has half-closed or closed; resolves to all that came before. */
+  /** Waits until the server half-closes or closes the connection, and returns all remaining bytes. */
   async rest(): Promise<string> {
     await this.until(() => this.hasEnded || this.isClosed)
     const taken = this.#received
@@ -139,7 +139,7 @@ export class RawClient {
     return taken
   }
 
-  /** The limit only says when a test failed, and what had come by then. */
+  /** Waits for `condition`. The timeout only fails the test and reports what was received. */
   async until(condition: () => boolean): Promise<void> {
     let isLate = false
     const limit = setTimeout(() => {
@@ -178,7 +178,7 @@ export function encodeWords(words: readonly (string | Buffer)[]): Buffer {
   return Buffer.concat(parts)
 }
 
-/** Resolves once `condition` holds; looks again in every turn of the loop. The limit only says when a test failed. */
+/** Resolves once `condition` holds, checking in every event-loop iteration. The timeout only fails the test. */
 export async function eventually(condition: () => boolean): Promise<void> {
   const endMs = performance.now() + LIMIT_MS
   while (!condition()) {

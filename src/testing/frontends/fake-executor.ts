@@ -1,6 +1,6 @@
 /**
- * A node without a cluster, for tests of the doors: the real engine on a store in memory, every write its own
- * entry, replies at once or when the test says so.
+ * Fake executor for frontend tests: the real engine on an in-memory store, without a cluster. Every write is its own
+ * entry. Replies come at once, or when the test releases them.
  */
 
 import type { BackupFigures } from '../../api/backup-metrics.ts'
@@ -48,7 +48,7 @@ import { MapStore } from '../storage/map-store.ts'
 import { realClock } from './real-clock.ts'
 
 export interface FakeExecutorOptions {
-  /** Keeps replies back until release(). */
+  /** Holds replies until release(). */
   readonly isHolding?: boolean
   readonly watchHistoryBytes?: number
   readonly engineLevel?: number
@@ -68,13 +68,13 @@ export class FakeExecutor implements Executor {
   readonly live: LiveHub
   readonly accounts: AccountDesk
   readonly waiting: WaitingRoom
-  /** Every command that came, oldest first, while `isRecording`. */
+  /** The commands received while `isRecording`, oldest first. */
   readonly seen: { command: Command; options: ExecuteOptions }[] = []
   isRecording = false
   isHolding: boolean
-  /** Laid over status(). */
+  /** Overrides of status(). */
   overrides: Partial<NodeStatus> = {}
-  /** While it does not lead. */
+  /** What position() reports while this node is not the leader. */
   sinceLedMs = Infinity
   shutdowns: boolean[] = []
   /** A store in memory has no files. */
@@ -84,7 +84,7 @@ export class FakeExecutor implements Executor {
   }
   openSessions = 0
   replicas = 0
-  /** What takeExecutedMs() gives next. */
+  /** What takeExecutedMs() returns next. */
   executedMs = 0
   #held: (() => void)[] = []
   #lastSession = 0
@@ -159,9 +159,9 @@ export class FakeExecutor implements Executor {
     this.effects.listen(this.waiting)
   }
 
-  /** What measurements() says of this node's clock. */
+  /** The clock skew that measurements() reports. */
   clockSkewMs = 0
-  /** What they say of backups. */
+  /** The backup metrics that measurements() reports. */
   backupFigures: BackupFigures = {
     everyMs: 3_600_000,
     isRunning: false,
@@ -195,13 +195,13 @@ export class FakeExecutor implements Executor {
     this.#held.pop()?.()
   }
 
-  /** Time goes on, and the log says so. */
+  /** Advances log time. */
   pass(ms: number): void {
     this.#nowMs += ms
     this.engine.beginEntry(this.#nowMs)
   }
 
-  /** Deletes what is due a millisecond after the last write, as the leader would. */
+  /** Advances time by a millisecond and deletes the expired keys, as the leader would. */
   expireDue(): void {
     this.engine.beginEntry(++this.#nowMs)
     const { from, to } = this.engine.expiryRange(this.#nowMs)

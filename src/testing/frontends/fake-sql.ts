@@ -1,4 +1,4 @@
-/** SQL for tests of the doors: what a request asked for, and answers that the test writes. */
+/** Fake SQL executor for frontend tests: records requests and returns the responses that the test supplies. */
 import type { ExecuteOptions } from '../../api/execute.ts'
 import type {
   ResultColumn,
@@ -12,7 +12,7 @@ import { effectOfError } from '../../query/effect.ts'
 import type { SqlType } from '../../sql/types/sql-type.ts'
 import type { Value } from '../../sql/types/value.ts'
 
-/** What the executor answers a request: of `request` it may open sinks. */
+/** Produces the response to a request. It may open row sinks through `request`. */
 export type Respond = (request: SqlRequest) => Partial<SqlAnswer>
 
 export class FakeSql implements SqlExecutor {

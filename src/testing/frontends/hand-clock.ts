@@ -1,6 +1,6 @@
 /**
- * A clock that a test moves by hand, for what a door does after a time: whatever the machine does meanwhile, not a
- * millisecond passes that the test did not let pass. Deferred functions run in the loop's next turn, as always.
+ * Manual clock for tests of frontend timeouts. Time passes only when the test advances it, however slow the machine is.
+ * Deferred functions run in the next event-loop iteration as usual.
  */
 import type { Clock, Timer } from '../../lib/clock.ts'
 
@@ -40,7 +40,7 @@ export class HandClock implements Clock {
     return this.#waiting.size
   }
 
-  /** Lets time pass, and fires what is due by then, in order; timers that these set wait for the next call. */
+  /** Advances time and fires the due timers in order. Timers that they set wait for the next call. */
   pass(ms: number): void {
     this.#nowMs += ms
     const due = [...this.#waiting].filter(({ dueMs }) => dueMs <= this.#nowMs)

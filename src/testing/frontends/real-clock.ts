@@ -1,4 +1,4 @@
-/** The clock of this process, for doors in tests. */
+/** Real clock for frontend tests. */
 import type { Clock } from '../../lib/clock.ts'
 
 export const realClock: Clock = {

@@ -1,11 +1,12 @@
 /**
- * RESP connections read into a buffer that all of them share (frontends/connection/shared-reads.ts). After spoilReads()
- * it has other bytes as soon as a connection is done with a read: whatever was kept as a view of it shows.
+ * Memory poisoning for socket reads. All RESP connections read into one shared buffer
+ * (frontends/connection/shared-reads.ts). After poisonReads() it is overwritten as soon as a connection finishes a
+ * read, which exposes code that kept a view of it.
  */
 import { RespParser } from '../../frontends/resp/parser.ts'
 
 const OTHER_BYTE = 0xee
-/** Reads that were spoiled: a test can see that there were any. */
+/** The number of poisoned reads, so a test can assert that there were some. */
 export let spoiledReads = 0
 
 export function spoilReads(): void {

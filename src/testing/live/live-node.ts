@@ -1,4 +1,4 @@
-/** Live queries on one node, without a cluster. */
+/** Live query fixture: one node without a cluster. */
 
 import assert from 'node:assert/strict'
 import { type ExecuteOptions, ROOT } from '../../api/execute.ts'
@@ -55,7 +55,7 @@ export class LiveNode {
     return this.executor.live.open(request, asked, mirror)
   }
 
-  /** A subscription that has begun. */
+  /** Subscribes and waits for the initial rows or an error. */
   async subscribed(sql: string, options: Partial<LiveRequest> = {}, principal = ROOT): Promise<Mirror> {
     const mirror = new Mirror()
     this.subscribe(sql, mirror, options, principal)

@@ -1,6 +1,7 @@
 /**
- * A client that keeps a copy of a live query's rows, as KalamDB's SDK does: batches are appended without a look at what
- * is there, changes replace by key. It goes on from the highest `_seq` that it was told to remember.
+ * Live query mirror: a client that keeps a copy of a query's rows, as KalamDB's SDK does. Batches are appended without
+ * regard to existing rows, and changes replace rows by key. It resumes from the highest `_seq` given to it as a
+ * checkpoint.
  */
 
 import type { LiveBatch, LiveChange, LiveError, LiveRow, LiveShape, LiveSink } from '../../api/live.ts'
@@ -8,21 +9,21 @@ import { check } from '../node-sim/violation.ts'
 
 export class Mirror implements LiveSink {
   hasRoom = true
-  /** By their keys, as text. */
+  /** The rows by key, as text. */
   readonly rows = new Map<string, LiveRow>()
-  /** Where to go on; null: it has to begin anew. */
+  /** Where to resume, or null to start over. */
   checkpoint: number | null = null
-  /** All up to the checkpoint is in the copy. */
+  /** The copy contains everything up to the checkpoint. */
   isWhole = false
   error: { readonly code: LiveError; readonly text: string } | null = null
-  /** One word for each call. */
+  /** A short description of each call received. */
   readonly heard: string[] = []
   readonly changes: LiveChange[] = []
   #shape: LiveShape | null = null
   #batches = 0
   #lastSeq = 0
 
-  /** The copy goes on behind its checkpoint with another subscription. */
+  /** Prepares the copy to resume after its checkpoint with another subscription. */
   resume(): void {
     this.#shape = null
     this.#batches = 0
@@ -61,7 +62,7 @@ export class Mirror implements LiveSink {
     this.checkpoint = seq
     const name = textOf(key)
     const known = this.rows.get(name)
-    // What it was is told where somebody knows it, and then it is what the copy has.
+    // The old row is sent only if the server knows it, and must then match the copy.
     const isOther = before !== null && known !== undefined && textOf(before) !== textOf(known)
     check(!isOther, () => `Row ${name} was ${textOf(known ?? [])}, not ${textOf(before ?? [])}`)
     check((after === null) === (kind === 'delete'), () => `A ${kind} has ${after === null ? 'no' : 'a'} row`)
@@ -85,7 +86,7 @@ export class Mirror implements LiveSink {
     this.checkpoint = null
   }
 
-  /** Of each row, in the order of their texts. */
+  /** All rows as text, sorted. */
   get texts(): readonly string[] {
     return [...this.rows.values()].map(textOf).sort()
   }

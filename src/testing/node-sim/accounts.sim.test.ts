@@ -1,4 +1,4 @@
-/** Accounts over whole simulated nodes: what one makes, changes or drops counts at all of them at once. */
+/** Tests of accounts on simulated nodes: a create, change or drop takes effect on all nodes at once. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { Login } from '../../api/accounts.ts'
@@ -18,7 +18,7 @@ function logIn(cluster: SmallCluster, machine: Machine, password = 'secret'): Lo
   )
 }
 
-/** As a connection knows ann that has logged in there. */
+/** The principal of a connection on which ann has logged in at `machine`. */
 function principalAt(cluster: SmallCluster, machine: Machine): Principal {
   const login = logIn(cluster, machine)
   assert.ok(login.kind === 'right', login.kind)

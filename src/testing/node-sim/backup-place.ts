@@ -1,6 +1,6 @@
 /**
- * A machine that holds backups. Whoever takes or removes them is a process of its own there, which may end at any time;
- * who restores them reads its disk from elsewhere.
+ * Simulated backup destination: a machine that stores backups. Each backup or cleanup runs there as its own process,
+ * which may be killed at any time. A restore reads its disk from another machine.
  */
 import { must } from '../../lib/assert.ts'
 import { decodeSummary } from '../../storage/backup/backup-file.ts'
@@ -25,19 +25,19 @@ export class BackupPlace {
     this.sim = new SimNode(network, 'place')
   }
 
-  /** A new process on the machine. */
+  /** Starts a new process on the machine. */
   enter(): PlaceUser {
     const seams = this.sim.startBeside()
     const { disk, clock, random } = seams
     return { seams, target: folderTarget({ disk, folder: FOLDER, clock, random }) }
   }
 
-  /** The same place for a process of another machine. */
+  /** The destination as seen by a process on another machine. */
   targetOf({ process, clock, random }: SimSeams): BackupTarget {
     return folderTarget({ disk: this.sim.disk.mount(process), folder: FOLDER, clock, random })
   }
 
-  /** Ids of all that are there, the newest last. */
+  /** The ids of all backups, the newest last. */
   backups(): string[] {
     return this.#names()
       .flatMap((name) => idOfBackup(name) ?? [])
@@ -49,7 +49,7 @@ export class BackupPlace {
     return decodeSummary(must(this.sim.disk.peek(`${FOLDER}/${name}`), name), name).head
   }
 
-  /** The last entry up to which log is archived without a gap behind entry `index`. */
+  /** The last index up to which the log after entry `index` is archived without a gap. */
   archivedFrom(index: number): number {
     const pieces = this.#names()
       .flatMap((name) => parsePieceName(name) ?? [])

@@ -1,4 +1,4 @@
-/** Three simulated nodes with a plan for backups, and every backup that their places ever held, for tests. */
+/** Fixture for scheduled backups: three simulated nodes, and a record of every backup that they made. */
 import assert from 'node:assert/strict'
 import type { BackupPlan } from '../../api/backup-plan.ts'
 import { must } from '../../lib/assert.ts'
@@ -15,11 +15,11 @@ import { SmallCluster } from './small-cluster.ts'
 export const FOLDER = '/backups'
 export const EVERY_MS = 20_000
 export const STEP_MS = 250
-/** Of an election, a look at the plan, a rounded id. */
+/** Tolerance for an election, the polling of the schedule and the rounding of ids. */
 export const LATE_MS = 4_000
 
 export interface BackupScheduleFixtureOptions {
-  /** On the disk of each node instead of one that all have. */
+  /** Each node backs up to its own disk instead of a shared one. */
   readonly isOwn?: boolean
   readonly log?: boolean
   readonly keep?: number
@@ -37,15 +37,15 @@ export const LITTLE_LOG: Partial<NodeSimParams> = {
 
 export const isBegun = (name: string): boolean => idOfBegun(name) !== null
 
-/** Three nodes, and every backup that was ever there, in order. */
+/** Three nodes, and every backup that ever existed, in order. */
 export class BackupScheduleFixture {
   readonly cluster: SmallCluster
   readonly random: Random
-  /** Made with the first process. */
+  /** Created when the first process starts. */
   #shared: SimDisk | null = null
   readonly #isOwn: boolean
   readonly #seen = new Map<string, number>()
-  /** The file with its key hangs. */
+  /** Reading the destination's key file hangs. */
   isKeyMute = false
 
   constructor({
@@ -98,7 +98,7 @@ export class BackupScheduleFixture {
     }
   }
 
-  /** When each was complete, in true time. */
+  /** When each backup was completed, in true time. */
   get times(): number[] {
     return [...this.#seen.values()]
   }
@@ -115,7 +115,7 @@ export class BackupScheduleFixture {
       this.cluster.run(machine, ['set', `k${this.random.below(50)}`, 'v'.repeat(500)])
   }
 
-  /** Steps until there is an object that was not there before. */
+  /** Runs until a new matching object appears. */
   untilThere(isWanted: (name: string) => boolean): void {
     this.#look()
     const before = new Set(this.names())
@@ -126,7 +126,7 @@ export class BackupScheduleFixture {
     this.cluster.world.runUntil(isThere, 'the object', { timeoutMs: 2 * EVERY_MS })
   }
 
-  /** Until log is archived while a backup is copied: the name of what says that it was begun. */
+  /** Runs until log is archived during a backup. Returns the name of that backup's in-progress marker. */
   untilCopying(): string {
     Object.assign(this.shared.faults.rates, { slowSync: 1, slowSyncMs: 2_000 })
     const before = this.pieces().length
@@ -137,7 +137,7 @@ export class BackupScheduleFixture {
     return must(this.names().find(isBegun), 'begun')
   }
 
-  /** Pieces of archived log, in order. */
+  /** The segments of archived log, in order. */
   pieces(): { first: number; last: number }[] {
     return this.names().flatMap((name) => parsePieceName(name) ?? [])
   }

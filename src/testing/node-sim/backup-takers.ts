@@ -1,6 +1,6 @@
 /**
- * Backups among the faults: programs take them from any node into one place, several at once, and remove old ones. Each
- * may be ended at any time, its node and the place's machine, too; what is said to be finished must be there.
+ * Backup workload: processes take backups from any node to one destination, several at once, and remove old ones. Each
+ * process, its node and the destination's machine may be killed at any time. A backup reported as finished must exist.
  */
 import { errorCode } from '../../lib/coded-error.ts'
 import { errors } from '../../protocol/errors.ts'
@@ -18,29 +18,29 @@ import { check } from './violation.ts'
 export interface TakersOptions {
   readonly invariants: Invariants
   readonly place: BackupPlace
-  /** So many stay when one is taken; 0 = all. */
+  /** How many backups to retain after taking one; 0 = all. */
   readonly kept: number
 }
 
-/** What a node's own troubles may do to its backups. */
+/** Errors that a node's own faults may cause in a backup. */
 const NODE_GONE = new Set(['ECONNRESET', 'GONE'])
 const DISK_FAULTS = new Set(['EIO', 'ENOSPC'])
 
 export class BackupTakers {
   readonly #options: TakersOptions
-  /** Ids of those that were said to be finished. */
+  /** The ids of the backups that were reported as finished. */
   readonly finished: string[] = []
   readonly counts = { backups: 0, backupsFailed: 0, backupsEnded: 0, backupsRemoved: 0 }
-  /** Programs that run. */
+  /** The number of running backup processes. */
   pending = 0
-  /** Faults of the place's disk that may still make a backup fail. */
+  /** The destination's disk had faults that may still make a backup fail. */
   placeFaults = false
 
   constructor(options: TakersOptions) {
     this.#options = options
   }
 
-  /** Takes one from `machine`, which runs; the program ends with it. */
+  /** Takes a backup from the running `machine` in a new process, which exits afterwards. */
   take(machine: Machine): SimProcess {
     const { place, invariants } = this.#options
     const user = place.enter()
@@ -74,7 +74,7 @@ export class BackupTakers {
     return process
   }
 
-  /** Every finished backup is there, unless so many newer ones are that it could go. */
+  /** Checks that every finished backup exists, unless retention allowed its removal. */
   judge(): void {
     const { kept, place } = this.#options
     const present = place.backups()

@@ -1,6 +1,6 @@
 /**
- * The last part of a run with backups: all that were finished are there, a cluster that is well gives one at once, and
- * new clusters are made of them, while the old one is destroyed or goes on as a stranger.
+ * Final check of a run with backups: all finished backups exist, a healthy cluster provides one promptly, and new
+ * clusters are restored from them, while the old cluster is either destroyed or keeps running alongside.
  */
 import { must } from '../../lib/assert.ts'
 import { SeededRandom } from '../../lib/random.ts'
@@ -13,14 +13,14 @@ import { markOf } from './new-cluster.ts'
 import type { Simulation } from './simulation.ts'
 import { check } from './violation.ts'
 
-/** A node may take a minute to say that it cannot write its tables. */
+/** A node may take a minute to report that it cannot write its SSTables. */
 const ENDED_MS = 90_000
-/** Who takes a backup waits for those who remove some, a minute when they are dead. */
+/** A backup waits for processes that remove old backups, for a minute if they have died. */
 const TAKEN_MS = 90_000
 const RESTORED_MS = 60_000
-/** Strangers try to reach each other for so long. */
+/** How long the old and the new cluster may try to reach each other. */
 const BESIDE_MS = 1_000
-/** The place may have been full: the leader tries again less and less often. */
+/** The destination may have been full, so the leader may be retrying with backoff. */
 const ARCHIVED_MS = 60_000
 const LOOK_MS = 20
 const NEW_NAMES = ['x1', 'x2', 'x3']
@@ -53,7 +53,7 @@ export function judgeBackups(simulation: Simulation, backups: Backups): void {
   cluster.end()
 }
 
-/** `giver`: a member that gives a last backup. */
+/** `source` is the member that provides a final backup. */
 function allAreThere(
   simulation: Simulation,
   { takers, place, open }: Backups,
@@ -77,7 +77,7 @@ function allAreThere(
   })
 }
 
-/** The old cluster goes on, and nothing of the new one comes to it. */
+/** Checks that the old cluster keeps running and receives no data from the new one. */
 function staysApart(simulation: Simulation, names: readonly string[]): void {
   const { machines, recorder, world } = simulation
   const endMs = world.nowMs + BESIDE_MS
@@ -93,7 +93,7 @@ function staysApart(simulation: Simulation, names: readonly string[]): void {
   wait(simulation, INSIST_MS, 'the old cluster goes on', () => pending === 0)
 }
 
-/** Looks now and then: some of these conditions are dear. */
+/** Polls at intervals, because some of these conditions are expensive. */
 function wait(simulation: Simulation, timeoutMs: number, what: string, condition: () => boolean): void {
   const { world } = simulation
   let lookMs = 0

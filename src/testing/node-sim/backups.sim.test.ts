@@ -1,4 +1,4 @@
-/** Backups among the faults, and what is restored of them: a few seeds with many of both. */
+/** Tests of backups and restores under faults: a few seeds with many of both. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { runNodeSeeds } from './seeds.ts'

@@ -1,6 +1,7 @@
 /**
- * Backups among the faults of a simulated cluster: taken from any node, by programs or by the leader itself, while
- * everything fails, and restored on machines beside it. What a place's machine suffers belongs to them.
+ * Backup and restore workload of the node simulation. Under faults, backups are taken from any node, by separate
+ * processes or by the leader itself, and restored on other machines. It also injects the faults of the destination's
+ * machine.
  */
 import type { BackupPlan } from '../../api/backup-plan.ts'
 import type { Random } from '../../lib/random.ts'
@@ -14,19 +15,19 @@ import { restoreCluster } from './restored-cluster.ts'
 import type { Simulation } from './simulation.ts'
 
 const UNLIMITED_BYTES = 2 ** 40
-/** Everything else is so much rarer than backups. */
+/** The other events are this many times rarer than backups. */
 const RARER = 4
-/** In a place where none is removed. */
+/** The retention count that stands for keeping all backups. */
 const KEPT_MAX = 1_000
 
 export interface Restore {
   readonly id: string
-  /** Founders of the new cluster. */
+  /** The initial members of the new cluster. */
   readonly names: readonly string[]
   readonly moment: Moment
 }
 
-/** Up to when archived log is restored, and which entry that is; null: the backup alone. */
+/** The time up to which archived log is replayed (null: none), and the last entry restored. */
 export interface Moment {
   readonly untilMs: number | null
   readonly index: number
@@ -35,9 +36,9 @@ export interface Moment {
 export class Backups {
   readonly place: BackupPlace
   readonly takers: BackupTakers
-  /** New clusters that are not judged yet. */
+  /** New clusters that have not been verified yet. */
   readonly open = new Set<NewCluster>()
-  /** What single members had at some moments. */
+  /** Copies of single members, taken at random times for unsafe recovery. */
   readonly survivors: Survivor[] = []
   readonly #simulation: Simulation
   readonly #random: Random
@@ -56,7 +57,7 @@ export class Backups {
     return { ...this.takers.counts, ...this.#counts }
   }
 
-  /** What a node makes by itself while it leads. */
+  /** The schedule of the backups that a node takes while it is leader. */
   planOf(seams: SimSeams): BackupPlan {
     const { backupEveryMs: everyMs, backupsKept } = this.#simulation.params
     const target = this.place.targetOf(seams)
@@ -68,14 +69,14 @@ export class Backups {
     const { backupMs, backupEveryMs } = this.#simulation.params
     const rareMs = backupMs * RARER
     this.#every(backupMs, 'backup', () => this.#take())
-    // Nodes that use its disk would end with it.
+    // With scheduled backups, a power loss would also kill the nodes that use this disk.
     if (backupEveryMs === 0) this.#every(rareMs, 'place loses power', () => this.place.sim.crash())
     this.#every(rareMs, 'place is full', (random) => this.#fill(random))
     this.#every(rareMs, 'restore', (random) => this.#restoreBeside(random))
     this.#every(rareMs, 'all others are lost', (random) => this.#survive(random))
   }
 
-  /** Everything is healed: no further faults. */
+  /** Heals the destination and stops injecting faults. */
   end(): void {
     this.#isOver = true
     this.place.sim.disk.setCapacity(UNLIMITED_BYTES)
@@ -85,7 +86,7 @@ export class Backups {
     for (const { invariants } of this.open) invariants.afterEvent()
   }
 
-  /** `done` when the new cluster was found right; it goes on until it is ended. */
+  /** Calls `done` once the new cluster is verified. The cluster runs until it is ended. */
   restore({ id, names, moment }: Restore, done: () => void): NewCluster {
     const { network, bank } = this.#simulation
     const { clusterId, rows } = this.place.headOf(id)
@@ -110,10 +111,7 @@ export class Backups {
     )
   }
 
-  /**
-   * One of the moments to which a backup can be restored, as far as log is archived. `isLast`: nobody archives any
-   * more.
-   */
+  /** Picks a point in the archived log to which the backup can be restored. `isLast`: archiving has stopped. */
   momentOf(id: string, random: Random, isLast = false): Moment {
     const { writtenRows } = this.#simulation
     const { index } = this.place.headOf(id)
@@ -122,7 +120,7 @@ export class Backups {
     if (end === index || kind === 0) return { untilMs: null, index }
     if (isLast && kind === 1) return { untilMs: Infinity, index: end }
     const { wallMs, last } = writtenRows.momentOf(index + 1 + random.below(end - index), index + 1, end)
-    // What is archived meanwhile may be of the same time.
+    // Entries archived in the meantime may have the same timestamp.
     return last === end && !isLast ? { untilMs: null, index } : { untilMs: wallMs, index: last }
   }
 
@@ -163,14 +161,14 @@ export class Backups {
   #restoreBeside(random: Random): void {
     const ids = this.place.backups()
     const id = ids[random.below(Math.max(1, ids.length))]
-    // Who restores must see to it that nobody removes what he reads.
+    // A restore is not protected against the removal of the backup that it reads.
     if (id === undefined || this.#simulation.params.backupsKept > 0 || this.open.size > 0) return
     const names = [`r${this.#counts.restores}`]
     const moment = this.momentOf(id, random)
     const cluster: NewCluster = this.restore({ id, names, moment }, () => cluster.end())
   }
 
-  /** Keeps what a member has now, for the end: by then everybody knows what was committed. */
+  /** Copies a member's current state for a recovery at the end, when it is known what was committed. */
   #survive(random: Random): void {
     const { machines } = this.#simulation
     const members = machines.filter(({ removed }) => !removed)

@@ -1,6 +1,6 @@
 /**
- * A simulated client: sends batches of commands on one connection, goes to another node when it lost its own, and
- * checks by itself what only it can know: that its connection's order holds and that transactions are whole.
+ * Key-value workload: sends batches of commands on one connection and moves to another node when it loses its own. It
+ * checks what only a client can know: that its connection's order holds and that transactions are atomic.
  */
 import { transactionCommand, watchCommand } from '../../engine/transactions/transaction-command.ts'
 import type { Random } from '../../lib/random.ts'
@@ -22,7 +22,7 @@ import type { Recorder } from './recorder.ts'
 import { check } from './violation.ts'
 
 const PENDING_MAX = 10
-/** How long the commands of a connection may take; some clients have no patience. */
+/** The command timeout of a connection. Some connections use the short one. */
 const TIMEOUT_MS = 10_000
 const SHORT_TIMEOUT_MS = 300
 const TTL_MAX_MS = 1_200
@@ -36,7 +36,7 @@ export interface ClientWorld {
   nextValue: number
 }
 
-/** One step of a sequence on a key of its own. */
+/** One step of a sequence on a private key. */
 interface Step {
   /** null = a GET. */
   readonly value: string | null
@@ -49,7 +49,7 @@ export class Client {
   readonly #random: Random
   readonly #id: number
   #connection: Connection | null = null
-  /** With that one, those it left. */
+  /** The current connection and earlier ones. */
   #connections: Connection[] = []
   #sequences = 0
   #stopped = false
@@ -239,7 +239,7 @@ export class Client {
           parts: [getPart(key, (reply) => reply)],
           done: (read, found) => {
             if (read !== 'answer' || !connection.isOpen) return
-            // Absent counts as revision 0: an EXEC that succeeds with it found the key absent, whatever GET saw before.
+            // An absent key has revision 0. An EXEC that succeeds with it found the key absent, whatever GET saw.
             const isAbsent = modRevision === 0 || found === null
             this.#exec(connection, key, modRevision, isAbsent ? null : withoutBallast(String(found)))
           },
@@ -329,7 +329,7 @@ export class Client {
     }
   }
 
-  /** A stale read shows an older state, but time never goes back on one node. */
+  /** Stale reads may return old state, but must be monotonic on one node. */
   #staleRead(connection: Connection): void {
     const key = this.#key('c')
     const seen = connection.staleCounters

@@ -1,6 +1,6 @@
 /**
- * R12 over whole simulated nodes: clocks that are days off, machines that sleep, leaders that die. No lifetime ends
- * early by any of it, and what was gone is not seen again.
+ * Tests of R12 on simulated nodes: clocks that are days off, suspended machines and failing leaders. None of these
+ * makes a TTL expire early, and an expired key never reappears.
  */
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
@@ -22,7 +22,7 @@ function integer(reply: string): number {
   return Number(must(found, `integer in ${JSON.stringify(reply)}`)[1])
 }
 
-/** Ends every process, lets `outageMs` pass, and starts them again with clocks as `set` leaves them. */
+/** Kills every process, waits `outageMs`, lets `set` change the clocks, and restarts them. */
 function restartAll(
   cluster: SmallCluster,
   outageMs: number,
@@ -59,7 +59,7 @@ describe('R12: wrong clocks', () => {
     const cluster = new SmallCluster()
     assert.equal(cluster.run(cluster.leader, ['set', 'k', 'v', 'EX', WEEK_S]), '+OK\r\n')
     const leaders = new Set<string>()
-    // Who leads is drawn: some dozen restarts show both.
+    // The leader is random; a dozen or more restarts cover both cases.
     for (let i = 0; i < 12 || (leaders.size < 2 && i < 60); i++) {
       const wrong = must(cluster.machines[i % 3], 'machine')
       restartAll(cluster, 0, () => wrong.sim.time.jump(1_000 * DAY))
@@ -212,7 +212,7 @@ describe('R12: what was gone is not seen again', () => {
     test(`R12: by anybody, once ${name} said so and the leader died`, () => {
       const cluster = new SmallCluster()
       const { leader, follower } = cluster
-      // The expiry loop would delete it: what counts is that a read alone makes it certain.
+      // Disable the expiry job: a read alone must make the expiry final.
       must(leader.node?.host, 'host').expirer.tick = () => {}
       cluster.run(leader, ['set', 'k', 'v', 'PX', '1000'])
       assert.ok(!isGone(cluster, follower))

@@ -1,7 +1,7 @@
 /**
- * A client of collections: single commands, transactions and scripts of several, on keys that are renamed, overwritten
- * and deleted all the time. Simulated nodes have a small shape of collections: a hundred commands split and join
- * buckets and nodes. Every other client has hashes and sets, the others what has an order.
+ * Collection workload: single commands, transactions and scripts on keys that are constantly renamed, overwritten and
+ * deleted. Simulated nodes use tiny collection limits, so a hundred commands split and merge buckets and tree nodes.
+ * Half of the clients use hashes and sets, the others ordered collections.
  */
 import { COLLECTIONS_LEVEL, ORDERS_LEVEL } from '../../engine/level.ts'
 import { transactionCommand } from '../../engine/transactions/transaction-command.ts'
@@ -13,14 +13,14 @@ import type { Connection, Request } from './connection.ts'
 import { type OrderKind, orderWords, wholeOf } from './order-words.ts'
 import { Roamer } from './roamer.ts'
 
-/** Client ids of histories from here on. */
+/** The first client id that this workload uses in the history. */
 const FIRST_ID = 700
 const NAMES = 30
 const TTL_MAX_MS = 400
-/** Longer values are rows of their own. */
+/** Long enough for a value to get its own row. */
 const LONG_VALUE = 300
 
-/** A group of keys gives way to the next after so many commands, or so many of which nobody knows how they went. */
+/** A key group is replaced after this many commands, or this many unknown outcomes. */
 const COMMANDS_MAX = 150
 const UNKNOWN_MAX = 4
 
@@ -36,16 +36,16 @@ const COUNTS = {
   streams: 'xlen',
 } as const
 
-/** Two keys of one type, which are judged together. */
+/** Two keys of one type that are checked together. */
 class Group {
   readonly kind: Kind
   readonly name: string
   readonly keys: readonly [string, string]
   commands = 0
   unknown = 0
-  /** Ids and scores that only grow. */
+  /** Source of increasing ids and scores. */
   nextNumber = 1
-  /** A member is being taken by chance: one at a time, for each may be the one when nobody knows which. */
+  /** A SPOP is in flight. Only one may be, because with an unknown outcome any member may be gone. */
   isPopping = false
 
   constructor(kind: Kind, number: number) {
@@ -55,7 +55,7 @@ class Group {
   }
 }
 
-/** The groups of all collectors of a cluster. */
+/** The key groups of all collection clients of a cluster. */
 export class CollectionGroups {
   readonly all = new Map<string, Group>()
   readonly #latest = new Map<Kind, Group>()
@@ -69,7 +69,7 @@ export class CollectionGroups {
     return group
   }
 
-  /** Reads all keys of the group; null when `name` is none. */
+  /** A request that reads all keys of the group, or null if `name` is not a group. */
   read(name: string): Request | null {
     const group = this.all.get(name)
     if (group === undefined) return null
@@ -83,7 +83,7 @@ export class CollectionGroups {
   }
 }
 
-/** The words of several commands, each behind their number; an error is an answer like any other. */
+/** Runs the commands in ARGV, each preceded by its word count. Errors are returned as replies. */
 const RUN_ALL = `
   local replies, at = {}, 1
   while ARGV[at] do
@@ -93,7 +93,7 @@ const RUN_ALL = `
   end
   return replies`
 
-/** Errors that commands deserve. */
+/** Errors that these commands may legitimately return. */
 const FAILURES = [NO_SUCH_KEY, 'ERR index out of range', 'ERR The ID specified in XADD']
 
 type Words = readonly string[]
@@ -120,7 +120,7 @@ export class Collector {
     const next = (): Words => this.#words(group)
     if (this.#random.float() < 0.7) return connection.send(requestOf(group, [next()], 'alone'))
     const commands = Array.from({ length: 1 + this.#random.below(4) }, next)
-    // A value of another type is there within the step alone.
+    // A value of another type exists only within this atomic step.
     const key = this.#pick(...group.keys)
     if (this.#random.float() < 0.2) commands.push(['set', key, 'overwritten'], ['del', key])
     connection.send(requestOf(group, commands, this.#pick('transaction', 'script')))
@@ -265,7 +265,7 @@ function ofWords([name = '', ...args]: Words) {
   return command(name, ...args)
 }
 
-/** Histories hold values without their ballast. */
+/** Histories hold values without their padding. */
 function plain(reply: Parsed): CollectionsReply {
   if (Array.isArray(reply)) return reply.map(plain)
   return typeof reply === 'string' ? nameOf(reply) : (reply as number | null)

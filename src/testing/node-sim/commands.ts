@@ -1,4 +1,4 @@
-/** The commands of the simulation's clients, and what their replies mean: an answer, or how certain a refusal is. */
+/** Command helpers of the simulated clients: build commands, parse replies and classify their outcomes. */
 import { commandTable } from '../../engine/commands/command-table.ts'
 import { must } from '../../lib/assert.ts'
 import type { Command } from '../../protocol/commands.ts'
@@ -11,12 +11,12 @@ export function command(name: string, ...words: readonly (string | number)[]): C
   return { spec, database: 0, args: words.map((word) => Buffer.from(String(word), 'latin1')) }
 }
 
-/** `none`: surely without effect. `unknown`: perhaps with. */
+/** `none`: certainly had no effect. `unknown`: may have had an effect. */
 export type Outcome = 'answer' | 'none' | 'unknown'
 
 /**
- * What an error says of the effect; any error that no client of this simulation can have deserved is a violation.
- * `isAnswer`: errors that the command itself may end with.
+ * Classifies a reply by its effect. An error that no simulated client should get is a violation. `isAnswer` accepts the
+ * errors that the command itself may return.
  */
 export function outcomeOf(
   reply: Buffer,
@@ -35,7 +35,7 @@ export function outcomeOf(
 
 export type Parsed = string | number | null | readonly Parsed[]
 
-/** The RESP3 value at the start of `reply`; maps as their names and values in turn. */
+/** Parses the RESP3 value at the start of `reply`. Maps become alternating names and values. */
 export function parseReply(reply: Buffer): Parsed {
   return parseAt(reply.toString('latin1'), 0)[0]
 }
@@ -76,21 +76,18 @@ function parseItems(text: string, count: number, start: number): [Parsed, number
   return [items, at]
 }
 
-/** Replies as the models give them. */
+/** Converters from replies to the outputs of the models. */
 export const asValue = (parsed: Parsed): KeyOutput => ({ kind: 'value', value: textOf(parsed) })
 export const asNumber = (parsed: Parsed): KeyOutput => ({ kind: 'number', number: parsed as number })
 export const asFlag = (parsed: Parsed): KeyOutput => ({ kind: 'flag', flag: parsed === 1 || parsed === 'OK' })
 export const asDone = (): KeyOutput => ({ kind: 'done' })
 
-/**
- * A value that no other call makes: `id` and its size before a '#', ballast behind it. Histories hold what stands
- * before the '#'.
- */
+/** A unique value: `id` and `size`, then '#' and the padding. Histories hold the part before the '#'. */
 export function ballasted(id: number, size: number): string {
   return `${id}.${size}#${'abcdefghij'[id % 10]?.repeat(size)}`
 }
 
-/** The part of a value that histories hold; a value that nobody wrote like this is a violation. */
+/** The part of a value that histories hold. Corrupt padding is a violation. */
 export function withoutBallast(value: string): string {
   const mark = value.indexOf('#')
   if (mark < 0) return value

@@ -1,6 +1,7 @@
 /**
- * A client's connection to one process of a node: sends commands through Node.execute() in turns of that process, as a
- * door would, records what is asked and told, and knows when it is broken: what was asked then has an unknown outcome.
+ * Connection of a simulated client to one node process. Like a frontend, it calls Node.execute() in events of that
+ * process. It records requests and replies in the history. If the process ends, requests in flight get an unknown
+ * outcome.
  */
 
 import { type Consistency, type Result, ROOT, type Session } from '../../api/execute.ts'
@@ -18,7 +19,7 @@ import { check } from './violation.ts'
 export interface KeyPart {
   readonly key: string
   readonly input: AnyInput
-  /** This key's output in the command's reply; null = the reply says that nothing happened. */
+  /** Extracts this key's output from the reply; null if the reply says that nothing happened. */
   readonly output: (reply: Parsed) => AnyOutput | null
 }
 
@@ -26,7 +27,7 @@ export interface Request {
   readonly command: Command
   readonly parts: readonly KeyPart[]
   readonly consistency?: Consistency
-  /** Errors that the command may end with by right: their text is the reply then. */
+  /** Accepts the errors that the command may legitimately return. Their text becomes the reply. */
   readonly failure?: (text: string) => boolean
   readonly done?: (outcome: Outcome, reply: Parsed) => void
 }
@@ -65,12 +66,12 @@ export class Connection {
     return this.process.alive && !this.#session.closed
   }
 
-  /** Commands without an answer, and turns to come. */
+  /** Unanswered commands plus scheduled batches. */
   get pending(): number {
     return this.process.alive ? this.#inFlight.size + this.#turns : 0
   }
 
-  /** Sends what `write` sends in one turn of the node, `delayMs` from now. */
+  /** Runs `write` in one event of the node, `delayMs` from now. */
   turn(delayMs: number, write: () => void): void {
     this.#turns++
     this.process.schedule(delayMs, 'client', () => {
@@ -79,7 +80,7 @@ export class Connection {
     })
   }
 
-  /** Only within a turn of the node. */
+  /** Must be called within an event of the node. */
   send(request: Request): void {
     const { command, parts, consistency = 'linearizable' } = request
     const { history } = this.#recorder
@@ -93,13 +94,13 @@ export class Connection {
     this.node.execute(command, options, (result) => this.#answered(flight, result))
   }
 
-  /** The client hangs up; what it asked for is answered all the same, to nobody in a real world. */
+  /** Closes the session. Pending requests are still answered, although a real client would not see that. */
   close(): void {
     this.process.schedule(0, 'client closes', () => this.node.closeSession(this.#session))
   }
 
   #answered(flight: InFlight, { reply, error }: Result): void {
-    // A dying process answers nobody.
+    // A process that is exiting sends no replies.
     if (!this.process.alive || !this.#inFlight.delete(flight)) return
     this.process.world.mix(crc32(reply))
     const outcome = outcomeOf(reply, error, flight.request.failure)
@@ -126,7 +127,7 @@ export class Connection {
   }
 
   #broken(): void {
-    // R17: a node that leaves answers everything.
+    // R17: a node that shuts down cleanly answers every request.
     const unanswered = this.machine.closedCleanly ? this.#inFlight.size : 0
     check(unanswered === 0, () => `${this.machine.name} closed with ${unanswered} commands unanswered`)
     for (const flight of this.#inFlight) {

@@ -1,4 +1,4 @@
-/** Reads of every consistency, listings and watches over three simulated nodes without faults of their own. */
+/** Tests of all read consistency levels, listings and watches on three simulated nodes without random faults. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { Consistency, Result } from '../../api/execute.ts'

@@ -1,6 +1,7 @@
 /**
- * The second half of a run: everything is healed, and then everything must come right. Pending commands are answered,
- * membership changes complete, every node answers, all states become equal, and the histories are judged.
+ * Convergence phase, the second half of a run. All faults are healed; then pending commands must be answered,
+ * membership changes must complete, every node must respond and all states must become equal. Finally the histories are
+ * checked.
  */
 import type { Row } from '../../engine/state/store.ts'
 import { fromByteString } from '../../lib/bytes.ts'
@@ -22,14 +23,14 @@ const MEMBERS_MS = 90_000
 const EQUAL_MS = 30_000
 const LEVEL_MS = 10_000
 const RECEIVED_MS = 1_000
-/** A watcher may stand thousands of events back, and lists everything now and then. */
+/** A watcher may be thousands of events behind, and occasionally lists all keys. */
 const ARRIVE_MS = 120_000
-/** They are looked for once a minute. */
+/** The job that removes expired rows runs once a minute. */
 const EXPIRED_MS = 180_000
 const ASK_AGAIN_MS = 1_000
 const ROWS = 1_000_000
 
-/** Of one member. */
+/** The stored state of one member. */
 interface Content {
   readonly name: string
   readonly index: number
@@ -114,7 +115,7 @@ export class Convergence {
     return this.#simulation.machines.filter((machine) => !machine.removed)
   }
 
-  /** Starts whatever is down, now and whenever a node ends itself. */
+  /** Starts every stopped member, now and whenever a node exits. */
   #keepRunning(): void {
     const { world } = this.#simulation
     const look = (): void => {
@@ -124,7 +125,7 @@ export class Convergence {
     look()
   }
 
-  /** Reads every key on every node; also the last operations of the history. */
+  /** Reads every key on every node. These reads are the last operations of the history. */
   #readEverything(): Map<string, number> {
     const { recorder, collectionGroups } = this.#simulation
     const keys = [...recorder.keys].sort()
@@ -153,7 +154,7 @@ export class Convergence {
     return finals
   }
 
-  /** Their rows are removed while the members are compared. */
+  /** Deletes collections, so that collection GC runs while the members are compared. */
   #deleteCollections(): void {
     const [machine] = this.#members()
     const { recorder, collectionGroups, workshop } = this.#simulation
@@ -164,7 +165,7 @@ export class Convergence {
     this.#await(INSIST_MS, `${machine.name} deletes collections`, () => open === 0)
   }
 
-  /** Every script that was loaded is known at every node, whether it came there in an entry or in a snapshot. */
+  /** Every node must know every loaded script, whether it arrived in an entry or in a snapshot. */
   #scriptsAreKnown(): void {
     const { recorder, scriptShelf } = this.#simulation
     const shas = [...scriptShelf.loaded]
@@ -198,7 +199,7 @@ export class Convergence {
     for (const machine of this.#members()) migrations.checkOutcomes(machine)
   }
 
-  /** Each job is with a worker or in a list, at every node alike. */
+  /** Every job must have been taken by a worker or be in a list, on every node. */
   #jobsAreThere(): void {
     const { recorder, workers, workshop } = this.#simulation
     if (workers.length === 0) return
@@ -216,7 +217,7 @@ export class Convergence {
     }
   }
 
-  /** Without an answer, or refused: the node may have ended, or have no leader yet. */
+  /** Retries after an error or no reply, since the node may have exited or have no leader yet. */
   #askUntilAnswered(what: string, ask: (done: () => void) => void): void {
     let isAnswered = false
     const again = (): void => {
@@ -230,7 +231,7 @@ export class Convergence {
     this.#await(INSIST_MS, what, () => isAnswered)
   }
 
-  /** Live queries of those who are gone have ended; everybody else reads his rows at every node. */
+  /** Live queries of dropped users must have ended, and all other users' rows must be right on every node. */
   #peopleHaveTheirs(): void {
     const { people, persons } = this.#simulation
     const haveEnded = (): boolean => persons.every(({ isEndedOrThere }) => isEndedOrThere)
@@ -245,8 +246,8 @@ export class Convergence {
   }
 
   /**
-   * Equal engine state and equal records at equal applied index, on all members, until nothing is left of collections
-   * that are gone, or of leases.
+   * Waits until all members have the same engine state and records at the same applied index, and nothing is left of
+   * deleted collections or of leases.
    */
   #becomeEqual(): void {
     const { world } = this.#simulation
@@ -279,7 +280,7 @@ export class Convergence {
     }
   }
 
-  /** Every copy of a watcher becomes what listings show of the last revision. */
+  /** Every watcher's copy must come to match the listing of the last revision. */
   #watchersArrive(): void {
     const { watchers } = this.#simulation
     if (watchers.length === 0) return
@@ -290,7 +291,7 @@ export class Convergence {
     this.#await(ARRIVE_MS, what, () => watchers.every((watcher) => watcher.hasReached(last())))
   }
 
-  /** Every copy of a live query is what its table has now, wherever it is kept. */
+  /** Every copy of a live query must come to match its table, whichever node serves it. */
   #mirrorsArrive(): void {
     const { liveClients, params } = this.#simulation
     for (const client of liveClients) client.isSteady = true
@@ -299,7 +300,7 @@ export class Convergence {
     if (liveClients.length > 0 && params.liveTtlSeconds > 0) this.#streamEnds()
   }
 
-  /** Q15: no member keeps what has expired. */
+  /** Q15: no member keeps expired rows. */
   #streamEnds(): void {
     this.#await(EXPIRED_MS, 'expired rows are removed at every member', () =>
       this.#members().every(({ node }) => {
@@ -320,7 +321,7 @@ export class Convergence {
     return indexes.every((index) => index > 0 && index === indexes[0])
   }
 
-  /** What every member holds; null when one ended meanwhile. */
+  /** The stored state of every member, or null if one of them is down. */
   #contents(): Content[] | null {
     const found: Content[] = []
     const members = this.#members()

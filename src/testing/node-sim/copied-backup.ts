@@ -1,4 +1,4 @@
-/** A backup of a simulated node's state that lies in memory, so that a test can damage it. */
+/** In-memory backup of a simulated node, which a test can corrupt. */
 
 import { must } from '../../lib/assert.ts'
 import { saveAppliedState } from '../../replica/applied-state.ts'
@@ -12,7 +12,7 @@ export class CopiedBackup {
   manifest: Buffer
   readonly tables = new Map<string, Buffer>()
 
-  /** Of everything that the machine has applied. */
+  /** Backs up everything that the machine has applied. */
   constructor(cluster: SmallCluster, machine: Machine) {
     const node = must(machine.node, 'node')
     const { engine, storage } = node
@@ -40,7 +40,7 @@ export class CopiedBackup {
     }
   }
 
-  /** As `process` reads it. */
+  /** The backup as a source that `process` can read. */
   source(process: SimProcess): BackupSource {
     const { head, manifest, tables } = this
     return {

@@ -1,7 +1,7 @@
 /**
- * Which disks hold which entries, and who can hear whom, as an observer sees it who sees them all: what a leader
- * commits is on the disks of a majority of the voters, in both halves of a joint configuration; no follower drops an
- * entry that its leader has; nothing is decided while every node is cut off from a majority.
+ * Quorum checker: tracks which disks hold which entries and which nodes can reach each other. It checks that a
+ * committed entry is durable on a majority of the voters, in both halves of a joint configuration; that no follower
+ * drops an entry that its leader has; and that nothing is decided while every node is cut off from a majority.
  */
 
 import type { RaftCore } from '../../raft/core.ts'
@@ -13,7 +13,7 @@ import type { SimNetwork } from '../sim/network.ts'
 import type { SimProcess } from '../sim/process.ts'
 import { check } from './violation.ts'
 
-/** The log of one process; kept when the process ends, for its disk still has what was durable. */
+/** The log of one process. It is kept after the process ends, because the disk still holds what was durable. */
 interface Copy {
   readonly name: string
   readonly process: SimProcess
@@ -24,13 +24,13 @@ interface Copy {
   readonly log: LogGroup
   commitIndex: Index
   stableIndex: Index
-  /** Of the entry at `stableIndex`. */
+  /** The term of the entry at `stableIndex`. */
   stableTerm: Term
   conf: ConfState
 }
 
 export class Copies {
-  /** By peer id: a wiped machine is another peer, and what it acknowledged before counted. */
+  /** By peer id. A wiped machine becomes a new peer, and its earlier acknowledgements still count. */
   readonly #copies = new Map<number, Copy>()
   readonly #leaders = new Map<Term, Copy>()
   readonly #network: SimNetwork
@@ -39,7 +39,7 @@ export class Copies {
     this.#network = network
   }
 
-  /** Call after every event, of every node that takes part. */
+  /** Call after every event, for every participating node. */
   look(process: SimProcess, { core, time }: Replica, log: LogGroup): void {
     let copy = this.#copies.get(core.peerId)
     if (copy?.core !== core) {
@@ -76,7 +76,7 @@ export class Copies {
     this.#leaders.set(core.term, copy)
     const index = core.commitIndex
     if (index === copy.commitIndex || log.term(index) !== core.term) return
-    // The configuration may have changed in the same turn, behind the commit.
+    // The configuration may have changed in the same event, after the commit.
     const isEnough = [core.confState, copy.conf].some((conf) => this.#isOnQuorum(conf, index, core.term))
     check(isEnough, () => `${copy.name} committed entry ${index}: ${this.#describe(core.confState, index)}`)
   }
@@ -94,7 +94,7 @@ export class Copies {
     return index < copy.log.firstIndex() || copy.log.term(index) === term
   }
 
-  /** False when at no time since `sinceMs` any node can have asked a majority and been answered. */
+  /** False if no node can have completed a round trip with a majority since `sinceMs`. */
   couldDecide(sinceMs: number): boolean {
     const copies = [...this.#copies.values()]
     return copies.some(

@@ -1,6 +1,6 @@
 /**
- * Seeds that once found a bug of the product. What a seed does changes with the simulation, so each also says what it
- * stood for; the tests named by the bug's rule are what holds it for good.
+ * Regression corpus: seeds that once found a bug. A seed's events change with the simulation, so each entry also
+ * describes its bug. The lasting protection comes from the tests that cite the bug's rule.
  */
 export const corpus: readonly { readonly seed: number; readonly found: string }[] = [
   { seed: 14, found: 'a read that expired while it was fetched for stopped the applier for ever (R3)' },

@@ -1,7 +1,6 @@
 /**
- * What a write costs three simulated nodes, counted and not timed: entries of the log, messages between the nodes, and
- * syncs. Nothing here depends on the machine, so a bound is what the program does today. Each is proven by a mistake
- * that it finds.
+ * Tests of the cost of a write on three simulated nodes, counted in log entries, messages and syncs. The counts do not
+ * depend on the machine, so each bound is the current value. An injected bug proves that each bound can fail.
  */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -29,13 +28,13 @@ const ROOMY: Partial<NodeSimParams> = {
   latencyMs: 0.1,
   syncMs: 0.5,
 }
-/** So that next to no message is a regular heartbeat. */
+/** Long timeouts, so that almost no message is a regular heartbeat. */
 const PATIENT: Timing = { electionMs: 5_000, heartbeatMs: 2_500, silenceMs: 10_000, holdMs: 12_000 }
-/** From a client to its node and back, and as much again at most. */
+/** The minimum round trip between a client and its node; the maximum is twice this. */
 const WAY_MS = 0.05
 const KEYS = 100
 const VALUE = 'v'.repeat(128)
-/** Heartbeats, and what the nodes say among themselves once. */
+/** Allows for heartbeats and one-time messages between the nodes. */
 const TOLERANCE = 1.02
 
 interface Load {
@@ -44,7 +43,7 @@ interface Load {
   readonly commands: number
 }
 
-/** For each command, of all nodes together. */
+/** Per command, summed over all nodes. */
 interface Costs {
   readonly entries: number
   readonly messages: number
@@ -54,11 +53,11 @@ interface Costs {
 type Plant = () => () => void
 
 const MISTAKES = {
-  /** An entry is cut although more commands are under way than wait. */
+  /** An entry is cut although more commands are in flight than are waiting. */
   'nobody waits for others': () => patch(Gathering.prototype, 'waitMs', () => () => 0),
-  /** A write leaves for the leader although more are on their way than wait. */
+  /** A write is forwarded at once although more writes are in flight than are waiting. */
   'writes leave alone': () => patch(HeldWrites.prototype, 'waitMs', () => () => 0),
-  /** A new commit index is told at once, although the next entry could bring it. */
+  /** A new commit index is broadcast at once, although the next entry could carry it. */
   'news leaves alone': () =>
     patchGetter(
       RaftCore.prototype,
@@ -69,7 +68,7 @@ const MISTAKES = {
           return false
         },
     ),
-  /** A commit index that only changed waits for no entry to be written with. */
+  /** A changed commit index is synced by itself instead of with the next entry. */
   'news is synced': () =>
     patch(
       Persister.prototype,
@@ -95,7 +94,7 @@ interface Guard {
   readonly title: string
   readonly load: Load
   readonly most: Costs
-  /** Mistakes, and what finds each. */
+  /** Injected bugs, each with the count that detects it. */
   readonly finds: readonly (readonly [keyof typeof MISTAKES, keyof Costs])[]
 }
 
@@ -147,7 +146,7 @@ function tooMuch(costs: Costs, most: Costs): (keyof Costs)[] {
   return (['entries', 'messages', 'syncs'] as const).filter((name) => costs[name] > TOLERANCE * most[name])
 }
 
-/** Counts from the moment on when all nodes are ready; `plant` counts from there, too. */
+/** Counts from the time when all nodes are ready, which is also when the bug is injected. */
 function costsOf(load: Load, plant: Plant = () => () => {}): Costs {
   const cluster = new SmallCluster({ params: ROOMY, timing: PATIENT })
   const { leader } = cluster
@@ -172,7 +171,7 @@ function costsOf(load: Load, plant: Plant = () => () => {}): Costs {
   }
 }
 
-/** What replicas send each other for writes, from now on until stop(). */
+/** Counts the messages that replicas exchange for writes until stop() is called. */
 function countMessages(): { readonly count: number; stop(): void } {
   let count = 0
   const undos = [
@@ -205,7 +204,7 @@ function countMessages(): { readonly count: number; stop(): void } {
   }
 }
 
-/** Each client writes again when it has its answer, until all commands are answered. */
+/** Each client sends its next write after the reply, until all commands are answered. */
 function write(cluster: SmallCluster, machine: Machine, { clients, commands }: Load): void {
   const random = cluster.world.random.fork('clients')
   const node = must(machine.node, 'node')

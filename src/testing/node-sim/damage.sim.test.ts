@@ -1,4 +1,4 @@
-/** Whole simulated nodes whose files are damaged: who leads, what is served, and what the operator is told. */
+/** Tests of simulated nodes with corrupt files: who leads, what is served, and what the operator is told. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { must } from '../../lib/assert.ts'
@@ -22,7 +22,7 @@ function tables(machine: Machine): string[] {
   return folders.paths().filter((path) => path.endsWith('.tbl'))
 }
 
-/** Everything but the last bytes, which a start needs, is overwritten. */
+/** Overwrites each SSTable except its last bytes, which are needed at startup. */
 function damage(machine: Machine): void {
   const { disk } = machine.sim
   assert.ok(tables(machine).length > 0, 'it has tables')
@@ -32,7 +32,7 @@ function damage(machine: Machine): void {
   }
 }
 
-/** Values and refusals of all keys, read through `machine`; a wrong value or an absent key fails. */
+/** Reads all keys through `machine` and counts values and errors. A wrong or missing value fails. */
 function readAll(sim: SmallCluster, machine: Machine): { whole: number; refused: number } {
   let whole = 0
   for (let i = 0; i < KEYS; i++) {

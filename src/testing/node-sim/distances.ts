@@ -1,6 +1,6 @@
 /**
- * How far apart the machines of a simulated cluster are: every pair has a delay and a bandwidth of its own, alike in
- * both directions. That is no fault: it stays when everything is healed.
+ * Network topology of a simulated cluster: every pair of machines has its own latency and bandwidth, equal in both
+ * directions. It is not a fault, so healing leaves it in place.
  */
 import type { Random } from '../../lib/random.ts'
 import type { SimNetwork } from '../sim/network.ts'
@@ -21,7 +21,7 @@ export class Distances {
     this.#random = random
   }
 
-  /** Places a machine among the others. */
+  /** Creates the links between a new machine and all others. */
   add(name: string): void {
     const { linkDelayMs, linkBytesPerMs, latencyMs } = this.#params
     for (const other of this.#names) {

@@ -1,13 +1,13 @@
 /**
- * Whole simulated nodes whose machines are far apart: with the defaults a cluster forms, stays with its leader, answers
- * reads and writes anywhere in a few round trips, and finds a new leader soon.
+ * Tests of simulated nodes on high-latency links. With default settings the cluster bootstraps, keeps its leader,
+ * serves reads and writes on any node in a few round trips, and fails over quickly.
  */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { Machine } from './machine.ts'
 import { SmallCluster } from './small-cluster.ts'
 
-/** Round trips in milliseconds; a tenth of it is jitter. */
+/** Round-trip times in milliseconds, of which a tenth is jitter. */
 const ROUND_TRIPS = [10, 125, 300]
 
 function farApart(rttMs: number): SmallCluster {
@@ -15,7 +15,7 @@ function farApart(rttMs: number): SmallCluster {
   return new SmallCluster({ link })
 }
 
-/** The mean time that `words` take at `machine`, one after the other, each of which answers `expected`. */
+/** The mean latency of running `words` repeatedly at `machine`. Every reply must match `expected`. */
 function meanMs(cluster: SmallCluster, machine: Machine, words: string[], expected: RegExp): number {
   const times = 20
   let sumMs = 0

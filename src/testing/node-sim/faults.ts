@@ -1,6 +1,6 @@
 /**
- * What happens to a simulated cluster beside its clients. Every kind of fault has its own rate and generator; whatever
- * ends a process is followed by a restart, and end() heals everything.
+ * Fault injector of the node simulation. Each kind of fault has its own rate and random generator. A process that a
+ * fault ends is restarted later, and end() heals everything.
  */
 import { FIRST_LEVEL } from '../../engine/level.ts'
 import type { Random } from '../../lib/random.ts'
@@ -18,7 +18,7 @@ export interface FaultyCluster {
 }
 
 const UNLIMITED_BYTES = 2 ** 40
-/** How long a crash waits for a log write, and how often it looks for one. */
+/** How long a crash waits for a log write, and how often it polls for one. */
 const WRITING_MS = 200
 const WRITING_LOOK_MS = 0.2
 
@@ -57,7 +57,7 @@ export class Faults {
     this.#strike('transfer', params.transferMs, (machine, random) => this.#transfer(machine, random))
   }
 
-  /** Of machines and of people. */
+  /** Faults of whole machines and operator errors. */
   #beginWorldFaults(params: NodeSimParams): void {
     this.#strike('sleep', params.sleepMs, (machine, random) => this.#sleep(machine, random))
     this.#strike('intruder', params.intruderMs, (machine) => machine.intrude())
@@ -76,7 +76,7 @@ export class Faults {
     this.#every(kind, meanMs, (random) => this.#hit(random, action))
   }
 
-  /** Heals everything: all machines run, awake, on disks and a network that work. */
+  /** Heals all faults: no process is paused, and the disks and the network work. */
   end(): void {
     this.#ended = true
     const { network, machines, params } = this.#cluster
@@ -88,7 +88,7 @@ export class Faults {
       sim.disk.releaseSyncs()
       if (sim.running) sim.resume()
     }
-    // Everybody upgrades in the end.
+    // All machines are upgraded in the end.
     for (const machine of machines) if (machine.program < params.engineLevel) this.#changeProgram(machine)
   }
 
@@ -112,7 +112,7 @@ export class Faults {
     })
   }
 
-  /** Strikes a running machine, the leader more often than others: that is where things break. */
+  /** Picks a running machine, with a bias towards the leader, because bugs show up there. */
   #hit(random: Random, action: (machine: Machine, random: Random) => void): boolean {
     const running = this.#cluster.machines.filter((machine) => machine.sim.running)
     const leader = running.find((machine) => machine.node?.host?.replica.core.role === 'leader')
@@ -123,7 +123,7 @@ export class Faults {
     return true
   }
 
-  /** Starts what is down, some at once, some after a while. */
+  /** Restarts stopped machines after random delays. */
   #revive(): void {
     const random = this.#random.fork('revive')
     const look = (): void => {
@@ -135,7 +135,7 @@ export class Faults {
     look()
   }
 
-  /** Loss of power in the middle of a log write, which is where it hurts. */
+  /** Cuts the power in the middle of a log write, the worst time for it. */
   #crashWriting(machine: Machine): void {
     const { process } = machine.sim
     const endMs = process.world.nowMs + WRITING_MS
@@ -153,12 +153,12 @@ export class Faults {
     machine.sim.pauseFor(random.float() < 0.5 ? random.below(100) : random.below(2_000))
   }
 
-  /** Less than a second of sleep nobody can tell from a coarse uptime (R12). */
+  /** A suspend of less than a second cannot be told apart from a coarse uptime clock (R12). */
   #sleep(machine: Machine, random: Random): void {
     if (!machine.isPaused) machine.sim.sleepFor(1_100 + random.below(3_000))
   }
 
-  /** Somebody sets a clock, also while its machine is down: right, or wrong by seconds to years. */
+  /** Sets a machine's clock, even while it is down: correctly, or off by seconds to years. */
   #setClock(random: Random): boolean {
     const { machines } = this.#cluster
     const { time } = (machines[random.below(machines.length)] as Machine).sim
@@ -209,7 +209,7 @@ export class Faults {
     if (other !== machine) network.resetOneConnection(machine.name, other.name, random)
   }
 
-  /** R4: syncs hang, for a moment or longer than a leader may. */
+  /** R4: syncs stall, briefly or for longer than a leader may. */
   #stall(machine: Machine, random: Random): void {
     machine.diskFaults = true
     machine.sim.disk.stallSyncs()
@@ -221,7 +221,7 @@ export class Faults {
     machine.sim.disk.failNext({ operation, path })
   }
 
-  /** A flush or a compaction fails: it is done again, and nothing is lost. */
+  /** A flush or a compaction fails. It must be retried without losing data. */
   #failJob(machine: Machine, random: Random): void {
     const operation = random.below(2) === 0 ? 'write' : 'sync'
     this.#failDisk(machine, operation, `${DATA_FOLDER}/store/`)
@@ -240,7 +240,7 @@ export class Faults {
     machine.sim.time.jump((random.float() * 2 - 1) * 5_000)
   }
 
-  /** R7: the process is ended; the next one is of the newest program, or of the first level again. */
+  /** R7: kills the process and upgrades it to the newest version, or downgrades it to the first. */
   #changeProgram(machine: Machine): void {
     const { engineLevel } = this.#cluster.params
     machine.program = machine.program < engineLevel ? engineLevel : FIRST_LEVEL

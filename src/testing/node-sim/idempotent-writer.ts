@@ -1,7 +1,7 @@
 /**
- * A client that writes one key step by step, each write on the condition that the one before is still the last, with an
- * idempotency key, and repeats it at any node until it is answered. It alone writes the key, so every write must
- * succeed, exactly once, whatever became of its earlier copies.
+ * Idempotency workload: writes one key repeatedly, each write conditional on the previous revision and with an
+ * idempotency key, and retries at any node until it gets a reply. It is the key's only writer, so every write must
+ * succeed exactly once, whatever happened to earlier attempts.
  */
 import { ROOT } from '../../api/execute.ts'
 import { kvCommand } from '../../engine/kv/kv-command.ts'
@@ -14,7 +14,7 @@ import type { Machine } from './machine.ts'
 import { check } from './violation.ts'
 
 const PAUSE_MS = 40
-/** An attempt without an answer is repeated elsewhere: its copy may still be on its way. */
+/** An unanswered attempt is retried at any node, while the original may still be in flight. */
 const PATIENCE_MS = 700
 
 export class IdempotentWriter {
@@ -22,7 +22,7 @@ export class IdempotentWriter {
   readonly #machines: readonly Machine[]
   readonly #random: Random
   readonly #key: Buffer
-  /** Writes that were answered. */
+  /** The number of acknowledged writes. */
   written = 0
   replayed = 0
   #revision = 0

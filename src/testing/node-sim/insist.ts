@@ -1,4 +1,4 @@
-/** A client that has nothing but patience: it asks one node until it is answered. */
+/** Retry helper for the final checks: sends a request to one node until it is answered. */
 
 import type { Parsed } from './commands.ts'
 import { Connection, type Request } from './connection.ts'
@@ -7,7 +7,7 @@ import type { Recorder } from './recorder.ts'
 
 export const INSIST_MS = 12_000
 const AGAIN_MS = 50
-/** A client of its own in the history. */
+/** Its client id in the history. */
 const JUDGE = 1_000
 
 export function insist(

@@ -1,6 +1,6 @@
 /**
- * A program that makes folders of a new cluster, as somebody runs it who is out of luck: it is killed, or its machine
- * loses power, and he runs it again until it has come to its end. No node may run on what it leaves in between.
+ * Interrupted restore: runs a restore or unsafe recovery, kills it or cuts its machine's power, and reruns it until it
+ * completes. No node may start on the data directories that it leaves in between.
  */
 import { errorCode } from '../../lib/coded-error.ts'
 import type { Random } from '../../lib/random.ts'
@@ -14,12 +14,12 @@ import { check } from './violation.ts'
 export interface ProgramOptions {
   readonly machine: Machine
   readonly run: (seams: SimSeams, done: Callback<unknown>) => void
-  /** How many it makes. */
+  /** The number of data directories that it creates. */
   readonly folders: number
-  /** What it answers when an earlier run had done everything, and nobody was told. */
+  /** Its error code if an earlier run completed the work but was killed before reporting that. */
   readonly doneCode: string
   readonly random: Random
-  /** A run was ended before its time. */
+  /** Called when a run is interrupted. */
   readonly onEnded: () => void
   readonly done: () => void
 }
@@ -64,7 +64,7 @@ export class InterruptedProgram {
     if (this.#endsLeft-- > 0) this.#end(seams)
   }
 
-  /** At any time, or once the first of several folders is whole. */
+  /** Interrupts at a random time, or once the first of several directories is complete. */
   #end({ process }: SimSeams): void {
     const { machine, random, folders } = this.#options
     const { world, disk } = machine.sim
@@ -99,7 +99,7 @@ export class InterruptedProgram {
   }
 }
 
-/** The folders of nodes, and whether they say that they are whole. */
+/** The data directories on the disk, and whether each is marked as complete. */
 function identities(disk: SimDisk): { readonly folder: string; readonly isWhole: boolean }[] {
   return disk.folders
     .paths()

@@ -1,7 +1,7 @@
 /**
- * What must hold at every moment, seen by an observer who sees all nodes at once: one leader per term, committed
- * entries equal everywhere and for ever, a new leader has them all, indexes never go back and nothing is applied that
- * is not durable here, queues are bounded.
+ * Invariant checker of the node simulation, which sees all nodes at once: there is one leader per term, committed
+ * entries are the same everywhere and never change, a new leader has them all, indexes never decrease, a node applies
+ * only what is durable locally, and queues are bounded.
  */
 
 import { crc32 } from '../../lib/crc32.ts'
@@ -11,7 +11,7 @@ import type { Copies } from './copies.ts'
 import type { Machine } from './machine.ts'
 import { check } from './violation.ts'
 
-/** What is known of one process; forgotten with it. */
+/** The last observed state of one process, discarded on a restart. */
 interface Seen {
   readonly node: Node
   role: string
@@ -29,7 +29,7 @@ interface Committed {
   readonly by: string
 }
 
-/** Events between two looks at logs and queues; the cheap checks run after every event. */
+/** Events between two checks of logs and queues. The cheap checks run after every event. */
 const EVENTS_PER_LOOK = 32
 const READ_BYTES = 1024 * 1024
 const GROUP = 0
@@ -58,7 +58,7 @@ export class Invariants {
     return this.#highestCommitted
   }
 
-  /** Of a committed entry; undefined: nobody was seen to apply it. */
+  /** The term of a committed entry, or undefined if no node was seen to apply it. */
   termOf(index: number): number | undefined {
     return this.#committed.get(index)?.term
   }
@@ -107,7 +107,7 @@ export class Invariants {
     this.#checkLevel(name, seen)
   }
 
-  /** R7: the level never falls, and is what every member's program executed at some time. */
+  /** R7: the cluster version never decreases, and every member has run a binary that supports it. */
   #checkLevel(name: string, seen: Seen): void {
     const { engineLevel } = seen.node.engine
     if (engineLevel === seen.engineLevel) return
@@ -135,8 +135,8 @@ export class Invariants {
   }
 
   /**
-   * Leader completeness (Raft 5.4.3): it has what earlier terms committed. One that slept may learn late that it was
-   * elected, when a later term has committed more.
+   * Leader completeness (Raft 5.4.3): a leader has all entries committed in earlier terms. A paused node may learn late
+   * that it was elected, after a later term has committed more.
    */
   #checkComplete(name: string, seen: Seen): void {
     let index = this.#highestCommitted

@@ -1,4 +1,4 @@
-/** All rows of a cluster as they were behind one entry, by what was written up to there. */
+/** Expected state: all rows of a cluster after a given entry, derived from the writes up to it. */
 import type { KeyRange } from '../../engine/keyspace/keys.ts'
 import type { Row } from '../../engine/state/store.ts'
 import type { ByteString } from '../../lib/bytes.ts'
@@ -10,7 +10,7 @@ export type Change =
 export class KnownState {
   readonly index: number
   readonly rows: Map<ByteString, Buffer>
-  /** What was there may still be found: nobody reads it, and it goes in time. */
+  /** Rows in dropped ranges may still be found. Nothing reads them, and they are removed eventually. */
   readonly #dropped: KeyRange[]
   revision = 0
 
@@ -24,7 +24,7 @@ export class KnownState {
     this.#dropped = [...dropped]
   }
 
-  /** With the number of another entry. */
+  /** A copy that is labelled with another entry index. */
   copy(index: number): KnownState {
     return new KnownState(index, this.rows, this.#dropped)
   }
@@ -35,7 +35,7 @@ export class KnownState {
     else this.rows.set(change.key, change.value)
   }
 
-  /** The first row of `found` that is not as it was, or that is missing; null when all are right. */
+  /** Describes the first wrong or missing row in `found`, or returns null if all match. */
   difference(found: readonly Row[]): string | null {
     const expected = new Map([...this.rows].filter(([key]) => !this.#isDropped(key)))
     for (const { key, value } of found) {

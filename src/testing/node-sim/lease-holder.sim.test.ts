@@ -1,4 +1,4 @@
-/** Leases in the simulation of whole nodes: some seeds are clean, and injected bugs are found. */
+/** Tests of the lease workload: some seeds pass, and injected bugs are found. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { CommandContext } from '../../engine/context.ts'

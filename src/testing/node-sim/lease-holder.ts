@@ -1,7 +1,7 @@
 /**
- * Leases in the simulation. A holder takes a lease, puts keys under it, renews it for a while, and then revokes or
- * abandons it. The checks: its keys are deleted in one command and never early, a key that was overwritten outlives it,
- * and in the end nothing is left of any lease.
+ * Lease workload. A holder takes a lease, puts keys under it, renews it for a while, and then revokes or abandons it.
+ * The checks: its keys are deleted in one command and never early, a key that was overwritten outlives it, and in the
+ * end nothing is left of any lease.
  */
 import { type Result, ROOT } from '../../api/execute.ts'
 import { RECORD_PREFIX_SIZE } from '../../engine/keyspace/keys.ts'
@@ -22,7 +22,7 @@ import { check } from './violation.ts'
 const TTL_MS = limits.shortestLeaseMs
 const TIMEOUT_MS = 500
 const PAUSE_MS = 150
-/** The rows of leases, of their keys and of their ends (engine/leases/lease.ts). */
+/** The rows of leases, of their keys and of their expiry times (engine/leases/lease.ts). */
 const LEASE_ROWS = { from: '\0\0\0\0\x0b', to: '\0\0\0\0\x0e' }
 /** The last of a lease's keys may be overwritten, which takes it out of the lease. */
 const SUFFIXES = ['a', 'b', 'free']
@@ -31,9 +31,9 @@ const SUFFIXES = ['a', 'b', 'free']
 class Lease {
   readonly id: number
   readonly keys: readonly string[]
-  /** An acknowledged grant or renewal lets it live at least so long, unless it is revoked. */
+  /** An acknowledged grant or renewal keeps the lease alive until this time, unless it is revoked. */
   aliveUntilMs = 0
-  /** It had ended by then. */
+  /** The earliest time by which the lease is known to have ended. */
   endedMs = Number.POSITIVE_INFINITY
   isRevokeSent = false
   /** These were acknowledged. */
@@ -138,7 +138,7 @@ export class LeaseHolder {
     else this.#read(lease)
   }
 
-  /** The lease before is abandoned. */
+  /** Takes a new lease and abandons the previous one. */
   #grant(): void {
     this.#send(leaseCommand(leaseCommands.grantLease, TTL_MS), ({ error, reply }, sentMs) => {
       if (error !== null || reply[0] !== ':'.charCodeAt(0)) return
@@ -212,7 +212,7 @@ export class LeaseHolder {
     })
   }
 
-  /** To any node. `sentMs` is a log time that the command's own cannot be below. */
+  /** Sends to any node. `sentMs` is a lower bound on the command's log time. */
   #send(command: Command, done: (result: Result, sentMs: number, node: Node) => void): void {
     const up = this.#shared.machines.filter(
       ({ node, leaving, program }) => node !== null && !leaving && program >= LEASES_LEVEL,

@@ -1,4 +1,4 @@
-/** R7 over whole simulated nodes: programs of different engine levels in one cluster, and what older ones are told. */
+/** Tests of R7 on simulated nodes: mixed versions in one cluster, and the errors that older ones get. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { Result } from '../../api/execute.ts'
@@ -8,7 +8,7 @@ import { command } from './commands.ts'
 import { addressOf, type Machine } from './machine.ts'
 import { optionsOf, SmallCluster } from './small-cluster.ts'
 
-/** What a machine answers to a command that the newest level brought. */
+/** A machine's reply to a command that the newest cluster version introduced. */
 function newest(cluster: SmallCluster, machine: Machine): string {
   const { reply } = cluster.ask<Result>(machine, (node, answer) => {
     const later = command('set', 'k', 'v')
@@ -69,7 +69,7 @@ test('R7: a member that is down holds the level back until it is back with the n
 test('R7: the level is kept over the loss of every process, and an older program ends with the remedy', () => {
   const cluster = new SmallCluster()
   const [n1] = cluster.machines as [Machine]
-  // Alone it learns nothing anew: what it knows it has kept.
+  // Alone, the node cannot learn the version from others, so it must have persisted it.
   for (const machine of cluster.machines) machine.kill()
   n1.program = FIRST_LEVEL
   assert.throws(() => {

@@ -1,6 +1,6 @@
 /**
- * R14, R15 over whole simulated nodes: what slow links and cut ones do to writes. Load that a link cannot carry is
- * served as fast as it can, and a write of which nobody knows the outcome does not come back later.
+ * Tests of writes over slow and cut links (R14, R15). Load beyond a link's capacity is served at the link's speed, and
+ * a write with an unknown outcome does not take effect much later.
  */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -18,7 +18,7 @@ function slowDown(cluster: SmallCluster, latencyMs: number): void {
   for (const from of names) for (const to of names) if (from !== to) cluster.network.setLink(from, to, link)
 }
 
-/** `clients` set values of `bytes` at `machine`, one behind the other, for `ms`; how many ended in which way. */
+/** Each client sets values of `bytes` at `machine` in a loop for `ms`. Returns the counts by outcome. */
 function load(cluster: SmallCluster, machine: Machine, clients: number, bytes: number, ms: number) {
   const counts = { done: 0, other: 0 }
   const endMs = cluster.world.nowMs + ms
@@ -45,7 +45,7 @@ for (const where of ['follower', 'leader'] as const) {
     const cluster = new SmallCluster()
     slowDown(cluster, 5)
     const counts = load(cluster, cluster[where], 64, 100_000, 12_000)
-    // 12 s carry 300 values; the last of them are on their way for some seconds more.
+    // The link carries 300 values in 12 s; the last ones are in flight for some seconds more.
     assert.ok(counts.done >= 240, JSON.stringify(counts))
     assert.ok(counts.other <= counts.done / 20, JSON.stringify(counts))
   })

@@ -1,7 +1,7 @@
 /**
- * A client that keeps a copy of a live query, as KalamDB's SDK does: at any node, now and then slow; it leaves in the
- * middle of anything, and goes on elsewhere from what it was told (Q14). Where all was told its copy is the truth
- * (Q13), but for what has expired, of which nobody tells it (Q15).
+ * Live query workload: keeps a copy of a query's rows, as KalamDB's SDK does. It uses any node, is sometimes slow,
+ * disconnects at any point and resumes elsewhere from its checkpoint (Q14). When it is up to date, its copy must match
+ * the oracle (Q13), except for expired rows, for which it gets no notification (Q15).
  */
 
 import { ROOT } from '../../api/execute.ts'
@@ -41,11 +41,11 @@ export class LiveClient {
   #node: Node | null = null
   #subscription: LiveSubscription | null = null
   #sinceMs = 0
-  /** Q15: rows up to this `_seq` have expired for one of the nodes that it heard. */
+  /** Q15: rows up to this `_seq` have expired on one of the nodes that it has used. */
   #expiredSeq = 0
-  /** What it heard was wrong. */
+  /** A violation found in a callback, to be thrown by the next step. */
   #violation: Error | null = null
-  /** Nothing disturbs it any more: it stays where it is. */
+  /** When set, the client stops disconnecting at random and applying backpressure. */
   isSteady = false
 
   constructor(shared: ClientWorld, truth: LiveTruth, random: Random) {
@@ -56,7 +56,7 @@ export class LiveClient {
     this.#again()
   }
 
-  /** Its copy is what the table has in the end, if there is one. */
+  /** True if the copy matches the final table, or if there is no table. */
   get hasArrived(): boolean {
     this.#expire()
     const wanted = this.#expected()
@@ -102,7 +102,7 @@ export class LiveClient {
     if (chosen !== null) this.#in(chosen, () => this.#open(chosen))
   }
 
-  /** In a turn of the node, unless the client has gone away meanwhile. */
+  /** Runs `work` in an event of the node, unless the client has left it by then. */
   #in(node: Node, work: () => void): void {
     this.#machine?.sim.process.schedule(0, 'live client', () => {
       if (this.#node === node) work()
@@ -138,7 +138,7 @@ export class LiveClient {
       deadlineMs: (this.#machine?.nowMs() ?? 0) + PATIENCE_MS,
       principal: ROOT,
     } as const
-    // What a subscription says that was left is heard by nobody. What is wrong ends the run, not the subscription.
+    // Ignores abandoned subscriptions. A violation must end the run, not just the subscription.
     const hear = (work: () => void): void => {
       if (this.#subscription !== subscription) return
       this.#expire()
@@ -168,7 +168,7 @@ export class LiveClient {
   #change(node: Node, request: LiveRequest, change: LiveChange): void {
     this.#truth.counts.liveChanges++
     this.#mirror.change(change)
-    // Until it knows all again, what it has is of several moments.
+    // Until the subscription has caught up, the copy mixes rows from different points in time.
     const isCurrent = node.live.list().some((facts) => facts.request === request && facts.isCurrent)
     if (isCurrent) this.#compare(change.seq)
   }
@@ -203,13 +203,13 @@ export class LiveClient {
     return this.#living([...this.#mirror.rows.values()])
   }
 
-  /** Of rows that end with their `_seq`. */
+  /** Formats the unexpired rows. Each row ends with its `_seq`. */
   #living(rows: readonly (readonly Value[])[]): string {
     const living = rows.filter((row) => Number(row.at(-1)) > this.#expiredSeq)
     return living.map(textOf).sort().join('\n')
   }
 
-  /** The time goes on, as its node knows it. */
+  /** Advances #expiredSeq to the current time of the client's node. */
   #expire(): void {
     const node = this.#node
     const table = node?.engine.tables.catalogue.table('default', 'live') ?? null

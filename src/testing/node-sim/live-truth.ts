@@ -1,6 +1,7 @@
 /**
- * What the table of the live queries has at each `_seq`, taken from what the nodes store: all of them store the same
- * (written-rows.ts). Between two changes of one entry nobody knows, for a row may have changed twice.
+ * Live query oracle: the contents of the live table at each `_seq`, derived from the nodes' writes, which are the same
+ * on all nodes (written-rows.ts). The state between two changes of one entry is unknown, because a row may have changed
+ * twice.
  */
 
 import { readBigEndian32 } from '../../lib/big-endian.ts'
@@ -13,7 +14,7 @@ import type { TableDefinition } from '../../sql/schema/definition.ts'
 import type { Value } from '../../sql/types/value.ts'
 
 const NAME = 'live'
-/** Columns that are compared: those that it always has. */
+/** The number of compared columns: those that the table always has. */
 const SHOWN = 3
 
 interface Written {
@@ -29,13 +30,13 @@ interface Table {
 }
 
 export class LiveTruth {
-  /** Those that had the name, one after the other, by their ids. */
+  /** All tables that have had the name, in order, by id. */
   readonly #tables = new Map<number, Table>()
-  /** Where an entry had ended. */
+  /** The last `_seq` at the end of each entry. */
   readonly #ends = new Set<number>()
   readonly counts = { liveWritten: 0, liveCompared: 0, liveChanges: 0, liveResumes: 0, liveTooOld: 0 }
 
-  /** Listens to a process from before it applies anything. */
+  /** Records the writes of a process. Call it before the process applies anything. */
   follow({ storage, engine }: Node): void {
     const { store } = storage
     const { tables } = engine
@@ -65,10 +66,10 @@ export class LiveTruth {
     }
   }
 
-  /** The rows behind the change with this number, or in the end; null: nobody knows. */
+  /** The rows after the change `seq` (by default the final rows), or null if unknown. */
   at(seq = Number.POSITIVE_INFINITY): readonly (readonly Value[])[] | null {
     const table = [...this.#tables.values()].filter(({ floorSeq }) => floorSeq <= seq).at(-1)
-    // Where it was emptied, before it and behind it are one number.
+    // The states before and after a truncation share one `_seq`.
     if (table === undefined || table.floorSeq === seq) return null
     if (seq < Number.POSITIVE_INFINITY && !this.#ends.has(seq)) return null
     const rows = new Map<ByteString, readonly Value[]>()

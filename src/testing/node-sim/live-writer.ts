@@ -1,4 +1,4 @@
-/** Writes the table of the live queries at any node, whatever became of the statement before. */
+/** Writer of the live query workload: changes the table through any node, regardless of earlier outcomes. */
 
 import type { Random } from '../../lib/random.ts'
 import type { ClientWorld } from './client.ts'
@@ -9,12 +9,12 @@ import { check } from './violation.ts'
 const COLUMNS = '(id BIGINT PRIMARY KEY, kind INT, n BIGINT, note TEXT)'
 const CREATE = `CREATE TABLE IF NOT EXISTS live ${COLUMNS}`
 const IDS = 12
-/** More than one read gives. */
+/** Inserts more rows than one read returns. */
 const MANY_NEW = `INSERT INTO live (id, kind, n) VALUES
   ${Array.from({ length: 300 }, (_none, i) => `(${1_000 + i}, ${i % 3}, ${i % 10})`).join()}
   ON CONFLICT (id) DO`
 const MANY = `${MANY_NEW} UPDATE SET n = live.n + 1`
-/** What may happen to a statement that was right. */
+/** Errors that a valid statement may get. */
 const KNOWN = ['DUPLICATE_KEY', 'SEARCH_OVERTAKEN', 'SCHEMA_CHANGES', 'TABLE_NOT_FOUND', 'COLUMN_EXISTS']
 
 export class LiveWriter {
@@ -88,7 +88,7 @@ export class LiveWriter {
     return usual[random.below(usual.length)] as string
   }
 
-  /** Q15. Rows come and go, and are never changed. */
+  /** Q15: rows of a stream table are inserted and deleted, but never updated. */
   #streamStatement(ttlSeconds: number): string {
     const random = this.#random
     const create = `CREATE STREAM TABLE IF NOT EXISTS live ${COLUMNS} WITH (TTL_SECONDS = ${ttlSeconds})`

@@ -1,6 +1,7 @@
 /**
- * A simulated machine and the node it runs: starts it, ends it in every way a process can end, and judges its ends: a
- * node may give up only for a reason that the driver gave it (a failing disk, no space, a removal from the cluster).
+ * Simulated machine and the node that it runs. It starts the node, ends it in every way that a process can end, and
+ * checks its exits: a node may exit only for a cause that the simulation injected (a failing disk, no space, removal
+ * from the cluster).
  */
 
 import type { BackupPlan } from '../../api/backup-plan.ts'
@@ -27,10 +28,10 @@ import { check, Violation } from './violation.ts'
 const JOBS: JobCatalog = { ...logJobs, ...storeJobs, ...parquetJobs }
 export const PEER_PORT = 9090
 export const DATA_FOLDER = '/data'
-/** The mark below which a disk counts as low, bytes. */
+/** The free space below which a disk counts as low, in bytes. */
 export const LOW_SPACE_BYTES = 1024 * 1024
 
-/** C19: buckets and nodes come and go with every handful of names. */
+/** C19: limits so small that a handful of members splits or merges buckets and tree nodes. */
 export const SMALL_COLLECTIONS = {
   endBytes: 24,
   nodeBytes: 40,
@@ -49,7 +50,7 @@ export const SMALL_COLLECTIONS = {
 /** A flush of a few rows writes several files. */
 const SMALL_FILES = { rows: 16, bytes: 4_096, files: 12, owners: 3 }
 
-/** Block caches, in bytes, and page caches that machines of their own kind may have. */
+/** Block cache sizes in bytes, and page cache behaviours, that machines draw from with `ownMemory`. */
 const CACHES = [0, 16 * 1024, 64 * 1024, 1024 * 1024]
 const WARMTHS: readonly Warmth[] = [
   { warm: 0, cold: 0 },
@@ -57,12 +58,12 @@ const WARMTHS: readonly Warmth[] = [
   { warm: 0.5, cold: 0.3 },
 ]
 
-/** What a machine may lose of its data folder. */
+/** The files of a data directory that may be lost or truncated. */
 const SPOILED = [/\.tbl$/, /\.seg$/, /\/store\/manifest$/, /\/formation$/]
-/** How a node may refuse a folder that is not whole. */
+/** The errors with which a node may refuse a damaged data directory. */
 const REFUSALS = new Set(['CORRUPT', 'INCOMPLETE', 'ENOENT'])
 
-/** Thrown where the real process would have exited: nothing of its code runs after it. */
+/** Thrown where a real process would exit, so that none of its code runs afterwards. */
 export class ProcessEnded {
   readonly machine: string
 
@@ -77,15 +78,15 @@ export interface MachineOptions {
   readonly params: NodeSimParams
   /** The --cluster list. */
   readonly cluster: readonly string[]
-  /** The engine level of the program that it begins with; default: the newest. */
+  /** The highest cluster version that its first binary supports. Default: the newest. */
   readonly program?: number
   /** Default: DEFAULT_TIMING. */
   readonly timing?: Timing
-  /** The backups that its processes make while they lead. */
+  /** The schedule of the backups that its processes take while they lead. */
   readonly backups?: (seams: SimSeams) => BackupPlan
-  /** A process ended by itself. */
+  /** Called when a process exits on its own. */
   readonly onEnd: () => void
-  /** A process has opened its node: nothing was applied in it yet. */
+  /** Called when a process has opened its node, before anything is applied. */
   readonly onNode?: (node: Node) => void
   /** Gets the node's log lines. */
   readonly note: (text: string) => void
@@ -97,28 +98,28 @@ export class Machine {
   readonly #options: MachineOptions
   readonly #blockCacheBytes: number
   #node: Node | null = null
-  /** Its removal from the cluster was asked for: it may refuse to run. */
+  /** Its removal from the cluster was requested, so it may refuse to run. */
   removing = false
   /** Removed from the cluster: stays down. */
   removed = false
-  /** Its data folder was emptied and it is not a member again yet. */
+  /** Its data directory was wiped and it has not rejoined yet. */
   wiped = false
-  /** Files of it were lost or cut short: it may refuse to run, until it is replaced. */
+  /** Some of its files were lost or truncated, so it may refuse to run until it is replaced. */
   spoiled = false
-  /** Its folder is that of a restore that did not come to its end: it must refuse to run. */
+  /** Its data directory holds an unfinished restore, so it must refuse to run. */
   unfinished = false
   /** The --confirm-outage-until of its next process. */
   confirmOutageUntil = 0
-  /** Faults of its disk that may still be the reason of an end. */
+  /** Its disk had faults that may still cause an exit. */
   diskFaults = false
   leaving = false
   /** Its last process ended by a clean shutdown. */
   closedCleanly = false
-  /** R7: what the program that is installed on it executes, and the most that any it ran with did. */
+  /** R7: the cluster version that the installed binary supports, and the highest of any that it has run. */
   program: number
   newestProgram: number
   #seams: SimSeams | null = null
-  /** A second process that was started on the folder. */
+  /** A second process that was started on the data directory. */
   #intruder: SimProcess | null = null
 
   constructor(options: MachineOptions) {
@@ -152,7 +153,7 @@ export class Machine {
     return must(this.#seams, `process on ${this.name}`).clock.monotonicMs()
   }
 
-  /** Opened, formed and running. */
+  /** The node is running, open and bootstrapped. */
   get isUp(): boolean {
     return this.node?.host != null
   }
@@ -189,7 +190,7 @@ export class Machine {
     )
   }
 
-  /** Somebody starts a second process on the folder, which must see that it is in use and end. */
+  /** Starts a second process on the data directory, which must detect the lock and exit. */
   intrude(): void {
     if (!this.isUp || this.#intruder?.alive === true) return
     const owner = this.sim.process
@@ -207,7 +208,7 @@ export class Machine {
     })
   }
 
-  /** Loses a file of the kind that `random` picks, or half of it, durably; false when there is none. */
+  /** Durably deletes a random file, or half of it. Returns false if there is no file of the kind drawn. */
   spoil(random: Random): boolean {
     const { disk } = this.sim
     const kind = SPOILED[random.below(SPOILED.length)] as RegExp
@@ -248,7 +249,7 @@ export class Machine {
     })
   }
 
-  /** Asks the node to administer the cluster, in a turn of its own. */
+  /** Sends an admin request to the node, in an event of its own. */
   ask(request: AdminRequest, done: (error: string | null) => void): void {
     const { node } = this
     if (node === null) return
@@ -281,7 +282,7 @@ export class Machine {
     const isRemoval = error !== null && /not (a )?member|no member|not in/i.test(error.message)
     if (isRemoval && this.removing) return
     const code = errorCode(error)
-    // An older program than the one that wrote the folder says so; the operator follows its advice.
+    // A binary older than the one that wrote the directory refuses it, and the operator upgrades again.
     if (code === 'UNSUPPORTED' && this.program < this.newestProgram) {
       this.program = this.newestProgram
       return

@@ -1,6 +1,6 @@
 /**
- * Membership changes of a simulated cluster, one at a time, as an operator makes them: asks any node, and asks again
- * until the configuration says that it is done.
+ * Membership workload: makes one change at a time, as an operator would. It asks any node, and retries until the
+ * configuration shows the change.
  */
 import type { AdminRequest } from '../../api/execute.ts'
 import type { Random } from '../../lib/random.ts'
@@ -15,7 +15,7 @@ const NOTICE_MS = 1_500
 export interface MembershipOptions {
   readonly world: SimWorld
   readonly machines: readonly Machine[]
-  /** Makes a machine that is no member yet. */
+  /** Creates a machine that is not a member yet. */
   readonly addMachine: () => Machine
 }
 
@@ -50,7 +50,7 @@ export class MembershipChanges {
       : `of ${this.#spoiled.name}, which lost files`
   }
 
-  /** Begins a change unless one is under way; false when it began none. */
+  /** Begins a change unless one is in progress. Returns whether it began one. */
   change(random: Random): boolean {
     if (this.isBusy) return false
     const members = this.#options.machines.filter((machine) => !machine.removed)
@@ -81,7 +81,7 @@ export class MembershipChanges {
     })
   }
 
-  /** Files of a node are lost; some time later an operator has noticed, and replaces it. */
+  /** Corrupts the files of a node. Some time later the operator notices and replaces it. */
   spoil(random: Random): boolean {
     const { machines, world } = this.#options
     const members = machines.filter((machine) => !machine.removed)
@@ -101,13 +101,13 @@ export class MembershipChanges {
     return true
   }
 
-  /** All others are well. */
+  /** True if at least two other members exist and all of them are healthy. */
   #isSpare(machine: Machine, members: readonly Machine[]): boolean {
     const others = members.filter((other) => other !== machine)
     return others.length >= 2 && others.every((other) => other.isUp && !other.isPaused)
   }
 
-  /** Empties a node's disk; all others must be well, for one copy of everything is lost. */
+  /** Wipes a node's disk. All other members must be healthy, because one replica is lost. */
   #replace(machine: Machine, members: readonly Machine[]): boolean {
     return this.#isSpare(machine, members) && this.#replaceNow(machine)
   }

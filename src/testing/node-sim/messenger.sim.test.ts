@@ -1,4 +1,4 @@
-/** Pub/sub in the simulation of whole nodes: some seeds are clean, and a lost or repeated message is found. */
+/** Tests of the pub/sub workload: some seeds pass, and a lost or duplicated message is found. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { EffectsHub } from '../../replica/effects-hub.ts'

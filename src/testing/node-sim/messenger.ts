@@ -1,7 +1,7 @@
 /**
- * Publishes at any node and listens at all of them. Every node must deliver the messages of the log in one order and
- * without a gap, from the start of its process or from a snapshot on; one that was acknowledged was delivered, and none
- * twice.
+ * Pub/sub workload: publishes at any node and listens at all of them. From the start of its process or from a snapshot
+ * on, every node must deliver the messages of the log in the same order and without gaps. An acknowledged message must
+ * be delivered, and none twice.
  */
 import { ROOT } from '../../api/execute.ts'
 import type { Random } from '../../lib/random.ts'
@@ -14,7 +14,7 @@ import { check } from './violation.ts'
 const PAUSE_MS = 15
 const PATIENCE_MS = 2_000
 
-/** The messages in the order in which the log has them, as any node delivered them first. */
+/** The messages in log order, as established by the first node to deliver each. */
 export class MessageOrder {
   readonly #places = new Map<string, number>()
   /** Messages, and deliveries of all nodes. */
@@ -38,7 +38,7 @@ export class MessageOrder {
     return this.#places.has(message)
   }
 
-  /** The place of the message, which must be the one behind `last` (null: nothing was delivered there yet). */
+  /** Returns the message's position, which must follow `last` (null before the node's first delivery). */
   #delivered(message: string, last: number | null, name: string): number {
     this.counts.deliveries++
     const known = this.#places.get(message)
@@ -52,7 +52,7 @@ export class MessageOrder {
   }
 }
 
-/** Publishes one message after the other, each at another node, whatever became of the one before. */
+/** Publishes messages one after another at random nodes, regardless of earlier outcomes. */
 export class Messenger {
   readonly #world: SimWorld
   readonly #machines: readonly Machine[]
@@ -60,7 +60,7 @@ export class Messenger {
   readonly #name: string
   readonly #random: Random
   #sent = 0
-  /** Messages that were answered. */
+  /** The number of acknowledged messages. */
   acknowledged = 0
   #isStopped = false
 

@@ -1,4 +1,4 @@
-/** Schema changes with many actions in the simulation of whole nodes. */
+/** Tests of the schema migration workload: ALTER TABLE with many actions, under faults. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { TableRows } from '../../engine/write-plans/table-rows.ts'

@@ -1,7 +1,7 @@
 /**
- * A SQL client that changes one table by ALTER TABLE statements with many actions, while it also writes and reads rows
- * (Q18). Each statement replaces a column, a check and an index with ones that carry the statement's own number, so a
- * definition shows which statement made it, and whether all of it came from that one.
+ * Schema migration workload: a SQL client that changes one table by ALTER TABLE statements with many actions, while it
+ * also writes and reads rows (Q18). Each statement replaces a column, a check and an index with ones that carry the
+ * statement's own number, so a definition shows which statement made it, and whether all of it came from that one.
  */
 import { ATOMIC_SCHEMA_LEVEL } from '../../engine/level.ts'
 import { must } from '../../lib/assert.ts'
@@ -27,7 +27,7 @@ interface Migration {
   outcome: 'unknown' | 'succeeded' | 'refused'
 }
 
-/** What all migrators of a cluster know. */
+/** The migrations of all migrators of a cluster. */
 export class Migrations {
   /** By their numbers; the first is CREATE TABLE. */
   readonly all: Migration[] = [{ parent: -1, bound: VALUES, isUnique: false, outcome: 'unknown' }]

@@ -1,4 +1,4 @@
-/** The model of one key as the simulation's clients use it: keyModel plus expiry, which may strike at any time. */
+/** Linearizability model of one key in the node simulation: keyModel plus expiry at an arbitrary time. */
 import type { CollectionsInput, CollectionsOutput } from '../checkers/collections-model.ts'
 import {
   ILLEGAL,
@@ -9,7 +9,7 @@ import {
 } from '../checkers/linearizability-models.ts'
 import type { OrdersInput } from '../checkers/orders-model.ts'
 
-/** What clients ask of keys, and are told: of one key, or of some collections together. */
+/** The inputs and outputs of the history, for one key or for a group of collections. */
 export type AnyInput = SimInput | CollectionsInput | OrdersInput
 export type AnyOutput = KeyOutput | CollectionsOutput
 
@@ -28,8 +28,8 @@ interface State {
 const ABSENT: State = { value: null, mayExpire: false }
 
 /**
- * When a key expires is not the model's business, only that it stays gone: an answer that says "absent" of a key that
- * may expire is the moment at which it did.
+ * The model does not check when a key expires, only that it stays gone. The first reply that shows an expiring key as
+ * absent is taken as the time of its expiry.
  */
 export const simModel: Model<State, SimInput, KeyOutput> = {
   initial: ABSENT,

@@ -1,6 +1,7 @@
 /**
- * A cluster that began with the state of another one: it has exactly that, record by record, its revisions go on above
- * all that the old one gave, and it takes reads and writes at every node.
+ * Derived cluster: one that a restore or unsafe recovery made from another's state. It checks that the records match
+ * that state exactly, that revisions continue above all those of the old cluster, and that every node serves reads and
+ * writes.
  */
 
 import { RECORD_PREFIX_SIZE, recordPrefix } from '../../engine/keyspace/keys.ts'
@@ -26,21 +27,21 @@ export interface NewClusterOptions {
   readonly network: SimNetwork
   readonly params: NodeSimParams
   readonly names: readonly string[]
-  /** Of the old cluster: its nodes are still told of them with --cluster. */
+  /** The initial members of the old cluster, which --cluster still lists on its machines. */
   readonly founders: readonly string[]
   /** The old cluster: its id, and what it wrote. */
   readonly clusterId: string
   readonly old: WrittenRows
-  /** Null: nobody has accounts there. */
+  /** Null if the state has no bank accounts. */
   readonly bank: Bank | null
-  /** All nodes were found right. */
+  /** Called when all nodes are verified. */
   readonly done: () => void
 }
 
 const LOOK_MS = 50
 const ASK_AGAIN_MS = 1_000
 const ROWS = 1_000_000
-/** Keys of each node that clients read. */
+/** The number of keys that clients read on each node. */
 const READ_KEYS = 20
 
 export class NewCluster {
@@ -49,7 +50,7 @@ export class NewCluster {
   readonly #options: NewClusterOptions
   readonly #recorder: Recorder
   #written = new WrittenRows(false)
-  /** The entry behind which it goes on, and what was there; null: nobody knows. */
+  /** The entry after which the cluster continues, and the state at that entry (null if unknown). */
   #index = 0
   #beginning: KnownState | null = null
   /** Names of nodes that were opened before. */
@@ -72,18 +73,18 @@ export class NewCluster {
   }
 
   /**
-   * Starts the nodes in their folders, and judges them once all are ready. `index`: the last entry of the old cluster
-   * that they must have, with the state behind it; null: that is not known.
+   * Starts the nodes and verifies them once all are ready. `index` is the last entry of the old cluster that they must
+   * have, and `beginning` the state after it, or null if that is unknown.
    */
   begin(index: number, beginning: KnownState | null): void {
     this.#index = index
     this.#beginning = beginning
-    // What makes it another cluster counts as one entry more.
+    // The change of cluster identity counts as one more entry.
     if (beginning !== null) this.#written = new WrittenRows(true, beginning.copy(index + 1))
     this.#start()
   }
 
-  /** Ends whatever runs of it. */
+  /** Kills all its processes. */
   end(): void {
     for (const { sim } of this.machines) sim.kill()
   }
@@ -108,7 +109,7 @@ export class NewCluster {
     this.#written.follow(node, name)
   }
 
-  /** One after the other. */
+  /** Verifies the machines one after another. */
   #judge([machine, ...others]: readonly Machine[]): void {
     if (machine === undefined) return void this.#world.schedule(0, 'judged', this.#options.done)
     this.#compare(machine, () =>
@@ -132,7 +133,7 @@ export class NewCluster {
       node.storage.store.fetchRange('', null, ROWS, (error, rows) => {
         check(error === null, () => `${name} cannot read its records: ${error?.message}`)
         const { index } = must(node.host, 'replica').replica.applier
-        // Written by whatever made the cluster.
+        // The restore or recovery itself writes this row.
         const { key: beginning } = beginningRow(0)
         const difference =
           this.#beginning === null
@@ -146,7 +147,7 @@ export class NewCluster {
     )
   }
 
-  /** What lies in the records is what clients see. */
+  /** Checks that clients see what the records hold. */
   #read(machine: Machine, done: () => void): void {
     const prefix = recordPrefix(1)
     const known = [...(this.#beginning?.rows ?? [])]
@@ -165,7 +166,7 @@ export class NewCluster {
     })
   }
 
-  /** Seen at every other node. */
+  /** Checks that a write through this node is visible on every node. */
   #write(machine: Machine, done: () => void): void {
     const key = markOf(machine.name)
     this.#ask(machine, ['set', key, 'new'], () => {
@@ -199,7 +200,7 @@ export class NewCluster {
   }
 }
 
-/** A key that a restored cluster alone has. */
+/** A key that only a restored cluster has. */
 export function markOf(name: string): string {
   return `restored ${name}`
 }

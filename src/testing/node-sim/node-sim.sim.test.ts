@@ -1,6 +1,6 @@
 /**
- * The simulation of whole nodes: a few seeds are clean, seeds that once found bugs too, and runs are deterministic.
- * Longer runs are a matter of the simulation program.
+ * Tests of the node simulation: a few seeds and the regression corpus pass, and runs are deterministic. Longer runs use
+ * the simulation's command-line tool.
  */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -37,7 +37,7 @@ test('G8, C13: replicas whose caches and disks differ charge the same, and end w
         const write = `command ${command.code} of ${session}:${sequence} at ${this.revision}, ${this.stampMs}`
         meters.length = 0
         const reply = executeWrite.call(this, command, session, sequence, isOwn)
-        // A repeat is answered without running.
+        // A duplicate is answered without being executed.
         for (const { cost, heldBytes } of meters) {
           const charge = `${cost} units, ${heldBytes} bytes`
           if (charges.has(write)) compared++

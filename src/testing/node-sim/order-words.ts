@@ -1,4 +1,4 @@
-/** What the simulation's clients ask of lists, sorted sets and streams; checkers/orders-model.ts knows the answers. */
+/** Command generator for lists, sorted sets and streams in the simulation. checkers/orders-model.ts is their model. */
 import type { Random } from '../../lib/random.ts'
 
 export type OrderKind = 'lists' | 'sorted sets' | 'streams'
@@ -8,11 +8,11 @@ export interface OrderWords {
   /** Two keys of the kind. */
   readonly keys: readonly string[]
   readonly random: Random
-  /** A member or value that is used again. */
+  /** Returns a member or value from a small, reused set. */
   readonly name: () => string
-  /** One that no other command brought. */
+  /** Returns a unique value. */
   readonly value: () => string
-  /** Larger than each before. */
+  /** Returns increasing numbers. */
   readonly nextNumber: () => number
 }
 
@@ -26,7 +26,7 @@ export function orderWords(words: OrderWords): readonly string[] {
   return kind === 'streams' ? streamWords(key, words) : sortedSetWords(key, words)
 }
 
-/** Everything that a key holds. */
+/** The command that reads everything in a key. */
 export function wholeOf(kind: OrderKind, key: string): readonly string[] {
   if (kind === 'lists') return ['lrange', key, '0', '-1']
   return kind === 'streams' ? ['xrange', key, '-', '+'] : ['zrange', key, '0', '-1', 'withscores']

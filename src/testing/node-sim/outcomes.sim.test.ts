@@ -1,4 +1,4 @@
-/** Outcomes and repeats of SQL requests across simulated nodes, also while the cluster is upgraded. */
+/** Tests of outcomes and retries of SQL requests across simulated nodes, also during a rolling upgrade. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { SqlAnswer } from '../../api/sql.ts'

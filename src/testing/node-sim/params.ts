@@ -1,6 +1,6 @@
 /**
- * Swarm testing of whole nodes: every seed draws its own cluster size, tunables, workload and faults. Most kinds of
- * faults are absent from most seeds, so that rare combinations are not drowned by common ones.
+ * Parameters of the node simulation, for swarm testing: every seed draws its own cluster size, tunables, workload and
+ * faults. Most kinds of faults are absent from most seeds, so common faults do not drown out rare combinations.
  */
 import { ENGINE_LEVEL, FIRST_LEVEL } from '../../engine/level.ts'
 import type { Random } from '../../lib/random.ts'
@@ -13,7 +13,7 @@ export interface NodeSimParams {
   readonly clients: number
   /** Mean time between the batches of one client, ms. */
   readonly thinkMs: number
-  /** Commands of one batch: sent in one turn on one connection. */
+  /** The largest batch of commands, which is sent in one event on one connection. */
   readonly pipeline: number
   /** Largest value, bytes. */
   readonly valueBytes: number
@@ -55,12 +55,12 @@ export interface NodeSimParams {
   readonly watchers: number
   readonly watchHistoryBytes: number
   readonly idempotentWriters: number
-  /** Clients that publish; 0 unless asked for, because whatever is drawn shifts what else happens. */
+  /** Pub/sub clients. 0 unless requested, because drawing a value would change the events of every seed. */
   readonly messengers: number
-  /** Clients of scripts, and of hashes and sets. */
+  /** Lua script clients and collection clients. */
   readonly scripters: number
   readonly collectors: number
-  /** Clients of SQL. */
+  /** Bank clients, which transfer money with SQL. */
   readonly tellers: number
   /** Clients that change a table by ALTER TABLE with many actions. */
   readonly migrators: number
@@ -68,45 +68,45 @@ export interface NodeSimParams {
   readonly leaseHolders: number
   /** Clients that keep copies of live queries. */
   readonly mirrors: number
-  /** Names of accounts that come, change and go, each with rows of its own. */
+  /** User names whose accounts are created, changed and dropped. Each user owns rows. */
   readonly people: number
-  /** Their table is a stream whose rows live so long; 0: it is shared, and they stay. */
+  /** The TTL of the live queries' stream table; 0 = a shared table without a TTL. */
   readonly liveTtlSeconds: number
-  /** Clients that wait for elements of lists. */
+  /** Queue workers, which block on lists. */
   readonly workers: number
 
-  /** R7: what the newest program executes, how many machines begin with one of the first level, and faults of that. */
+  /** R7: the cluster version of the newest binary, and how many machines start with a binary of the first. */
   readonly engineLevel: number
   readonly olderPrograms: number
-  /** Mean milliseconds until a machine is started with another program; 0 = never. */
+  /** Mean milliseconds until a machine is restarted with another version; 0 = never. */
   readonly otherProgramMs: number
 
-  /** The largest one-way delay between two machines, and the least bandwidth; 0 = they stand in one place. */
+  /** The largest one-way delay between two machines, and the lowest bandwidth; 0 = no extra limit. */
   readonly linkDelayMs: number
   readonly linkBytesPerMs: number
-  /** Entries of one message to a follower, in bytes. */
+  /** The bytes of entries in one message to a follower. */
   readonly appendBytes: number
-  /** As `resetMs`, of one connection at a time. */
+  /** Like `resetMs`, but resets one connection at a time. */
   readonly resetOneMs: number
-  /** As `crashMs`, in the middle of a log write. */
+  /** Like `crashMs`, but in the middle of a log write. */
   readonly crashWritingMs: number
-  /** Machines sleep, all lose power at once, clocks are set to anything, second processes are started on folders. */
+  /** Suspends, cluster-wide power losses, arbitrary clock changes, and second processes on a directory. */
   readonly sleepMs: number
   readonly blackoutMs: number
   readonly clockSetMs: number
   readonly intruderMs: number
-  /** Files of one machine are lost or cut short, until it is replaced. */
+  /** Files of one machine are lost or truncated, and the machine is then replaced. */
   readonly spoilMs: number
-  /** Backups are taken, and so many stay; 0 = all. */
+  /** Mean milliseconds between backups, and how many are retained (0 = all). */
   readonly backupMs: number
   readonly backupsKept: number
-  /** The leader makes some, too, and archives the log; 0 = never. Only together with the others. */
+  /** The interval of the leader's own backups, with log archiving; 0 = never. Requires `backupMs`. */
   readonly backupEveryMs: number
-  /** G8: what one machine has in memory another reads at once or fetches. */
+  /** G8: caches differ by machine, so one has in memory what another reads synchronously or fetches. */
   readonly ownMemory: boolean
 }
 
-/** For seeds whose events must stay as they are: what was added to the simulation since is left out. */
+/** Turns off the optional features of the simulation, for seeds whose events must not change. */
 const WITHOUT_FURTHER = {
   linkDelayMs: 0,
   linkBytesPerMs: 0,
@@ -146,10 +146,10 @@ export const WITHOUT_WATCHERS: Partial<NodeSimParams> = {
 
 const KiB = 1024
 
-/** Those in `given` stay as they are. */
+/** Draws all parameters that `given` does not set. */
 export function drawNodeParams(random: Random, given: Partial<NodeSimParams> = {}): NodeSimParams {
   const params = { ...drawAll(random), ...given }
-  // Whoever judges a backup takes all rows of tables for accounts.
+  // The backup checks assume that all table rows are bank accounts.
   return params.backupMs > 0 ? { ...params, mirrors: 0, people: 0, migrators: 0, ...given } : params
 }
 
@@ -207,7 +207,7 @@ function drawAll(random: Random): NodeSimParams {
   }
 }
 
-/** Drawn behind all others, so that seeds without them stay as they were. */
+/** Drawn after all others, so that they do not change the events of seeds without them. */
 function drawFurther(random: Random): Pick<NodeSimParams, keyof typeof WITHOUT_FURTHER> {
   const { sometimes, pick } = drawing(random)
   return {

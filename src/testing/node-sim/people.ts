@@ -1,7 +1,7 @@
 /**
- * What the log made of accounts and of the rows of their owners, revision by revision: the truth that users of the
- * simulation are judged by. Whatever somebody writes says who he is and by which password he came, so that each write
- * can be held against the account as it was where the write took effect.
+ * User oracle: the history of accounts and their owners' rows, revision by revision, as the log produced it. Every
+ * written value names its author and the password used, so each write can be checked against the account as it was when
+ * the write took effect.
  */
 
 import { ACCOUNTS, type Account, decodeAccount, nameAt, ownerOf } from '../../engine/accounts/account.ts'
@@ -12,17 +12,17 @@ import { kindAt, kinds, ownerAt, ownPart } from '../../sql/rows/places.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
 import { check } from './violation.ts'
 
-/** Everybody has his own rows in the first, and the second is one table for all. */
+/** The first table has separate rows for each user; the second is shared by all. */
 export const OWN = 'own'
 export const BOARD = 'board'
-/** Who may write keys has these rules; nobody has any others. */
+/** The ACL rules of a user who may write keys. All other users have none. */
 export const WRITES_KEYS = '~people:* +@all'
-/** Everybody's; who is given it anew has another verifier, and whoever came by the old one is out. */
+/** The password of all users. Setting it again creates a new verifier, which invalidates earlier logins. */
 export const PASSWORD = 'tea for two'
 const KEYS = 'people:'
 const MARK = /(\w+)\/(\d+)\/(\d+)\/\d+/
 
-/** What a write needs beside a living account. */
+/** What a write requires besides an active account. */
 type Right = 'rows' | 'board' | 'keys'
 
 interface Version<T> {
@@ -30,7 +30,7 @@ interface Version<T> {
   readonly value: T
 }
 
-/** What had one value after the other. */
+/** The successive values of something, by revision. */
 class Timeline<T> {
   readonly #versions: Version<T>[]
 
@@ -61,9 +61,9 @@ export class People {
   /** The highest revision that any node has reached. */
   revision = 0
   readonly #accounts = new Map<string, Timeline<Account | null>>()
-  /** Of all passwords that there were. */
+  /** The verifiers of all passwords ever set. */
   readonly #verifiers = new Set<number>()
-  /** By their owners, '' for the board: keys and what their rows show. */
+  /** The rows as text, by owner ('' for the shared table) and key. */
   readonly #rows = new Map<string, Timeline<ReadonlyMap<ByteString, string>>>()
   readonly counts: Record<string, number> = {}
 
@@ -71,7 +71,7 @@ export class People {
     this.counts[what] = (this.counts[what] ?? 0) + 1
   }
 
-  /** Listens to a process from before it applies anything. */
+  /** Records the writes of a process. Call it before the process applies anything. */
   follow({ storage: { store }, engine }: Node): void {
     const put = store.put.bind(store)
     const executeWrite = engine.executeWrite.bind(engine)
@@ -93,7 +93,7 @@ export class People {
     }
   }
 
-  /** That somebody has or had. */
+  /** The names of all current and former users. */
   get names(): readonly string[] {
     const wasThere = (name: string): boolean =>
       this.#timeline(name)
@@ -102,24 +102,24 @@ export class People {
     return [...this.#accounts.keys()].filter(wasThere)
   }
 
-  /** Null: nobody has the name. */
+  /** Null if no user has the name. */
   account(name: string): Account | null {
     return this.#timeline(name).last
   }
 
-  /** Whether somebody who came by that password was there at `revision`, or later. */
+  /** Whether a login with this verifier was valid at `revision` or later. */
   wasThere(name: string, incarnation: number, verifier: number, revision: number): boolean {
     return this.#timeline(name)
       .since(revision)
       .some((account) => isThere(account, incarnation, verifier))
   }
 
-  /** The same of one moment. */
+  /** Whether the login was valid at exactly `revision`. */
   isThereAt(name: string, incarnation: number, verifier: number, revision: number): boolean {
     return isThere(this.#timeline(name).at(revision), incarnation, verifier)
   }
 
-  /** What somebody who asked for all rows of an owner at `revision` may have been shown. */
+  /** The valid results of a read of all rows of `owner` that began at `revision`. */
   shownSince(owner: string, revision: number): readonly string[] {
     return this.#rowsOf(owner).since(revision).map(textOfRows)
   }
@@ -156,7 +156,7 @@ export class People {
   #accountChanged(name: string, stored: Account | null): void {
     const account = stored?.droppedMs === 0 ? stored : null
     const timeline = this.#timeline(name)
-    // Who is restored has his password still; a newcomer has one that nobody had before.
+    // A restored user keeps the old verifier; a new user has one that was never used.
     const isNew =
       timeline.last === null && account?.verifiers.every(({ id }) => !this.#verifiers.has(id)) === true
     for (const { id } of account?.verifiers ?? []) this.#verifiers.add(id)
@@ -167,7 +167,7 @@ export class People {
     timeline.add(this.revision, account)
   }
 
-  /** A write took effect: whoever gave it must have had the right there. */
+  /** Checks that the author of a write had the privilege when it took effect. */
   #judge(written: string, right: Right): Account {
     const [mark = '', name = '', incarnation = '', verifier = ''] = MARK.exec(written) ?? []
     const account = this.account(name)

@@ -1,7 +1,7 @@
 /**
- * Somebody with an account, which others make, drop and change under him all the time. He logs in at any node, goes on
- * there whatever becomes of his account, and judges what he is answered and told: his rows and nobody else's, and
- * nothing at all once an answer comes behind the loss of his right to it (Q12).
+ * Authorization workload: a user whose account is constantly created, dropped and changed by another client. It logs in
+ * at any node, keeps using that login whatever happens to the account, and checks its replies and live updates. It must
+ * see only its own rows, and nothing at all after it has lost the privilege (Q12).
  */
 
 import type { LiveAccount } from '../../api/accounts.ts'
@@ -23,7 +23,7 @@ import { check } from './violation.ts'
 const PATIENCE_MS = 5_000
 const PENDING_MAX = 4
 const IDS = 8
-/** What may happen to a statement that was right. */
+/** Errors that a valid statement may get. */
 const KNOWN: readonly string[] = [
   'TABLE_HIDDEN',
   'TABLE_NOT_FOUND',
@@ -34,7 +34,7 @@ const KNOWN: readonly string[] = [
   'ROWS_GONE',
 ]
 
-/** Where he is logged in, and as whom. */
+/** The node and identity of a login. */
 interface Login {
   readonly machine: Machine
   readonly node: Node
@@ -42,7 +42,7 @@ interface Login {
   readonly account: LiveAccount
   readonly incarnation: number
   readonly verifier: number
-  /** Of his rows. */
+  /** The owner id of the user's rows. */
   readonly owner: string
   subscription: LiveSubscription | null
 }
@@ -53,9 +53,9 @@ export class Person {
   readonly #people: People
   readonly #random: Random
   #login: Login | null = null
-  /** Everywhere he has a live query, or had one. */
+  /** The logins that have or had a live query. */
   #listening: Login[] = []
-  /** What he heard was wrong. Whoever told him would take it for the end of his live query. */
+  /** A violation found in a live query callback, where a throw would only end the query. */
   #violation: Error | null = null
   #pending = 0
   #serial = 0
@@ -73,7 +73,7 @@ export class Person {
     this.#isStopped = true
   }
 
-  /** His live queries have ended, but for those that he may still have. */
+  /** True if every live query that is still open is still authorized. */
   get isEndedOrThere(): boolean {
     if (this.#violation !== null) throw this.#violation
     this.#listening = this.#listening.filter(
@@ -97,13 +97,13 @@ export class Person {
   #act(): void {
     const login = this.#login
     if (login === null || login.machine.node !== login.node) {
-      // Much of the time there is nobody of his name.
+      // Much of the time no account has this name.
       if (this.#random.below(3) === 0) this.#logIn()
       return
     }
     if (this.#random.below(40) === 0) return this.#logIn()
     login.machine.sim.process.schedule(0, 'person', () => {
-      // Some doors are slow to send away who was dropped.
+      // Simulates frontends that are slow to disconnect a dropped user.
       const isOut = login.account.now === null && this.#random.below(4) === 0
       if (isOut) this.#login = null
       else if (login.machine.node === login.node) this.#ask(login)
@@ -128,7 +128,7 @@ export class Person {
         const { now } = account
         if (now === null) return
         this.#mayStillBe(now.incarnation, verifier, since, `logs in at ${machine.name}`)
-        // What is held stays known, and follows the log.
+        // A held account stays cached and follows the log.
         account.hold(() => {})
         const principal = { name: this.name, account }
         const { incarnation } = now
@@ -203,7 +203,7 @@ export class Person {
     })
   }
 
-  /** As a door does it: what he may not do, as this node knows it, is not asked. */
+  /** Like a frontend, it does not send a command that this node's view of the account denies. */
   #writeKey({ machine, node, principal, incarnation, verifier }: Login): void {
     const value = `${this.name}/${incarnation}/${verifier}/${this.#serial++}`
     const { spec, database, args } = command('set', `people:${this.#random.below(IDS)}`, value)
@@ -224,7 +224,7 @@ export class Person {
         this.#violation ??= error as Error
       }
     }
-    // What was told is judged by what this node has applied by then.
+    // Updates are checked against the revision that this node has applied.
     const judge = (rows: readonly (LiveRow | null)[]): void => {
       const isThere = this.#people.isThereAt(this.name, incarnation, verifier, node.engine.revision)
       check(
@@ -251,7 +251,7 @@ export class Person {
     this.#listening.push(login)
   }
 
-  /** Since he asked, there was a moment at which he might. */
+  /** Checks that the login was valid at some point since the request was sent. */
   #mayStillBe(incarnation: number, verifier: number, since: number, what: string): void {
     const wasThere = this.#people.wasThere(this.name, incarnation, verifier, since)
     check(wasThere, () => `${this.name} ${what}, although incarnation ${incarnation} was gone by ${since}`)

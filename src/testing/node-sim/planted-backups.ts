@@ -1,4 +1,4 @@
-/** Known mistakes of backups and restores, planted as those of planted.ts are. */
+/** Injected bugs of backups and restores (see planted.ts). */
 
 import { KvEngine } from '../../engine/engine.ts'
 import { EntryReplay } from '../../node/restore/replay.ts'
@@ -11,7 +11,7 @@ import { SimFolders } from '../sim/folders.ts'
 import { BackupPlace } from './backup-place.ts'
 
 export const backupMistakes = {
-  /** A backup holds the newest tables, without what is in memory only. */
+  /** A backup holds the newest SSTables but not the memtable. */
   memtableLeftOut: () =>
     patch(
       ReplicaHost.prototype,
@@ -22,7 +22,7 @@ export const backupMistakes = {
           else persist.call(this, done)
         },
     ),
-  /** Who removes old backups looks at the newest one alone: tables of others go, too. */
+  /** Retention considers only the newest backup, so it removes SSTables that others need. */
   tablesOfOthersRemoved: () =>
     patch(
       BackupPlace.prototype,
@@ -33,9 +33,9 @@ export const backupMistakes = {
           return { ...user, target: showingNewest(user.target) }
         },
     ),
-  /** The new cluster gives revisions that the old one gave. */
+  /** The new cluster reuses revisions of the old one. */
   revisionNotRaised: () => patch(KvEngine.prototype, 'beginAnew', () => () => {}),
-  /** A folder does not say that its restore has not come to its end. */
+  /** A data directory is not marked while its restore is unfinished. */
   unfinishedNotTold: () =>
     patch(
       SimFolders.prototype,
@@ -52,9 +52,7 @@ export const backupMistakes = {
           file.sync()
         },
     ),
-  /**
-   * What is logged behind a backup, or behind what a survivor had applied, is replayed up to the entry before the last.
-   */
+  /** The replay of the log after a backup, or after a survivor's applied index, omits the last entry. */
   replayStopsShort: () =>
     patch(
       EntryReplay.prototype,

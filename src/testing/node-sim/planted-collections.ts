@@ -1,4 +1,4 @@
-/** Known mistakes of collections, planted as those of planted.ts are. */
+/** Injected bugs of collections (see planted.ts). */
 import { Collection } from '../../engine/keyspace/collections/collection.ts'
 import { CollectionRows } from '../../engine/keyspace/collections/collection-rows.ts'
 import { OrderTree } from '../../engine/keyspace/collections/order-tree.ts'
@@ -46,7 +46,7 @@ export const collectionMistakes = {
           return countBelow.call(this, key) + (this.leavesWithin(0, this.length).length > 1 ? 1 : 0)
         },
     ),
-  /** R2, C7: what a run drew before it missed is not taken back, so draws depend on what is in memory. */
+  /** R2, C7: random draws made before a miss are not rolled back, so they depend on what is cached. */
   drawsDifferAfterMiss: () => {
     const missed = new WeakMap<ScriptSeeds, { sequence: number; runs: number }>()
     const undoBegin = patch(
@@ -72,7 +72,7 @@ export const collectionMistakes = {
       undoBegin()
     }
   },
-  /** C10: nobody notes that the rows of an overwritten or deleted key are to be removed. */
+  /** C10: the rows of an overwritten or deleted key are not queued for removal. */
   rowsLeftBehind: () =>
     patch(
       Rows.prototype,

@@ -1,4 +1,4 @@
-/** Known mistakes of live queries, planted as those of planted.ts are. */
+/** Injected bugs of live queries (see planted.ts). */
 
 import { internalCommands } from '../../engine/commands/command-table.ts'
 import { EffectsStage } from '../../engine/effects/effects.ts'
@@ -12,15 +12,15 @@ import { writeU56 } from '../../sql/rows/row-codec.ts'
 import { Schema } from '../../sql/schema/catalogue.ts'
 import { patch } from '../patch.ts'
 
-/** Of the reply of internal|changedsince, behind its length and the last `_seq`. */
+/** Offset in the reply of internal|changedsince, after its length and the last `_seq`. */
 const FLOOR_AT = 8
-/** Of what is remembered of a deleted row: `_seq` and birth. */
+/** Layout of a deleted row's tombstone: its `_seq`, then the `_seq` of its creation. */
 const BORN_AT = 7
 const DELETION_SIZE = 14
 const LINE_END = 0x0a
 
 export const liveMistakes = {
-  /** Q13: a subscription hears of changes a moment after it has read the last one. */
+  /** Q13: a subscription starts receiving changes slightly after its last read. */
   memberTooLate: () =>
     patch(
       LiveHub.prototype,
@@ -33,7 +33,7 @@ export const liveMistakes = {
           return query
         },
     ),
-  /** Q13: changes that it has read by itself are told once more when their turn comes. */
+  /** Q13: changes that a subscription has already read are sent again when they are broadcast. */
   changesToldAgain: () =>
     patch(
       Subscription.prototype,
@@ -50,7 +50,7 @@ export const liveMistakes = {
           tell.call(this, Object.defineProperty({ ...change }, 'seq', { get: passing }))
         },
     ),
-  /** Q13: only what a row is now is judged, as KalamDB does. */
+  /** Q13: the filter is evaluated only on the new row, as in KalamDB. */
   oldImageNotJudged: () =>
     patch(
       LiveQuery.prototype,
@@ -61,7 +61,7 @@ export const liveMistakes = {
           return change?.kind === 'delete' && event.after !== null ? null : change
         },
     ),
-  /** Q14: a deleted row seems to have been born when it went, so nobody who comes back is told of it. */
+  /** Q14: a tombstone records its deletion as the row's creation, so resuming clients miss the delete. */
   birthNotKept: () =>
     patch(
       Rows.prototype,
@@ -74,7 +74,7 @@ export const liveMistakes = {
           putIndex.call(this, key, value)
         },
     ),
-  /** Q14: whoever comes back is not asked whether what he missed is still known. */
+  /** Q14: a resume does not check whether the missed changes are still retained. */
   floorNotAsked: () => {
     const undoReply = patch(internalCommands.changedSince, 'execute', (execute) => (context, args) => {
       const reply = execute(context, args)
@@ -95,7 +95,7 @@ export const liveMistakes = {
       undoReply()
     }
   },
-  /** A full queue loses its oldest change, and tells nobody. */
+  /** A full queue silently drops its oldest change. */
   oldestLost: () =>
     patch(
       LiveHub.prototype,
@@ -105,6 +105,6 @@ export const liveMistakes = {
           effects.call(this, told.rows.length > 2 ? { ...told, rows: told.rows.slice(1) } : told)
         },
     ),
-  /** Q5: who listens is not told that a table was emptied, or is another one. */
+  /** Q5: subscribers are not notified that a table was truncated or replaced. */
   schemaNotTold: () => patch(EffectsStage.prototype, 'schema', () => () => {}),
 } satisfies Record<string, () => () => void>

@@ -1,4 +1,4 @@
-/** Known mistakes of accounts and of rows that have owners, planted as those of planted.ts are. */
+/** Injected bugs of accounts and of rows with owners (see planted.ts). */
 
 import { internalCommands } from '../../engine/commands/command-table.ts'
 import { KvEngine } from '../../engine/engine.ts'
@@ -11,11 +11,11 @@ import { TablePlaces } from '../../sql/rows/places.ts'
 import { isOwned } from '../../sql/schema/definition.ts'
 import { patch } from '../patch.ts'
 
-/** Of an account's row, behind its format, flags and role. */
+/** Offset in an account's row, after its format, flags and role. */
 const INCARNATION_AT = 3
 
 export const peopleMistakes = {
-  /** A write is judged where it is given, and not once more where it takes effect. */
+  /** A write is authorized at the gateway node, but not again when it is applied. */
   warrantsNotCompared: () =>
     patch(
       KvEngine.prototype,
@@ -28,14 +28,14 @@ export const peopleMistakes = {
           return executeWrite.call(this, { ...command, warrant: blank }, ...rest)
         },
     ),
-  /** Q12: whoever gets the name of somebody who was dropped gets his rows. */
+  /** Q12: a new user with the name of a dropped one inherits that user's rows. */
   namesOwnRows: () =>
     patch(internalCommands.changeAccount, 'execute', (execute) => (context, args) => {
       const row = Buffer.from(args[2] as Buffer)
       writeU32(row, INCARNATION_AT, 0)
       return execute(context, [...args.slice(0, 2), row])
     }),
-  /** Q12: whose rows a statement reaches is kept with the table's plan. */
+  /** Q12: the owner whose rows a statement reaches is cached with the table. */
   ownerKeptWithTable: () => {
     const kept = new WeakMap<object, TablePlaces>()
     return patch(TablePlaces, 'reachedBy', (reachedBy) => (user, table) => {
@@ -44,11 +44,11 @@ export const peopleMistakes = {
       return places
     })
   },
-  /** A node goes by accounts as they were when it first met them. */
+  /** A node never updates its cached accounts. */
   accountsNotFollowed: () => patch(KnownAccounts.prototype, 'apply', () => () => {}),
-  /** The same of those that changed while it was away, and got another node's state. */
+  /** A node keeps its cached accounts after installing a snapshot. */
   accountsOutliveSnapshot: () => patch(KnownAccounts.prototype, 'forgetAll', () => () => {}),
-  /** A live query goes by the account with which it began. */
+  /** A live query keeps using the account as it was when the query began. */
   liveOutlivesAccount: () =>
     patch(
       LiveHub.prototype,
@@ -60,7 +60,7 @@ export const peopleMistakes = {
           return open.call(this, request, { ...options, principal: { name, account: frozen } }, sink)
         },
     ),
-  /** Q12: changes are told to whoever listens to the table, and not to their owner alone. */
+  /** Q12: changes are sent to any subscriber of the table, not only to their owner. */
   toldOfOthers: () => {
     const listening = new WeakMap<LiveHub, ByteString>()
     const undoJoin = patch(

@@ -1,9 +1,9 @@
-/** Known mistakes of clients that wait, planted as those of planted.ts are. */
+/** Injected bugs of blocked clients (see planted.ts). */
 import { ReplicaHost } from '../../replica/supervisor.ts'
 import { patch } from '../patch.ts'
 
 export const waitingMistakes = {
-  /** C14: two commands are under way for one client, which is answered once. */
+  /** C14: two pops are executed for one client, which gets only one reply. */
   waitersServedTwice: () =>
     patch(
       ReplicaHost.prototype,
@@ -15,7 +15,7 @@ export const waitingMistakes = {
           if (isPop) execute.call(this, command, options, () => {})
         },
     ),
-  /** C14: a pop has a deadline like any other command, so its reply may come when nobody waits for it any more. */
+  /** C14: a pop times out like any other command, so its reply may arrive after the client has given up. */
   popsGivenUp: () =>
     patch(
       ReplicaHost.prototype,

@@ -1,6 +1,6 @@
 /**
- * Known mistakes of whole nodes, planted to prove that the simulation would find them. They patch prototypes from
- * outside; the product has no switch for any of them. The core's own are in core-sim/planted.ts.
+ * Injected bugs of whole nodes, which prove that the simulation would find them. They patch prototypes from outside;
+ * the product has no switch for any of them. The bugs of the Raft core are in core-sim/planted.ts.
  */
 
 import { CommandContext } from '../../engine/context.ts'
@@ -63,7 +63,7 @@ const MISTAKES = {
   changedRowsTaken: () => patchFound({ seq: Number.MAX_SAFE_INTEGER - 1 }),
   /** Changes to a table since the search are not validated. */
   changesNotValidated: () => patchFound({ changes: Number.MAX_SAFE_INTEGER }),
-  /** R7: the engine level is raised without asking what the members know. */
+  /** R7: the cluster version is raised without checking what the members support. */
   levelNotAsked: () =>
     patch(
       Reign.prototype,
@@ -83,7 +83,7 @@ const MISTAKES = {
           this.write(offset, chunks, done)
         },
     ),
-  /** R6: a failed log sync is taken for a success. */
+  /** R6: a failed log sync is treated as a success. */
   syncErrorIgnored: () =>
     patch(
       SimDiskFile.prototype,
@@ -93,7 +93,7 @@ const MISTAKES = {
           writeSync.call(this, offset, chunks, () => done(null, undefined))
         },
     ),
-  /** Names are not made durable: a file may be gone, or an old one back, after the loss of power. */
+  /** Directories are not synced, so after a power loss a file may be missing or an old one may be back. */
   foldersNotSynced: () =>
     patch(
       SimMount.prototype,
@@ -103,7 +103,7 @@ const MISTAKES = {
           this.list(folder, (error) => done(error, undefined))
         },
     ),
-  /** R13: the dedupe table is left out of what a restart or a snapshot brings. */
+  /** R13: the dedupe table is not restored by a restart or a snapshot. */
   dedupeTableNotKept: () =>
     patch(NodeSession, 'load', (load) => (reader, rows) => {
       const { id, peerId, bootId } = load(reader, rows)
@@ -111,7 +111,7 @@ const MISTAKES = {
     }),
   /** R13: a command that arrives twice is executed twice. */
   duplicatesExecuted: () => patch(NodeSession.prototype, 'replyOf', () => () => null),
-  /** R12: the expire command deletes without looking whether the key is due and unchanged. */
+  /** R12: the expire command deletes a key without checking that it is expired and unchanged. */
   expiresUnconditionally: () =>
     patch(
       CommandContext.prototype,
@@ -124,7 +124,7 @@ const MISTAKES = {
           return this.remove(due.key)
         },
     ),
-  /** R12: a new leader begins its time without a look at the last stamp. */
+  /** R12: a new leader starts its log time without regard to the last timestamp. */
   lastStampIgnored: () => {
     const beginning = new WeakSet<LogTime>()
     let isBlind = false
@@ -178,9 +178,9 @@ const MISTAKES = {
       for (const undo of undos) undo()
     }
   },
-  /** R12: members forget what the leader told them of the time. */
+  /** R12: members forget the time that the leader sent them. */
   timeNotCarried: () => patch(CarriedTime.prototype, 'told', () => () => {}),
-  /** R12: time that the machine slept does not count. */
+  /** R12: time during which the machine was suspended does not count. */
   sleepNotCounted: () =>
     patch(
       SimClock.prototype,
@@ -190,7 +190,7 @@ const MISTAKES = {
           return this.monotonicMs()
         },
     ),
-  /** R3: reads are answered from the local state, without a round. */
+  /** R3: reads are served from local state, without a ReadIndex round. */
   readWithoutRound: () =>
     patch(
       ReplicaHost.prototype,
@@ -212,7 +212,7 @@ const MISTAKES = {
           done()
         },
     ),
-  /** R5: a torn tail is taken as data: after a loss of power the checksum fits whatever is there. */
+  /** R5: a torn tail is accepted as data: after a power loss its checksum matches whatever is there. */
   tornTailTaken: () =>
     patch(
       SimDisk.prototype,
@@ -223,7 +223,7 @@ const MISTAKES = {
           for (const file of this.folders.files()) makeTornTailWhole(file)
         },
     ),
-  /** R13: an idempotency key is forgotten by every state that is loaded. */
+  /** R13: idempotency keys are forgotten whenever a state is loaded. */
   idempotencyKeysNotKept: () => {
     let isForgetful = false
     const undoLoad = patch(
@@ -248,7 +248,7 @@ const MISTAKES = {
       undoRecall()
     }
   },
-  /** A watch that resumes inside a revision begins behind it. */
+  /** A watch that resumes inside a revision skips the rest of it. */
   watchSkipsRest: () =>
     patch(
       WatchHistory.prototype,
@@ -268,7 +268,7 @@ const MISTAKES = {
           return this.find(key, hashKey(key))
         },
     ),
-  /** What EVALSHA knows is kept in each process, and not in the state. */
+  /** The script cache of EVALSHA is kept in each process instead of the replicated state. */
   scriptsNotInState: () => {
     const kept = new WeakMap<Rows, Map<string, Buffer | null>>()
     const rowsOf = (all: Rows): Map<string, Buffer | null> => {
@@ -300,7 +300,7 @@ const MISTAKES = {
       undoPut()
     }
   },
-  /** R2: a script takes a record that is not in memory for one that is not there. */
+  /** R2: a script treats a record that is not in memory as absent. */
   scriptsIgnoreMisses: () => {
     let reads: StoredRows | null = null
     const undoBegin = patch(
@@ -337,7 +337,7 @@ const MISTAKES = {
   ...peopleMistakes,
   ...backupMistakes,
   ...waitingMistakes,
-  /** R15, R16: "not applied" is said of what was forwarded. */
+  /** R15, R16: a forwarded write with an unknown outcome is reported as not applied. */
   unknownCalledNone: () => {
     const table = errors as unknown as Record<'UNKNOWN_OUTCOME', { effect: string }>
     const { effect } = table.UNKNOWN_OUTCOME
@@ -370,7 +370,7 @@ function makeTornTailWhole(file: SimFile): void {
 
 export type NodeMistake = keyof typeof MISTAKES
 
-/** Plants the mistake everywhere in this process; returns what takes it out again. */
+/** Injects the bug into the whole process. Returns a function that removes it. */
 export function plantNodeMistake(name: NodeMistake): () => void {
   return MISTAKES[name]()
 }

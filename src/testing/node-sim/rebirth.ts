@@ -1,4 +1,4 @@
-/** Restores on a simulated machine, to the end or to a moment in between. */
+/** Restore helpers: run a restore or unsafe recovery on a simulated machine, optionally interrupting it. */
 
 import { type Restored, type RestoreOptions, restoreInto } from '../../node/restore/restore.ts'
 import type { Survey } from '../../node/restore/survey.ts'
@@ -8,16 +8,16 @@ import type { SimSeams } from '../sim/node.ts'
 import type { CopiedBackup } from './copied-backup.ts'
 import { DATA_FOLDER, type Machine, SMALL_COLLECTIONS } from './machine.ts'
 
-/** What ends a process before its time. */
+/** How a process is interrupted. */
 export type End = 'kill' | 'crash'
 
 export interface Interruption {
-  /** So many events of the world later. */
+  /** The number of simulation events before the interruption. */
   readonly events: number
   readonly end: End
 }
 
-/** What a process on the machine answers, or null when it was ended before. Throws its error. */
+/** Runs a process on the machine. Returns its result, or null if it was interrupted. Throws its error. */
 export function runOn<T>(
   machine: Machine,
   run: (seams: SimSeams, done: Callback<T>) => void,
@@ -35,7 +35,7 @@ export function runOn<T>(
   return answer?.value ?? null
 }
 
-/** As a node of the machine's name, a cluster of its own; `changes` say more. */
+/** Restores into a single-node cluster named after the machine. `changes` overrides the options. */
 export function restoreOn(
   machine: Machine,
   backup: CopiedBackup,
@@ -62,7 +62,7 @@ export function restoreOn(
   )
 }
 
-/** Makes a cluster of its own of the machine's node; `survey` gets what it was before. */
+/** Recovers the machine's node as a single-node cluster. `survey` receives its previous state. */
 export function recoverOn(
   machine: Machine,
   survey: (survey: Survey) => boolean = () => true,

@@ -1,6 +1,7 @@
 /**
- * What the clients of a simulated cluster asked and were told, and the judgement of it at the end: linearizable key by
- * key, counters exactly once, expiry neither early nor late, nothing of a refused command ever visible.
+ * History recorder: collects the requests and replies of all simulated clients and verifies them. Each key must be
+ * linearizable, increments must count exactly once, keys must expire neither early nor late, and a rejected command
+ * must have no visible effect.
  */
 
 import {
@@ -22,7 +23,7 @@ import { check, Violation } from './violation.ts'
 /** The tolerances of docs/time.md. */
 const EARLY_SHARE = 0.0007
 const LATE_MS = 400
-/** A step with whole collections costs more than one with a value. */
+/** A search step costs more for whole collections than for a single value. */
 const COLLECTIONS_STEPS = 50_000
 const ROUNDING_MS = 2
 const TOLD_MS = 500
@@ -48,7 +49,7 @@ export class Recorder {
   acknowledged = 0
   refused = 0
   unknown = 0
-  /** 1 when the search for an order was given up: no success, and no violation. */
+  /** Counts linearizability searches that ran out of budget, which are neither a pass nor a violation. */
   undecided = 0
 
   constructor(world: SimWorld, copies: Copies, params: NodeSimParams) {
@@ -57,7 +58,7 @@ export class Recorder {
     this.#copies = copies
   }
 
-  /** A linearizable command that was sent at `invokedMs` was answered now: a majority had a part in it (R3). */
+  /** R3: checks that a majority can have taken part in a linearizable command sent at `invokedMs`. */
   judgeMajority(invokedMs: number, what: string): void {
     const { nowMs } = this.#world
     const isPossible = this.#copies.couldDecide(invokedMs)
@@ -67,7 +68,7 @@ export class Recorder {
     )
   }
 
-  /** A new key with an expiry; `settled` when the SET is answered. */
+  /** A new key with a TTL. The caller sets `returnedMs` when the SET is answered. */
   timedKey(ttlMs: number): TimedKey {
     const key = { key: `t${this.timed.length}`, ttlMs, invokedMs: this.#world.nowMs, returnedMs: Infinity }
     this.timed.push(key)
@@ -75,8 +76,8 @@ export class Recorder {
   }
 
   /**
-   * R12: a read of a timed key that was sent at `invokedMs` and is answered now, whatever the wall clocks show. When
-   * nobody may have carried the time since it was set they have a part in it: then only agreeing ones are judged.
+   * R12: checks a read of a timed key, sent at `invokedMs` and answered now, against true time. If no node may have
+   * carried the time since the key was set, wall clocks affect the result, so it is checked only if they agree.
    */
   judgeTimed(key: TimedKey, invokedMs: number, present: boolean): void {
     const { clockSkewMs, clockSetMs, clockDrift } = this.#params
@@ -84,7 +85,7 @@ export class Recorder {
     if (!isAgreed && !this.#copies.isTimeCarried(key.invokedMs)) return
     const nowMs = this.#world.nowMs
     const text = (): string => `${key.key} of ${key.ttlMs} ms, set ${key.invokedMs}-${key.returnedMs}`
-    // A member runs on what it was last told, half a second ago at most, by its own clock.
+    // A member extrapolates with its own clock from the leader's last message, at most 0.5 s old.
     const driftMs = 2 * clockDrift * (key.ttlMs + TOLD_MS)
     if (!present) {
       const earlyMs = key.invokedMs + key.ttlMs * (1 - EARLY_SHARE) - driftMs - ROUNDING_MS
@@ -95,7 +96,7 @@ export class Recorder {
     }
   }
 
-  /** `finals`: what every counter was at last. */
+  /** `finals` holds the final value of every counter. */
   judge(finals: ReadonlyMap<string, number>): void {
     const operations = this.history.operations()
     const verdicts = [

@@ -1,6 +1,7 @@
 /**
- * A cluster of its own of one member, as it was when all others were lost at some moment of a run: a copy of its
- * folder, in a world that only it is in. Everything that was durable there is in the new cluster.
+ * Unsafe recovery in the simulation: makes a single-node cluster from a copy of one member's data directory, as if all
+ * others were lost at that point, on an isolated network. The new cluster must have everything that was durable on that
+ * member.
  */
 
 import { must } from '../../lib/assert.ts'
@@ -17,7 +18,7 @@ import { check } from './violation.ts'
 
 const GROUP = 0
 
-/** What a member had when it was left alone. */
+/** The state of a member at the time when all others are assumed lost. */
 export class Survivor {
   readonly name: string
   readonly clusterId: string
@@ -27,7 +28,7 @@ export class Survivor {
   /** Terms of the entries that it had not applied, by index; the log may hold more than what was durable. */
   readonly #terms = new Map<number, number>()
 
-  /** Of a node that runs. */
+  /** Copies the state of a running node. */
   constructor({ name, node, sim }: Machine) {
     const { storage, host } = must(node, 'node')
     const { core, applier } = must(host, 'replica').replica
@@ -41,13 +42,13 @@ export class Survivor {
       this.#terms.set(index, log.term(index) ?? 0)
   }
 
-  /** Whether the cluster has the same entries up to `index`, by now: others may have been committed instead. */
+  /** Whether the old cluster has committed the same entries up to `index`. It may have committed others. */
   agrees(index: number, invariants: Invariants): boolean {
     const term = this.#terms.get(index)
     return index <= invariants.committed && (term === undefined || term === invariants.termOf(index))
   }
 
-  /** Its folder, durably. */
+  /** Writes the copied data directory durably to `disk`. */
   putOn(disk: SimDisk): void {
     for (const [path, bytes] of this.#files) disk.store(path, bytes)
   }
@@ -57,11 +58,11 @@ export interface RecoveredOptions
   extends Omit<NewClusterOptions, 'names' | 'clusterId' | 'bank'>,
     Pick<ProgramOptions, 'random' | 'onEnded'> {
   readonly survivor: Survivor
-  /** Of the old cluster. */
+  /** The invariant checker of the old cluster. */
   readonly invariants: Invariants
 }
 
-/** `network`: one in which nobody else is. */
+/** `network` must have no other machines on it. */
 export function recoverCluster(options: RecoveredOptions): NewCluster {
   const { survivor, invariants, old, random, onEnded } = options
   const { name, clusterId, stableIndex } = survivor
@@ -76,7 +77,7 @@ export function recoverCluster(options: RecoveredOptions): NewCluster {
   }
   const run = (seams: SimSeams, done: Callback<unknown>): void =>
     recoverFolder({ folder: DATA_FOLDER, seams, collectionShape: SMALL_COLLECTIONS, confirm }, done)
-  // What others have committed instead of its last entries does not say what these did.
+  // If the old cluster committed other entries than the survivor's last, the expected state is unknown.
   const done = (): void => cluster.begin(index, survivor.agrees(index, invariants) ? old.at(index) : null)
   new InterruptedProgram({ machine, run, folders: 1, doneCode: 'ALONE', random, onEnded, done })
   return cluster

@@ -1,4 +1,4 @@
-/** Makes, changes and drops accounts at any node, whatever became of the statement before. */
+/** User administration workload: creates, changes and drops accounts at any node, regardless of earlier outcomes. */
 
 import type { EditAccount } from '../../api/accounts.ts'
 import { ROOT } from '../../api/execute.ts'
@@ -14,7 +14,7 @@ import { check } from './violation.ts'
 const TABLES = `CREATE USER TABLE IF NOT EXISTS ${OWN} (id BIGINT PRIMARY KEY, mark TEXT, n BIGINT);
   CREATE TABLE IF NOT EXISTS ${BOARD} (id BIGINT PRIMARY KEY, mark TEXT, n BIGINT) WITH (ACCESS_LEVEL = 'public')`
 const PATIENCE_MS = 5_000
-/** What may happen to a statement that was right. */
+/** Errors that a valid statement may get. */
 const KNOWN = ['USER_EXISTS', 'USER_NOT_FOUND', 'USER_NOT_DROPPED', 'SCHEMA_CHANGES', 'TABLE_EXISTS']
 
 export class Registrar {
@@ -78,7 +78,7 @@ export class Registrar {
     })
   }
 
-  /** As ACL SETUSER does it. */
+  /** Changes the rules as ACL SETUSER does. */
   #changeRules(machine: Machine, name: string): void {
     const acl = this.#random.below(2) === 0 ? '' : WRITES_KEYS
     machine.sim.process.schedule(0, 'rules', () => {
@@ -99,13 +99,13 @@ export class Registrar {
   }
 }
 
-/** What a node shows of somebody's rows when all is well again. */
+/** Checks a user's rows on one node after the cluster is healed. */
 export function readRowsOf(machine: Machine, people: People, name: string, done: () => void): void {
   const account = people.account(name)
   const text = `EXECUTE AS USER '${name}' (SELECT id, mark, n FROM ${OWN} ORDER BY id)`
   askSql(machine, text, ({ error }, rows) => {
     if (account === null) {
-      // Nobody reaches the rows of who was dropped.
+      // The rows of a dropped user must be unreachable.
       check(error !== null, () => `${machine.name} shows rows of ${name}, who was dropped`)
       if (error?.kind === 'sql') done()
       return

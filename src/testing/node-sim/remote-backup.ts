@@ -1,6 +1,6 @@
 /**
- * A node's backup as a program on another machine takes it: every answer comes a little later, and none when one of the
- * two processes has ended. A node notices that nobody reads any more, and lets go of its tables.
+ * Remote backup source: a node's backup as a process on another machine reads it. Every response is delayed, and none
+ * arrives once either process has ended. The node notices when the reader is gone and releases its SSTables.
  */
 import { codedError } from '../../lib/coded-error.ts'
 import type { BackupHead, BackupSource } from '../../storage/backup/types.ts'
@@ -11,7 +11,7 @@ import { optionsOf } from './small-cluster.ts'
 
 const WIRE_MS = 0.3
 
-/** Asks the node of `machine`, which runs, for a backup that `reader` reads. */
+/** Opens a backup on the running node of `machine`, to be read by `reader`. */
 export function openRemotely(machine: Machine, reader: SimProcess, done: Callback<BackupSource>): void {
   new Wire(machine.sim.process, reader).open(machine, done)
 }

@@ -1,4 +1,4 @@
-/** Membership changes whose answer is lost, over whole simulated nodes: asked for again, they are found done. */
+/** Tests of membership changes whose response is lost: a retry reports that the change is already done. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { AdminRequest } from '../../api/execute.ts'
@@ -6,7 +6,7 @@ import { must } from '../../lib/assert.ts'
 import { addressOf, type Machine } from './machine.ts'
 import { SmallCluster } from './small-cluster.ts'
 
-/** Asks again until the answer is not that nobody leads, as an administrator does. */
+/** Retries while there is no leader, as an operator would. */
 function administer(cluster: SmallCluster, machine: Machine, request: AdminRequest): string {
   for (;;) {
     const answer = cluster.ask<string>(machine, (node, done) =>
@@ -50,7 +50,7 @@ test('a replacement that was done is not taken for the next one while the lost s
   n3.wipe()
   n3.start()
   assert.equal(administer(cluster, n1, replace), 'done')
-  // Power is lost: nobody closes its connections, and it takes seconds to miss it.
+  // A power loss closes no connections, so the others take seconds to notice.
   n3.wipe()
   const answers: string[] = []
   const lostMs = cluster.world.nowMs

@@ -1,6 +1,6 @@
 /**
- * A new cluster of a backup, and of archived log behind it: made on machines of its own by a program that is ended now
- * and then.
+ * Restore in the simulation: makes a cluster on its own machines from a backup and the archived log after it. The
+ * restore is interrupted at random.
  */
 import { restoreInto } from '../../node/restore/restore.ts'
 import { entriesOf } from '../../storage/backup/log-reader.ts'
@@ -16,9 +16,9 @@ import { NewCluster, type NewClusterOptions } from './new-cluster.ts'
 export interface RestoredOptions extends NewClusterOptions, Pick<ProgramOptions, 'random' | 'onEnded'> {
   readonly place: BackupPlace
   readonly id: string
-  /** Archived log up to this time of people's clocks; null: the backup alone. */
+  /** Replays archived log up to this wall time; null restores only the backup. */
   readonly untilMs: number | null
-  /** The last entry that the cluster then has. */
+  /** The last entry that the restored cluster must have. */
   readonly index: number
 }
 
@@ -54,7 +54,7 @@ function restore(
   })
 }
 
-/** To the data folder of another machine, durably. */
+/** Copies a directory durably to the data directory of another machine. */
 function copyFolder(from: SimDisk, folder: string, to: SimDisk): void {
   for (const path of from.folders.paths().filter((name) => name.startsWith(`${folder}/`)))
     to.store(`${DATA_FOLDER}${path.slice(folder.length)}`, from.peek(path) ?? Buffer.alloc(0))

@@ -1,6 +1,6 @@
 /**
- * A client that sends small batches and stays at a node for a while. It goes to nodes only whose program knows what it
- * asks for: others would not know the commands.
+ * Batch sender: the connection loop of the script and collection workloads. It sends small batches and changes nodes
+ * occasionally, using only nodes whose version supports its commands.
  */
 import type { Random } from '../../lib/random.ts'
 import type { ClientWorld } from './client.ts'
@@ -13,11 +13,11 @@ const TIMEOUT_MS = 10_000
 export interface RoamerOptions {
   readonly shared: ClientWorld
   readonly random: Random
-  /** In the histories. */
+  /** The client id in the history. */
   readonly id: number
-  /** Of the commands. */
+  /** The cluster version that the commands require. */
   readonly engineLevel: number
-  /** Sends something, within a turn of the node. */
+  /** Sends one request, within an event of the node. */
   readonly send: (connection: Connection) => void
 }
 

@@ -1,4 +1,4 @@
-/** Q18: a schema statement takes effect whole or not at all, and reports its own outcome. */
+/** Tests of Q18: a schema statement is atomic and reports its own outcome. */
 import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'
 import { ATOMIC_SCHEMA_LEVEL, ENGINE_LEVEL } from '../../engine/level.ts'

@@ -1,4 +1,4 @@
-/** Changes of tables that have rows: what these must obey, and what becomes of them. */
+/** Tests of schema changes on tables with rows: validation of the existing rows, and their values afterwards. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { Machine } from './machine.ts'

@@ -1,4 +1,4 @@
-/** The schema over whole simulated nodes: what one makes all have at once, whoever changes it meanwhile. */
+/** Tests of the schema on simulated nodes: a change is visible on all nodes at once, also with concurrent changes. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { ENGINE_LEVEL, SQL_LEVEL } from '../../engine/level.ts'

@@ -1,7 +1,7 @@
 /**
- * A client of scripts: they read and write two keys in one step, stop half way with an error, compare and set, and are
- * called by their text, by their digest, within a transaction, and with keys that they do not declare. What they did is
- * part of the same histories as everybody's commands. A script that was loaded is known at every node from then on.
+ * Lua script workload. Its scripts read and write two keys atomically, fail halfway, or compare and set. They are
+ * called by text, by digest, inside transactions and with undeclared keys. Their operations go into the same history as
+ * all other commands. A loaded script must be known on every node from then on.
  */
 import { SCRIPTS_LEVEL } from '../../engine/level.ts'
 import { transactionCommand } from '../../engine/transactions/transaction-command.ts'
@@ -23,11 +23,11 @@ import type { Connection, KeyPart } from './connection.ts'
 import { Roamer } from './roamer.ts'
 import { check } from './violation.ts'
 
-/** Client ids of histories from here on. */
+/** The first client id that this workload uses in the history. */
 const FIRST_ID = 500
-/** Texts of one script that differ in a comment alone, so that there is more than a handful to keep. */
+/** How often a script gets a new trailing comment, so that the cache holds more than a few texts. */
 const NEW_TEXT_RATE = 0.1
-/** A counter that no script gets to. */
+/** A counter that no script ever reaches. */
 export const NEVER = 'h2'
 
 /** Keys come declared or as arguments. */
@@ -44,14 +44,14 @@ const READ_BOTH = `
   local keys = #KEYS > 0 and KEYS or ARGV
   return {redis.call('get', keys[1]), redis.call('get', keys[2])}`
 
-/** What was done before an error stays; a caught one changes nothing. */
+/** Writes before an error persist, and a caught error changes nothing. */
 const STOP_HALF_WAY = `
   local first, second = redis.call('incr', KEYS[1]), redis.call('incr', KEYS[2])
   redis.pcall('incrby', KEYS[1], 'nothing')
   error('HALF ' .. first .. ' ' .. second)
   redis.call('incr', KEYS[3])`
 
-/** Ends at the second command: a value of this simulation is no number. */
+/** Fails at the second command, because the simulation's values are not numbers. */
 const FAIL_BEHIND_SET = `
   redis.call('set', KEYS[1], ARGV[1])
   redis.call('incr', KEYS[1])
@@ -66,9 +66,9 @@ const NO_SCRIPT = /^NOSCRIPT /
 const HALF = /HALF (\d+) (\d+) /
 const NOT_A_NUMBER = /^ERR value is not an integer/
 
-/** What all scripters of a cluster know. */
+/** State shared by all script clients of a cluster. */
 export class ScriptShelf {
-  /** Digests of the texts that SCRIPT LOAD was answered for. */
+  /** The digests of the scripts for which SCRIPT LOAD was acknowledged. */
   readonly loaded = new Set<string>()
   readonly counts = { scripts: 0, byDigest: 0, notKnown: 0, halfWay: 0 }
   nextText = 0
@@ -167,7 +167,7 @@ export class Scripter {
     })
   }
 
-  /** GET, then a script that sets the key if it is still what was found: it decides, whatever came between. */
+  /** GET, then a script that sets the key only if it still has that value. */
   #compareAndSet(connection: Connection): void {
     const key = this.#register()
     connection.send({
@@ -190,7 +190,7 @@ export class Scripter {
     this.#shelf.counts.scripts++
     const sha = shaOf(call.text)
     const isByDigest = this.#random.float() < 0.5
-    // What was loaded before this is known, wherever it is asked for.
+    // A script that was loaded before this call must be known on every node.
     const mustBeKnown = this.#shelf.loaded.has(sha)
     if (isByDigest) this.#shelf.counts.byDigest++
     if (!mustBeKnown && this.#random.float() < 0.3) this.#load(connection, call.text)
@@ -238,7 +238,7 @@ export class Scripter {
     return this.#random.float() < 0.5 ? { keys } : { keys: [], args: keys }
   }
 
-  /** Keys that transactions keep equal, too. */
+  /** A pair of keys that transactions also keep equal. */
   #pair(): string[] {
     const n = this.#random.below(2)
     return [`p${n}`, `q${n}`]
@@ -265,7 +265,7 @@ function isUnknownScript(reply: Parsed): boolean {
   return typeof reply === 'string' && NO_SCRIPT.test(reply)
 }
 
-/** Within a transaction a script may be refused for want of space (R6): the transaction is carried out without it. */
+/** In a transaction, a script may be rejected for lack of space (R6); the rest of it still runs. */
 function innerOutput(reply: Parsed, part: KeyPart): ReturnType<KeyPart['output']> {
   if (Array.isArray(reply)) return part.output(reply)
   check(/^OOM /.test(String(reply)), () => `A script in a transaction was answered '${reply}'`)

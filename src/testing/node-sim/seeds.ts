@@ -1,11 +1,11 @@
-/** Runs many seeds of whole nodes, checks that they are deterministic, and adds up what happened. */
+/** Seed runner of the node simulation: runs many seeds, checks that they are deterministic, and sums their counts. */
 import { assert } from '../../lib/assert.ts'
 import { type NodeSimOptions, type NodeSimReport, runNodeSeed } from './simulation.ts'
 
 export interface NodeSimSummary {
   readonly seeds: number
   readonly failed: number
-  /** Of seeds that broke a promise, the first 20. */
+  /** The reports of the first 20 seeds with a violation. */
   readonly failures: readonly NodeSimReport[]
   /** Sums over all seeds: operations, outcomes, leaders, committed entries, snapshots, undecided histories. */
   readonly totals: Readonly<Record<string, number>>

@@ -1,6 +1,6 @@
 /**
- * Runs one seed: a cluster of whole nodes under faults, with clients, then healed. Everything follows from the seed, so
- * a report with a violation is a bug that can be watched again: `runNodeSeed(seed)`.
+ * Node simulation: runs a cluster of whole nodes with clients under faults, then heals it. The seed determines
+ * everything, so a violation can be replayed with `runNodeSeed(seed)`.
  */
 import { FIRST_LEVEL } from '../../engine/level.ts'
 import { AssertionError, must } from '../../lib/assert.ts'
@@ -41,14 +41,14 @@ import { WrittenRows } from './written-rows.ts'
 export interface NodeSimOptions {
   /** Overrides of what the seed draws. */
   readonly params?: Partial<NodeSimParams>
-  /** Give the last events even of a run without a violation. */
+  /** Report the last events even if there is no violation. */
   readonly trace?: boolean
 }
 
 export interface NodeSimReport {
   readonly seed: number
   readonly params: NodeSimParams
-  /** Of every event: equal for every run of the seed, or something is not deterministic. */
+  /** A hash of all events. It differs between runs of one seed only if something is nondeterministic. */
   readonly hash: string
   readonly events: number
   readonly virtualMs: number
@@ -56,13 +56,13 @@ export interface NodeSimReport {
   readonly acknowledged: number
   readonly refused: number
   readonly unknown: number
-  /** 1 when a history was too hard to judge. */
+  /** The number of linearizability searches that ran out of budget. */
   readonly undecided: number
   readonly leaders: number
   readonly committed: number
   readonly snapshots: number
   readonly faults: Readonly<Record<string, number>>
-  /** The broken promise, or null. */
+  /** The violated guarantee, or null. */
   readonly violation: string | null
   /** With a violation: the last events, one line each. */
   readonly lines: readonly string[]
@@ -99,17 +99,17 @@ class Simulation {
   readonly persons: Person[] = []
   readonly registrars: Registrar[] = []
   readonly scriptShelf = new ScriptShelf()
-  /** Of scripts, hashes and sets. */
+  /** The senders of the script and collection workloads. */
   readonly roamers: Roamer[] = []
   readonly collectionGroups = new CollectionGroups()
   readonly workshop = new Workshop()
   readonly workers: Worker[] = []
   readonly writtenRows: WrittenRows
-  /** Null in seeds without them. */
+  /** Null in seeds without backups. */
   readonly backups: Backups | null
-  /** Not forked from the world's: what it decides must not shift what else happens. */
+  /** Not forked from the world's generator, so its draws do not shift other events. */
   readonly #watcherRandom: Random
-  /** The names that every node is told with --cluster. */
+  /** The initial members, which every node gets with --cluster. */
   readonly founders: readonly string[]
   snapshots = 0
   ownEnds = 0
@@ -219,7 +219,7 @@ class Simulation {
     const { people } = this
     const random = this.#watcherRandom
     const names = Array.from({ length: this.params.people }, (_none, i) => `ann${'a'.repeat(i)}`)
-    // Each of them is at two nodes at once.
+    // Each user has two clients.
     for (const name of [...names, ...names])
       this.persons.push(new Person(name, shared, people, random.fork(`person ${this.persons.length}`)))
     if (names.length > 0) this.registrars.push(new Registrar(shared, people, names, random.fork('registrar')))
@@ -271,7 +271,7 @@ class Simulation {
 
 export type { Simulation }
 
-/** Runs one seed. A broken promise is in the report; any other error of the simulation itself is thrown. */
+/** Runs one seed. A violation goes into the report; any other error of the simulation is thrown. */
 export function runNodeSeed(seed: number, options: NodeSimOptions = {}): NodeSimReport {
   const simulation = new Simulation(seed, options)
   const { world, recorder, invariants, faults, membership } = simulation

@@ -1,5 +1,5 @@
 /**
- * A node joins over a slow way: the one who asked for it is answered when it is a member, whatever leader that takes.
+ * Test of a node that joins over a slow link: the request is answered once it is a member, even if the leader changes.
  */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,6 +1,6 @@
 /**
- * Whole simulated nodes that are joined by slow links: a follower that needs a snapshot gets it, however long a
- * megabyte takes and however often the link breaks, and nobody is elected meanwhile.
+ * Tests of snapshots over slow links: a follower gets its snapshot however slow the link is and however often it
+ * breaks, and no election happens meanwhile.
  */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

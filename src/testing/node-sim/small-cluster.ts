@@ -1,4 +1,4 @@
-/** A few simulated nodes without faults of their own, and how a test talks to them. */
+/** Cluster fixture: a few simulated nodes without random faults, and helpers to send them requests. */
 import { type ExecuteOptions, type Result, ROOT } from '../../api/execute.ts'
 import { must } from '../../lib/assert.ts'
 import type { Node } from '../../node/node.ts'
@@ -11,17 +11,17 @@ import { Machine, type MachineOptions } from './machine.ts'
 import { drawNodeParams, type NodeSimParams } from './params.ts'
 
 const NAMES = ['n1', 'n2', 'n3']
-/** A node's status is dear. */
+/** Computing a node's status is expensive. */
 const LOOK_MS = 10
 
 export interface SmallClusterOptions {
-  /** The engine levels of their programs (R7); the newest when left out. */
+  /** The cluster version that each machine's binary supports (R7). Default: the newest. */
   readonly programs?: Readonly<Record<string, number>>
   readonly timing?: Timing
   readonly names?: readonly string[]
-  /** Is called with the machines before they start. */
+  /** Called with the machines before they start. */
   readonly before?: (machines: readonly Machine[]) => void
-  /** Between any two. */
+  /** The link between any two machines. */
   readonly link?: Partial<LinkOptions>
   readonly params?: Partial<NodeSimParams>
   readonly seed?: number
@@ -86,7 +86,7 @@ export class SmallCluster {
     this.world.runUntil(() => hasPassed, `${ms} ms to pass`, { timeoutMs: ms + 1_000 })
   }
 
-  /** A machine that is not started; of the three, or one more. */
+  /** Creates a machine without starting it. */
   machine(name: string, cluster: readonly string[], program: number | undefined = undefined): Machine {
     return new Machine({
       network: this.network,
@@ -119,7 +119,7 @@ export class SmallCluster {
     this.world.runUntil(condition, what, { timeoutMs: 20_000 })
   }
 
-  /** Runs `ask` in a turn of the machine and waits for its answer. */
+  /** Runs `ask` in an event of the machine and waits for its answer. */
   ask<T>(machine: Machine, ask: (node: Node, answer: (value: T) => void) => void): T {
     const answers: T[] = []
     machine.sim.process.schedule(0, 'ask', () =>

@@ -1,21 +1,21 @@
-/** Statements of SQL on simulated nodes, and their answers in a form that tests compare. */
+/** SQL helpers for simulated nodes: run statements and return their results in a form that tests can compare. */
 import type { SqlAnswer, StatementResult } from '../../api/sql.ts'
 import { must } from '../../lib/assert.ts'
 import type { Value } from '../../sql/types/value.ts'
 import type { Machine } from './machine.ts'
 import { optionsOf, type SmallCluster } from './small-cluster.ts'
 
-/** The rows, the message or the count of the last statement; or what it failed with. */
+/** The rows, message or count of the last statement, or its error. */
 export type SqlOutcome = readonly Value[][] | string | Error
 
-/** Throws what the last statement failed with. */
+/** Runs the statements and throws if they fail. */
 export function runSql(cluster: SmallCluster, machine: Machine, text: string): readonly Value[][] | string {
   const [outcome] = runSqlAtOnce(cluster, [[machine, text]])
   if (outcome instanceof Error) throw outcome
   return must(outcome, 'outcome')
 }
 
-/** Gives all requests in the same moment, and waits for every answer. */
+/** Sends all requests at the same instant and waits for every response. */
 export function runSqlAtOnce(
   cluster: SmallCluster,
   requests: readonly (readonly [Machine, string])[],

@@ -1,6 +1,6 @@
 /**
- * R15 over whole simulated nodes: requests wait in a process that stands still for longer than they may take. What
- * they came to is asked of the others then, and told; nobody is refused for the time in which nobody looked.
+ * Tests of R15 on simulated nodes: a process pauses for longer than the deadline of its pending requests. When it
+ * resumes, it learns their outcomes from the other nodes and reports them. No request fails because of the paused time.
  */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -13,7 +13,7 @@ import { optionsOf, SmallCluster } from './small-cluster.ts'
 const STOPPED_MS = 6_000
 const REQUESTS = 20
 
-/** Requests that are given at `machine` in the turn after which `stopped` stand still; their replies, in order. */
+/** Sends requests to `machine` and then pauses `stopped`. Returns the replies in order. */
 function askAndStop(
   cluster: SmallCluster,
   machine: Machine,
@@ -36,7 +36,7 @@ function askAndStop(
   return replies
 }
 
-/** What REQUESTS increments and reads in turn answer when each is done once. */
+/** The replies to REQUESTS alternating increments and reads if each is executed once. */
 const expected = Array.from({ length: REQUESTS }, (_, i) => {
   const value = `${Math.floor(i / 2) + 1}`
   return i % 2 === 0 ? `:${value}` : `$${value.length}\r\n${value}`

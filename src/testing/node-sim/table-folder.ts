@@ -1,18 +1,18 @@
-/** What simulated machines have of the files of tables, and the end of the flushes that write them. */
+/** Parquet export helpers: read the exported files of simulated machines and wait for flushes to end. */
 import type { Machine } from './machine.ts'
 import type { SmallCluster } from './small-cluster.ts'
 
-/** The storage of a node, in its data folder. */
+/** The export root in a node's data directory. */
 export const STORAGE = '/data/storage/'
 
-/** Names below a folder of the storage, in order. */
+/** The sorted file names under a directory of the export root. */
 export function filesIn(machine: Machine, folder: string): string[] {
   const place = `${STORAGE}${folder}/`
   const paths = machine.sim.disk.folders.paths().filter((path) => path.startsWith(place))
   return paths.map((path) => path.slice(place.length)).sort()
 }
 
-/** Of a file of the storage. */
+/** The contents of an exported file. */
 export function bytesIn(machine: Machine, path: string): Buffer {
   const file = machine.sim.disk.jobDisk().open(`${STORAGE}${path}`, 'read')
   const bytes = file.read(0, file.size())
@@ -20,7 +20,7 @@ export function bytesIn(machine: Machine, path: string): Buffer {
   return bytes
 }
 
-/** Waits until no flush is under way, and then until `stateOf` says the same of all machines. */
+/** Waits until no flush is in progress, and then until `stateOf` is equal for all machines. */
 export function settleFlushes(cluster: SmallCluster, stateOf: (machine: Machine) => string): void {
   const { machines } = cluster
   cluster.until('the flush to end everywhere', () =>

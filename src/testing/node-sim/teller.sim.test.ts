@@ -1,4 +1,4 @@
-/** SQL in the simulation of whole nodes: money is moved by every class of writes, and its sum stays. */
+/** Tests of the bank workload: every class of SQL write moves money, and the total stays constant. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { BUSY_TELLERS } from './params.ts'

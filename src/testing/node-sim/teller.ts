@@ -1,6 +1,6 @@
 /**
- * A client of SQL that moves money between accounts, by every class of writes: whatever becomes of a statement, the sum
- * of all accounts stays, at every node and every moment.
+ * Bank workload: a SQL client that moves money between accounts with every class of write. Whatever the outcome of a
+ * statement, the total must be the same on every node at all times.
  */
 import { ROOT } from '../../api/execute.ts'
 import type { SqlAnswer } from '../../api/sql.ts'
@@ -15,14 +15,14 @@ const ACCOUNTS = 12
 const OPENING = 100
 const SUM = ACCOUNTS * OPENING
 const PATIENCE_MS = 10_000
-/** Ids that accounts may go to. */
+/** The range of ids to which accounts may be moved. */
 const IDS = 60
 
 const CREATE = `CREATE TABLE IF NOT EXISTS accounts (
   id BIGINT PRIMARY KEY, owner INT NOT NULL, side INT NOT NULL, balance BIGINT NOT NULL, note TEXT)`
 const READ = 'SELECT SUM(balance), COUNT(*), SUM(side) FROM accounts'
 
-/** What all tellers of a cluster know. */
+/** State shared by all bank clients of a cluster. */
 export class Bank {
   isOpen = false
   /** Statements that were answered. */
@@ -75,7 +75,7 @@ export class Teller {
     askSql(machine, what, ({ error }, rows) => {
       this.pending--
       if (error?.kind === 'sql') {
-        // Accounts that were to go where others are.
+        // A duplicate key means that an account was to move to an id in use.
         const isKnown = ['DUPLICATE_KEY', 'SEARCH_OVERTAKEN', 'SCHEMA_CHANGES'].includes(error.failure.code)
         check(isKnown, () => `${machine.name} refused ${what}: ${error.failure.message}`)
       }
@@ -85,7 +85,7 @@ export class Teller {
     })
   }
 
-  /** A copy that is executed late finds the first account, which stays where it is, and does nothing. */
+  /** Creates the accounts. A late duplicate conflicts with account 0, which never moves, and has no effect. */
   #open(machine: Machine): void {
     const rows = Array.from({ length: ACCOUNTS }, (_none, id) => {
       return `(${id}, ${Math.floor(id / 2)}, ${id % 2 === 0 ? 1 : -1}, ${OPENING}, '')`
@@ -96,7 +96,7 @@ export class Teller {
     })
   }
 
-  /** By keys, by conditions, by all of it, by a copy, with another key. */
+  /** A random write: by key, by condition, of all rows, by copying, or changing the key. */
   #transfer(): string {
     const random = this.#random
     const amount = 1 + random.below(20)
@@ -121,7 +121,7 @@ export class Teller {
   }
 }
 
-/** What every node shows when all is well again. */
+/** Checks the totals on one node after the cluster is healed. */
 export function readAccounts(machine: Machine, bank: Bank, done: () => void): void {
   askSql(machine, READ, ({ error }, rows) => {
     if (error !== null) return
@@ -130,7 +130,7 @@ export function readAccounts(machine: Machine, bank: Bank, done: () => void): vo
   })
 }
 
-/** One that runs a program with SQL. */
+/** Picks a running machine whose version supports SQL. */
 export function machineForSql({ machines }: ClientWorld, random: Random): Machine | undefined {
   const up = machines.filter(
     ({ node, leaving, program }) => node !== null && !leaving && program >= SQL_LEVEL,

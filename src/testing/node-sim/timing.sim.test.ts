@@ -1,14 +1,14 @@
-/** The settings of a node's patience, over whole simulated nodes: each does what it says, beside one that has less. */
+/** Tests of the timeout settings on simulated nodes. Each is compared with a cluster that has a shorter timeout. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { DEFAULT_TIMING, type Timing } from '../../replica/timing.ts'
 import { SmallCluster } from './small-cluster.ts'
 
 const PATIENT: Timing = { electionMs: 5_000, heartbeatMs: 100, silenceMs: 10_000, holdMs: 12_000 }
-/** Longer than any default waits, shorter than PATIENT does. */
+/** Longer than every default timeout, and shorter than the long ones above. */
 const SILENT_MS = 4_500
 
-/** How much the term grew while the leader stood still for a while, and behind that. */
+/** How much the term grows during and after a pause of the leader. */
 function termsOfSilence(timing: Timing): number {
   const cluster = new SmallCluster({ timing })
   const { leader, follower } = cluster
@@ -23,7 +23,7 @@ test('electionMs: so much silence of the leader is no reason for an election', (
   assert.ok(termsOfSilence(DEFAULT_TIMING) > 0)
 })
 
-/** What the leader answers to a write while both others stand still. */
+/** The leader's reply to a write while both followers are paused. */
 function answerInSilence(timing: Timing, silentMs: number): string {
   const cluster = new SmallCluster({ timing })
   const { leader } = cluster

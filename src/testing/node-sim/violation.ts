@@ -1,6 +1,6 @@
-/** How every part of the simulation of whole nodes says that a promise was broken. */
+/** Violation: the error with which every part of the node simulation reports a broken guarantee. */
 
-/** A promise of the database that was broken. */
+/** A guarantee of the database was broken. */
 export class Violation extends Error {
   override readonly name = 'Violation'
 }

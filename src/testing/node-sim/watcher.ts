@@ -1,7 +1,7 @@
 /**
- * A client that copies the keyspace: a listing of one node, then its watch, resumed at another node whenever a process
- * ends or time has come. Its copy must be the state, at every revision that a listing shows, and all nodes must tell
- * the same history.
+ * Watch workload: copies the keyspace with a listing and then a watch, which it resumes at another node at random or
+ * when a process ends. Its copy must match every listing of the same revision, and all nodes must report the same
+ * history.
  */
 
 import { ROOT } from '../../api/execute.ts'
@@ -17,24 +17,24 @@ import { check } from './violation.ts'
 const FROM = Buffer.alloc(0)
 const STEP_MS = 20
 const BATCH = 7
-/** Batches of events after which it goes to another node. */
+/** On average, the client changes nodes after this many batches of events. */
 const LEAVES_ONCE_IN = 10
 const BATCH_BYTES = 4_000
 const PAGE = { from: FROM, to: null, reverse: false, maxBytes: 20_000, keysOnly: false }
 const PAGE_KEYS = 5
 const LISTING_MS = 3_000
 
-/** In front of the text of a row that expires. */
+/** Prefix of the text of a row that has a TTL. */
 const EXPIRES = '~'
 
 type Rows = Map<string, string>
 
-/** What all watchers of a run share: what was told of each event, and what listings showed at each revision. */
+/** Shared by all watchers of a run: the content of each event, and the rows at each revision. */
 export class WatchedHistory {
   readonly #events = new Map<string, string>()
   readonly #rows = new Map<number, string>()
   readonly #listed = new Set<number>()
-  /** Events, resumptions, listings and falls behind the history. */
+  /** Counts of events, resumes, listings, and watches that fell out of the retained history. */
   readonly counts = { watchEvents: 0, watchResumes: 0, watchListings: 0, watchCompacted: 0 }
 
   note({ revision, sub, kind, key, item }: WatchEvent): void {
@@ -47,13 +47,13 @@ export class WatchedHistory {
     this.#same(this.#events, `${revision}.${sub}`, text)
   }
 
-  /** The rows at a revision, however they came to be known; those that expire may be hidden or not. */
+  /** Records the rows at a revision, from any source. Rows with a TTL are ignored, since they may be hidden. */
   noteRows(revision: number, rows: Rows): void {
     const lasting = [...rows].filter(([, text]) => !text.startsWith(EXPIRES))
     this.#same(this.#rows, revision, lasting.sort().join('\n'))
   }
 
-  /** True when somebody told the rows of this revision. */
+  /** True if the rows of this revision have been recorded. */
   hasRows(revision: number): boolean {
     return this.#rows.has(revision)
   }
@@ -85,7 +85,7 @@ export interface WatcherWorld {
 export class Watcher {
   readonly #shared: WatcherWorld
   readonly #random: Random
-  /** The copy, and the last event in it; null while a listing is wanted. */
+  /** The copy (null until a listing is done) and the position of its last event. */
   #rows: Rows | null = null
   #revision = 0
   #sub = Number.POSITIVE_INFINITY
@@ -101,12 +101,12 @@ export class Watcher {
     this.#again()
   }
 
-  /** Its copy stands at this revision, by what its node says; -1 while it has none. */
+  /** The revision of the copy according to its node, or -1 if there is none. */
   get revision(): number {
     return this.#rows === null || this.#watch === null ? -1 : this.#watch.revision
   }
 
-  /** True when its copy stands at `revision`, and a listing of that revision agrees. */
+  /** True if the copy is at `revision` and a listing of that revision agrees. */
   hasReached(revision: number): boolean {
     const { history } = this.#shared
     if (this.#rows === null || this.revision !== revision || !history.isListed(revision)) return false
@@ -132,7 +132,7 @@ export class Watcher {
     this.#machine?.sim.process.schedule(0, 'watcher', () => this.#work(node))
   }
 
-  /** In a turn of the node. */
+  /** Runs in an event of the node. */
   #work(node: Node): void {
     if (node !== this.#node || this.#isBusy) return
     if (this.#rows === null || this.#random.below(30) === 0) return this.#list(node)
@@ -173,7 +173,7 @@ export class Watcher {
     if (taken.length > 0 && this.#random.below(LEAVES_ONCE_IN) === 0) return this.#leave()
     const rows = this.#rows
     if (rows === null || this.#watch === null || taken.length > 0) return
-    // A node that lags has not told the rest of a revision yet.
+    // A lagging node has not sent the rest of a revision yet.
     if (this.#watch.revision < this.#revision) return
     this.#revision = this.#watch.revision
     this.#sub = Number.POSITIVE_INFINITY
@@ -198,7 +198,7 @@ export class Watcher {
     else rows.set(key.toString('latin1'), rowText(item))
   }
 
-  /** Lists everything in small pages while others write; begins anew with it when there is no copy. */
+  /** Lists all keys in small pages while others write. If there is no copy, the listing becomes the copy. */
   #list(node: Node): void {
     this.#isBusy = true
     this.#busySinceMs = this.#shared.world.nowMs

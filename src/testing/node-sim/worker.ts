@@ -1,7 +1,7 @@
 /**
- * Workers at queues: they push jobs at any node and wait for some at others, for a while or for ever, and are
- * unblocked or gone in the middle of it. Each job goes to one worker or stays (C14, C16). One may be lost with the
- * process that has taken it for somebody, as with Redis; but none that is moved from list to list.
+ * Queue workload: workers push jobs at any node and block for jobs at others, with or without a timeout, and may be
+ * unblocked or disconnect while blocked. Each job goes to one worker or stays in a list (C14, C16). As in Redis, a
+ * popped job may be lost with the process that popped it, but a job moved between lists never is.
  */
 import { ROOT, type Session } from '../../api/execute.ts'
 import { findCommandRow } from '../../engine/commands/command-table.ts'
@@ -21,17 +21,17 @@ const QUEUES = ['jobs 0', 'jobs 1'] as const
 const DONE = 'jobs done'
 const PUSH_MS = 25
 const PATIENCE_MS = 5_000
-/** Some jobs are rows of their own. */
+/** Some jobs are long enough to get their own rows. */
 const LONG_JOB = 300
 
 /** What is known of all jobs of a cluster. */
 export class Workshop {
   readonly keys = [...QUEUES, DONE]
-  /** Of each job what became of its push; null while it is under way. */
+  /** The outcome of each job's push, or null while it is in flight. */
   readonly #pushed = new Map<string, Outcome | null>()
   /** By whom each was taken. */
   readonly #taken = new Map<string, string>()
-  /** Workers whose node ended while they waited: it may have had a job for each. */
+  /** Workers whose node ended while they were blocked. Each may account for one lost job. */
   orphans = 0
   readonly counts = { jobs: 0, jobsTaken: 0, jobsMoved: 0, waitsOver: 0 }
 
@@ -57,7 +57,7 @@ export class Workshop {
     return this.counts.jobs === 0 ? [] : [{ command: command('del', ...this.keys), parts: [] }]
   }
 
-  /** `left`: what the lists hold in the end. */
+  /** `left` holds the final contents of the lists. */
   judge(left: readonly string[]): void {
     const places = new Map([...this.#taken.keys()].map((job) => [job, 1]))
     for (const job of left) places.set(job, (places.get(job) ?? 0) + 1)
@@ -91,7 +91,7 @@ export class Worker {
     this.#waitSoon()
   }
 
-  /** It waits still, or was not told how that ended. */
+  /** 1 while the worker is blocked or has not learned the outcome. */
   get pending(): number {
     return this.#isWaiting ? 1 : 0
   }
@@ -183,7 +183,7 @@ export class Worker {
     this.#leave = () => void process.schedule(0, 'worker leaves', () => node.closeSession(session))
     process.schedule(0, 'wait', () => {
       node.waiting.begin({ command: given, wish, session, principal: ROOT, refusal: () => null }, (reply) => {
-        // A dying process answers nobody.
+        // A process that is exiting sends no replies.
         if (isOver || !process.alive) return
         this.#told(reply, session, machine, isMoving)
         over()
@@ -192,7 +192,7 @@ export class Worker {
     })
   }
 
-  /** Some do not wait to the end. */
+  /** Some workers disconnect or are unblocked early. */
   #disturb(machine: Machine, node: Node, session: Session): void {
     const chance = this.#random.float()
     const afterMs = 100 * this.#random.float()
@@ -205,7 +205,7 @@ export class Worker {
   #told(reply: Buffer | null, session: Session, { leaving, removing }: Machine, isMoving: boolean): void {
     this.#shop.counts.waitsOver++
     if (reply === null) {
-      // A node that leaves or is removed may never hear what became of its last command.
+      // A node that shuts down or is removed may never learn the outcome of its last command.
       if ((leaving || removing) && !isMoving) this.#shop.orphans++
       return
     }

@@ -1,6 +1,6 @@
 /**
- * C3: whatever an entry does, every node writes the same rows for it, byte for byte, also when it is applied again. So
- * what a cluster had at any entry is known, too: all that was written up to there.
+ * Write oracle (C3): checks that every node writes the same rows for an entry, byte for byte, also when it replays the
+ * entry. The writes up to an entry therefore give the cluster's state at that entry.
  */
 
 import { fromByteString } from '../../lib/bytes.ts'
@@ -15,9 +15,9 @@ interface Written {
   readonly by: string
   /** Null: not kept. */
   readonly changes: readonly Change[] | null
-  /** Of the engine behind the entry. */
+  /** The engine's revision after the entry. */
   readonly revision: number
-  /** When it was written, as clocks of people showed it. */
+  /** The entry's timestamp as wall time. */
   readonly wallMs: number
 }
 
@@ -25,16 +25,16 @@ export class WrittenRows {
   readonly #entries = new Map<number, Written>()
   readonly #isKept: boolean
   readonly #beginning: KnownState
-  /** The highest revision that any node gave. */
+  /** The highest revision that any node assigned. */
   revision = 0
 
-  /** `isKept`: what was written stays known, behind the state with which the cluster began. */
+  /** With `isKept`, all writes are retained on top of the cluster's initial state. */
   constructor(isKept: boolean, beginning = new KnownState(0)) {
     this.#isKept = isKept
     this.#beginning = beginning
   }
 
-  /** What every node holds that has applied `index`. */
+  /** The state of every node that has applied `index`. */
   at(index: number): KnownState {
     const state = this.#beginning.copy(index)
     for (let entry = this.#beginning.index + 1; entry <= index; entry++) {
@@ -46,7 +46,7 @@ export class WrittenRows {
     return state
   }
 
-  /** The time of an entry, and the last entry from `first` on before one of a later time, or before the end. */
+  /** The wall time of entry `index`, and the last entry in `first`..`end` before one with a later time. */
   momentOf(index: number, first: number, end: number): { readonly wallMs: number; readonly last: number } {
     const wallMs = this.#entries.get(index)?.wallMs ?? 0
     let last = first - 1
@@ -54,7 +54,7 @@ export class WrittenRows {
     return { wallMs, last }
   }
 
-  /** Listens to a process from before it applies anything. */
+  /** Records the writes of a process. Call it before the process applies anything. */
   follow({ storage, engine }: Node, name: string): void {
     const store: Store = storage.store
     const put = store.put.bind(store)

@@ -1,4 +1,4 @@
-/** Accounts as doors hand them to queries, made without a log: they are in the store of each node that is asked. */
+/** Test accounts, as frontends pass them to queries. They bypass the log and are written to each node's store. */
 
 import type { Principal } from '../../api/execute.ts'
 import {
@@ -23,7 +23,7 @@ export class TestAccount {
     this.principal = { name, account: this }
   }
 
-  /** As ALTER USER and DROP USER do it. */
+  /** Changes the account as ALTER USER does, or drops it if `changes` is null. */
   change(changes: Partial<Account> | null): void {
     const { now } = this
     this.now = now === null || changes === null ? null : { ...now, ...changes, revision: now.revision + 1 }
@@ -31,7 +31,7 @@ export class TestAccount {
     for (const changed of this.#holders) setImmediate(changed)
   }
 
-  /** Its writes count there. */
+  /** Keeps the account in `store`, so that its writes are authorized there. */
   keepIn(store: EngineStore): void {
     if (this.#stores.has(store)) return
     this.#stores.add(store)

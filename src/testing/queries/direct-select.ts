@@ -1,4 +1,4 @@
-/** A SELECT over one table of a pinned state, without desk and turns: tests take its slices. */
+/** Direct SELECT over one table of a pinned state, without the SQL service or scheduler. The test runs its slices. */
 
 import { assert } from '../../lib/assert.ts'
 import type { Slice } from '../../lib/slice.ts'
@@ -22,7 +22,7 @@ export class DirectSelect {
   readonly rows: Value[][] = []
   readonly #work: QueryExecution
 
-  /** `ready` is called when it can go on after 'waiting'. */
+  /** `ready` is called when the query can continue after 'waiting'. */
   constructor(
     text: string,
     table: TableDefinition,

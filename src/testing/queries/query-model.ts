@@ -1,6 +1,6 @@
 /**
- * Random queries over one small table, and what they must answer: by the plainest code that there is, which keeps all
- * rows in lists and knows nothing of plans, operators and slices.
+ * Query model: random queries over one small table, with their expected results. The reference implementation keeps all
+ * rows in arrays and knows nothing of plans, operators or slices.
  */
 
 import type { Random } from '../../lib/random.ts'
@@ -8,7 +8,7 @@ import type { Random } from '../../lib/random.ts'
 type Cell = number | string | null
 export type ModelRow = readonly Cell[]
 
-/** Of the table `t`: a key, two numbers and a text. */
+/** The columns of table `t`: a key, two numbers and a string. */
 export const MODEL_COLUMNS = ['id', 'a', 'b', 's'] as const
 
 interface Condition {
@@ -29,7 +29,7 @@ interface Order {
 
 export interface RandomQuery {
   readonly text: string
-  /** In this order; where ORDER BY leaves it open, by the rows' keys or the first rows of their groups. */
+  /** The expected rows in order. Ties are ordered by the row's key, or by the first row of the group. */
   readonly answer: (rows: readonly ModelRow[]) => Cell[][]
 }
 
@@ -162,7 +162,7 @@ function compareRows(x: readonly Cell[], y: readonly Cell[], order: readonly Ord
   return 0
 }
 
-/** Texts by their bytes. */
+/** Strings are compared by their bytes. */
 function compareCells(x: Cell, y: Cell): number {
   if (typeof x === 'string') return Buffer.from(x).compare(Buffer.from(y as string))
   return (x as number) - (y as number)

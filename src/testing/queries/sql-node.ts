@@ -1,4 +1,4 @@
-/** SQL on a node without a cluster, for tests of queries: answers as plain rows. */
+/** SQL fixture for query tests: one node without a cluster, with results as plain rows. */
 
 import { type ExecuteOptions, type Principal, ROOT } from '../../api/execute.ts'
 import type { ParameterValue, ResultColumn, SqlAnswer, SqlRequest, StatementError } from '../../api/sql.ts'
@@ -29,7 +29,7 @@ export class SqlNode {
     this.executor = new FakeExecutor(options)
   }
 
-  /** Of root, unless they say otherwise. */
+  /** Execution options, for root unless `options` says otherwise. */
   options(options: Partial<ExecuteOptions> = {}): ExecuteOptions {
     const account = options.principal?.account
     if (account instanceof TestAccount) account.keepIn(this.executor.store)
@@ -42,7 +42,7 @@ export class SqlNode {
     }
   }
 
-  /** What a request answers. */
+  /** Runs a request and returns its response. */
   answer(
     text: string,
     parameters: readonly ParameterValue[] = [],
@@ -59,7 +59,7 @@ export class SqlNode {
     )
   }
 
-  /** The rows of the last statement; throws what failed. */
+  /** Returns the rows of the last statement, or throws its error. */
   rows(text: string, ...parameters: readonly ParameterValue[]): Promise<Value[][]> {
     return this.rowsAs(ROOT, text, ...parameters)
   }

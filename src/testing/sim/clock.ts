@@ -1,8 +1,7 @@
 /**
- * The simulated Clock of one process. Offset and rate belong to the machine and outlive the process:
- * `SimTime` is the machine's oscillator and wall clock, `SimClock` what a process sees of it. A process's
- * monotonic clock begins near zero at its start, as the real one does, so that no code can carry its readings
- * across a restart.
+ * Simulated Clock of one process. Offset and rate belong to the machine and outlive the process: `SimTime` is the
+ * machine's oscillator and wall clock, and `SimClock` is a process's view of it. Like the real one, the monotonic clock
+ * starts near zero in each process, so no code can carry its readings across a restart.
  */
 import type { Clock, Timer } from '../../lib/clock.ts'
 import type { SimEvent } from './heap.ts'
@@ -27,7 +26,7 @@ export class SimTime {
   #anchorLocalMs = 0
   #offsetMs: number
   #isAsleep = false
-  /** Of sleeps that are over. */
+  /** The total time of completed suspends. */
   #sleptMs = 0
 
   constructor(world: SimWorld, options: SimTimeOptions = {}) {
@@ -40,12 +39,12 @@ export class SimTime {
     return this.#rate
   }
 
-  /** Local milliseconds since the world began, without those asleep; never goes back. */
+  /** Local milliseconds since the world began, excluding suspends. It never decreases. */
   localMs(): number {
     return this.#anchorLocalMs + (this.#isAsleep ? 0 : this.#sinceAnchorMs())
   }
 
-  /** The same with those asleep. */
+  /** Like localMs(), but including suspends. */
   uptimeMs(): number {
     return this.#sleptMs + this.#anchorLocalMs + this.#sinceAnchorMs()
   }
@@ -59,13 +58,13 @@ export class SimTime {
     return this.wallMs() - WORLD_EPOCH_MS - this.#world.nowMs
   }
 
-  /** Drift from now on; `rate` > 0. */
+  /** Sets the drift from now on; `rate` > 0. */
   setRate(rate: number): void {
     this.#moveAnchor()
     this.#rate = rate
   }
 
-  /** The machine sleeps: its processes must be paused until wake(). */
+  /** Suspends the machine. Its processes must be paused until wake(). */
   sleep(): void {
     this.#moveAnchor()
     this.#isAsleep = true
