@@ -1,7 +1,6 @@
 /**
- * One end of a simulated connection: the program's side (write, handlers) and its kernel's (send window,
- * receive buffer). The kernel's side goes on while the process is paused; the program is called in turns of
- * its own.
+ * One end of a simulated TCP connection: the process's side (writes, handlers) and the kernel's (send window, receive
+ * buffer). The kernel's side keeps working while the process is paused. Handlers are called in events of their own.
  */
 import { assert, must } from '../../lib/assert.ts'
 import { codedError } from '../../lib/coded-error.ts'
@@ -15,18 +14,18 @@ export interface ConnectionOptions {
   readonly process: SimProcess
   readonly remote: string
   readonly random: Random
-  /** Bytes sent and not yet read by the other program, at the beginning; it grows as far as WINDOW_GROWTH. */
+  /** The initial limit on bytes sent but not yet read by the peer. It grows by up to WINDOW_GROWTH times. */
   readonly windowBytes: number
-  /** Whether arriving bytes are cut at random places, or handed over as they were flushed. */
+  /** Whether arriving bytes are split at random offsets, or delivered as they were flushed. */
   readonly segmentation: 'random' | 'none'
   /** Probability that the connection breaks when bytes arrive. */
   readonly resetRate: () => number
   readonly onClosed: (connection: SimConnection) => void
 }
 
-/** Kernels give a connection more room while its reader keeps up and its sender has more to say. */
+/** As in real kernels, the window grows while the reader keeps up and the sender has more data. */
 const WINDOW_GROWTH = 16
-/** Below this nobody notices that the news of what was read takes its time. */
+/** On links with a lower latency than this, acknowledgements are instant. */
 const NOTICED_MS = 1
 
 interface Pending {
@@ -43,23 +42,23 @@ export class SimConnection implements Connection {
   #dataHandler: ((bytes: Buffer) => void) | null = null
   #closeHandler: ((error: Error | null) => void) | null = null
   #drainHandler: (() => void) | null = null
-  /** Written by the program, not yet taken by the kernel. */
+  /** Written by the process, not yet taken by the kernel. */
   #pending: Pending[] = []
   #pendingOffset = 0
   #bufferedBytes = 0
   #flushing = false
   #drainDue = false
-  /** Sent and not yet known to be read by the peer's program. */
+  /** Bytes sent and not yet acknowledged as read by the peer process. */
   #unreadByPeer = 0
   #windowBytes: number
-  /** Received and not yet read by the program. */
+  /** Received and not yet read by the process. */
   #received: Buffer[] = []
   #reading = false
   #paused = false
   #ending = false
   #endSent = false
   #endReceived = false
-  /** The other side reset the connection while bytes of it were not read yet: they still can be. */
+  /** The peer reset the connection. Bytes received before that can still be read. */
   #isBroken = false
   #closed = false
 
@@ -125,18 +124,18 @@ export class SimConnection implements Connection {
     this.#close(null)
   }
 
-  /** The connection broke, as this end sees it. */
+  /** Breaks the connection at this end only. */
   fail(code: string): void {
     if (!this.#closed) this.#close(codedError(code, `connection to ${this.remote}`))
   }
 
-  /** Something on the way ends the connection: both ends hear of it, this one at once. */
+  /** Resets the connection in the network. This end fails at once, the peer when the reset arrives. */
   reset(): void {
     this.#out?.send('reset')
     this.fail('ECONNRESET')
   }
 
-  /** The process was killed: its kernel says so (or, without power, does not). */
+  /** Closes for a killed process. Its kernel notifies the peer, unless the machine lost power. */
   abandon(farewell: 'end' | 'reset' | 'silent'): void {
     if (this.#closed) return
     if (farewell !== 'silent') this.#out?.send(farewell)
@@ -150,7 +149,7 @@ export class SimConnection implements Connection {
       return
     }
     if (this.#closed) {
-      // Nobody has this connection any more: the kernel says so.
+      // The connection is closed here, so the kernel answers with a reset.
       this.#out?.send('reset')
       return
     }
@@ -170,7 +169,7 @@ export class SimConnection implements Connection {
     if (this.#received.length === 0) this.fail('ECONNRESET')
   }
 
-  /** The peer's program read `bytes` of ours. */
+  /** The peer process has read `bytes` of our data. */
   #acknowledge(bytes: number): void {
     this.#unreadByPeer -= bytes
     const { windowBytes } = this.#options
@@ -204,7 +203,7 @@ export class SimConnection implements Connection {
     }
   }
 
-  /** A copy of the next `length` pending bytes: the kernel's own. */
+  /** Copies the next `length` pending bytes, as the kernel would. */
   #take(length: number): Buffer {
     const out = Buffer.allocUnsafe(length)
     let at = 0
@@ -232,7 +231,7 @@ export class SimConnection implements Connection {
     })
   }
 
-  /** Sees to it that the program reads what is there, in a turn of its own. */
+  /** Schedules an event that delivers the received data to the process. */
   #read(): void {
     if (this.#reading || this.#closed || this.#paused || this.#dataHandler === null) return
     if (this.#received.length === 0 && !this.#endReceived) return
@@ -255,7 +254,7 @@ export class SimConnection implements Connection {
     else this.#read()
   }
 
-  /** Segmentation by the network: a cut anywhere, or several flushes in one piece. */
+  /** Simulates segmentation: a split at any offset, or several flushes in one chunk. */
   #nextChunk(): Buffer {
     const first = must(this.#received[0], 'received bytes')
     if (this.#options.segmentation === 'none') {
@@ -269,7 +268,7 @@ export class SimConnection implements Connection {
     return all.subarray(0, cut)
   }
 
-  /** Tells the peer's kernel that its bytes were read; the news takes its time, and waits while the way is blocked. */
+  /** Acknowledges read bytes to the peer's kernel, after the link's latency and once it is not blocked. */
   #confirm(bytes: number): void {
     const peer = must(this.#peer, 'peer')
     const out = must(this.#out, 'stream')
@@ -282,7 +281,7 @@ export class SimConnection implements Connection {
     else world.schedule(out.latencyMs, 'ack', confirm)
   }
 
-  /** The peer sends no more: what is left here is sent, then this end closes too. */
+  /** The peer has half-closed: send the remaining data, then close this end too. */
   #onEnd(): void {
     if (this.#endSent) {
       this.#close(null)

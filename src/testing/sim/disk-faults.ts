@@ -1,6 +1,6 @@
 /**
- * What goes wrong with one simulated disk, and how slow it is. Rates are drawn by the test from its seed;
- * single faults are scripted with failNext(), stallSyncs() and friends on SimDisk.
+ * Faults and latencies of one simulated disk. A test draws the rates from its seed, and scripts single faults with
+ * failNext(), stallSyncs() and similar methods of SimDisk.
  */
 import { type CodedError, codedError } from '../../lib/coded-error.ts'
 import type { Random } from '../../lib/random.ts'
@@ -22,12 +22,12 @@ export type DiskOperation =
   | 'lock'
   | 'close'
 
-/** Mean milliseconds; every operation takes half of it plus an exponential rest. */
+/** Mean latencies in milliseconds: half is fixed, and half is exponentially distributed. */
 export interface DiskLatency {
   readonly readMs: number
   readonly writeMs: number
   readonly syncMs: number
-  /** Names: open, rename, remove, list… */
+  /** Metadata operations: open, rename, remove, list… */
   readonly otherMs: number
   /** Transfer time of large reads and writes. */
   readonly bytesPerMs: number
@@ -83,7 +83,7 @@ export class DiskFaults {
     Object.assign(this.rates, { readError: 0, writeError: 0, syncError: 0, slowSync: 0 })
   }
 
-  /** The error this operation must fail with, or null. Draws: call once per operation. */
+  /** The error that this operation must fail with, or null. It draws randomly, so call it once per operation. */
   next(operation: DiskOperation, path: string): CodedError | null {
     const code = this.#scriptedCode(operation, path) ?? (this.#drawn(operation) ? 'EIO' : null)
     return code === null ? null : codedError(code, `simulated fault, ${operation} '${path}'`)

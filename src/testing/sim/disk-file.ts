@@ -1,6 +1,6 @@
 /**
- * An open file of a SimMount. Operations in flight together take effect in any order, writeSync calls in
- * theirs. close() waits for what is in flight; after it nothing can begin (EBADF).
+ * Open file of a SimMount. Concurrent operations take effect in any order, except that writeSync calls keep theirs.
+ * close() waits for operations in flight, and later ones fail with EBADF.
  */
 import { assert } from '../../lib/assert.ts'
 import { codedError, isBug } from '../../lib/coded-error.ts'
@@ -11,7 +11,7 @@ import type { DiskOperation } from './disk-faults.ts'
 import { failIf, readFrom, syncFile, writeFile } from './file-operations.ts'
 import type { SimMount } from './mount.ts'
 
-/** What a write does: in full at completion, or in part when its process is killed before. */
+/** A write takes effect fully at completion, or partly if its process is killed first. */
 interface PreparedWrite {
   readonly size: number
   readonly perform: () => void
@@ -41,12 +41,12 @@ export class SimDiskFile implements DiskFile {
     this.#start('read', length, this.#guard(false, perform), done)
   }
 
-  /** Whoever uses what a failed one left in the buffer, or what an earlier one did, shall notice. */
+  /** Poisons the buffer first, to expose callers that use its contents after a failed read. */
   readNow(offset: number, into: Buffer): ReadNow {
     into.fill('?')
     const outcome = this.#closing ? 'none' : this.#disk.drawReadNow()
     if (outcome === 'none') return 'none'
-    // The medium was asked for what is not in memory.
+    // A read that was not served from the page cache went to the disk.
     const failure = outcome === 'warm' ? 'none' : 'stuck'
     try {
       const bytes = readFrom(this.#disk, this.#handle.file, this.path, offset, into.length)
@@ -57,7 +57,7 @@ export class SimDiskFile implements DiskFile {
     }
   }
 
-  /** The medium does not change by it. Nobody has a reason to ask for what is not there. */
+  /** Has no effect here, but asserts that the range is within the file. */
   readAhead(offset: number, length: number): void {
     const { size } = this.#handle.file
     assert(offset + length <= size, () => `'${this.path}' has ${size} bytes, not ${offset + length}`)
@@ -94,7 +94,7 @@ export class SimDiskFile implements DiskFile {
       path: this.path,
       bytes: size,
       perform: writeAndSync,
-      // The sync takes most of the time: by then all of it was written.
+      // The sync takes most of the time, and by then all bytes have been written.
       tear: () => (this.#disk.random.below(2) === 0 ? perform() : tear()),
       done: this.#counted(done),
       stalls: true,
@@ -149,9 +149,7 @@ export class SimDiskFile implements DiskFile {
     }
   }
 
-  /**
-   * The bytes are read at completion, as by the real disk; a caller that changed them meanwhile has a bug.
-   */
+  /** Like the real disk, reads the bytes at completion. A caller that changed them meanwhile has a bug. */
   #prepare(offset: number, chunks: readonly Buffer[]): PreparedWrite {
     const { file } = this.#handle
     const checksum = checksumOf(chunks)

@@ -1,4 +1,4 @@
-/** The simulated disk keeps what was synced and may lose the rest, in every way a disk does. */
+/** Tests of the simulated disk: it keeps what was synced, and may lose the rest in every way a real disk can. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'

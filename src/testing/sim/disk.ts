@@ -1,8 +1,7 @@
 /**
- * A simulated disk: the medium, which outlives processes. It knows what is synced and what is not, loses the
- * latter in crash(), and misbehaves as told (sim-disk-faults.ts). mount() gives a process its Disk, jobDisk()
- * its jobs theirs. Two ends of a process differ: kill -9 keeps what was written (the operating system has
- * it), crash() is the loss of power.
+ * Simulated disk, which outlives processes. It tracks what is synced, loses the rest in crash(), and injects faults
+ * (disk-faults.ts). mount() gives a process its Disk, and jobDisk() gives its jobs theirs. A process can end in two
+ * ways: kill -9 keeps what was written, because the operating system has it, while crash() is a power loss.
  */
 import { codedError } from '../../lib/coded-error.ts'
 import type { Random } from '../../lib/random.ts'
@@ -15,7 +14,7 @@ import { SimMount } from './mount.ts'
 import type { SimProcess } from './process.ts'
 import type { SimWorld } from './world.ts'
 
-/** How often a read at once finds its bytes in memory, and how often on the medium, 0-1; the others are declined. */
+/** The fractions of readNow() calls served from the page cache and from the disk. The rest are declined. */
 export interface Warmth {
   readonly warm: number
   readonly cold: number
@@ -24,7 +23,7 @@ export interface Warmth {
 export interface SimDiskOptions {
   readonly latency?: Partial<DiskLatency>
   readonly capacityBytes?: number
-  /** Default: reads at once are declined. */
+  /** Default: readNow() always declines. */
   readonly warmth?: Warmth
 }
 
@@ -50,13 +49,10 @@ export class SimDisk {
   readonly faults: DiskFaults
   readonly random: Random
   readonly counts: DiskCounts = { reads: 0, writes: 0, syncs: 0, bytesRead: 0, bytesWritten: 0 }
-  /**
-   * Everything the medium holds; for the faces (sim-mount.ts, sim-job-disk.ts) and for tests that look
-   * inside.
-   */
+  /** The disk's files and directories, for mount.ts, job-disk.ts and tests that inspect them. */
   readonly folders = new SimFolders()
   warmth: Warmth
-  /** What jobs are told that a sync took. */
+  /** The duration that a sync reports to jobs. */
   jobSyncMs = 0
   readonly #handles = new Set<OpenHandle>()
   readonly #mounted = new Set<SimProcess>()
@@ -76,7 +72,7 @@ export class SimDisk {
   /** The disk as `process` sees it, until it is killed. */
   mount(process: SimProcess): Disk {
     this.#mounted.add(process)
-    // Its own end comes first: what was under way may still open files.
+    // The mount's exit handler must run first, because operations in flight may still open files.
     const mount = new SimMount(this, process)
     process.onExit(() => {
       this.#mounted.delete(process)
@@ -85,17 +81,14 @@ export class SimDisk {
     return mount
   }
 
-  /**
-   * For jobs: synchronous, no latency of its own (the Jobs host gives each slice its time); stalls do not
-   * reach it.
-   */
+  /** The synchronous disk of jobs. It has no latency (the Jobs host delays each slice) and ignores stalls. */
   jobDisk(process: SimProcess | null = null): JobDisk {
     return new SimJobDisk(this, process)
   }
 
   /**
-   * Loss of power: kills every process that uses the disk, then loses what was not synced. Without `keep` the
-   * mode is drawn, for names and for each file.
+   * Power loss: kills every process that uses the disk, then loses unsynced data. Without `keep`, the mode is drawn at
+   * random for the directory entries and for each file.
    */
   crash(keep?: Keep): void {
     for (const process of this.#mounted) process.kill()
@@ -127,13 +120,13 @@ export class SimDisk {
     for (const resume of stalled) resume()
   }
 
-  /** Runs `resume` when syncs complete again; false when they do now. */
+  /** Queues `resume` until syncs are released. Returns false if they are not stalled. */
   stall(resume: () => void): boolean {
     this.#stalled?.push(resume)
     return this.#stalled !== null
   }
 
-  /** Fuller than this, growth fails with ENOSPC. */
+  /** Sets the size beyond which growth fails with ENOSPC. */
   setCapacity(bytes: number): void {
     this.#capacityBytes = bytes
   }
@@ -158,13 +151,13 @@ export class SimDisk {
     return bytes <= 0 ? 0 : Math.min(bytes, this.space().freeBytes)
   }
 
-  /** What a reader would see, or null when there is no such file: for tests. */
+  /** For tests: the file's current contents, or null if it does not exist. */
   peek(path: string): Buffer | null {
     const file = this.folders.find(path)
     return file === null ? null : file.read(0, file.size)
   }
 
-  /** Puts a whole new file there, durably. */
+  /** Durably creates a file with these contents. */
   store(path: string, bytes: Buffer): void {
     const folder = path.slice(0, path.lastIndexOf('/'))
     this.folders.makeFolder(folder)
@@ -174,21 +167,21 @@ export class SimDisk {
     this.folders.syncFolder(folder)
   }
 
-  /** Overwrites stored bytes, durably: damage, or a misdirected write of something else. */
+  /** Durably overwrites stored bytes, to simulate corruption or a misdirected write. */
   damage(path: string, offset: number, bytes: Buffer): void {
     const file = this.#existing(path)
     file.write(offset, bytes)
     file.sync()
   }
 
-  /** The second half of a file is gone, durably. */
+  /** Durably removes the second half of a file. */
   cutShort(path: string): void {
     const file = this.#existing(path)
     file.truncate(file.size >> 1)
     file.sync()
   }
 
-  /** A file is gone, durably. */
+  /** Durably removes a file. */
   lose(path: string): void {
     this.folders.remove(path)
     this.folders.syncFolder(path.slice(0, path.lastIndexOf('/')))
@@ -198,7 +191,7 @@ export class SimDisk {
     this.#existing(path).flipBit(offset, bit)
   }
 
-  /** For the mounts: a folder is its process's until that ends, or unlock(). Throws system errors, and LOCKED. */
+  /** For mounts: locks a directory until the process ends or unlock(). Throws system errors and LOCKED. */
   lock(folder: string, process: SimProcess): void {
     this.folders.list(folder)
     const holder = this.#locks.get(folder)
@@ -211,7 +204,7 @@ export class SimDisk {
     this.#locks.delete(folder)
   }
 
-  /** For the faces. */
+  /** For SimMount and SimJobDisk: registers an open file. */
   opened(file: SimFile, process: SimProcess | null): OpenHandle {
     const handle = { file, process }
     this.#handles.add(handle)
@@ -222,7 +215,7 @@ export class SimDisk {
     this.#handles.delete(handle)
   }
 
-  /** What the next read at once comes to. A disk that declines all of them draws nothing. */
+  /** Draws the outcome of the next readNow(). A disk that declines all of them draws nothing. */
   drawReadNow(): ReadNow {
     const { warm, cold } = this.warmth
     if (warm + cold === 0) return 'none'

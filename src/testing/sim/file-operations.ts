@@ -1,6 +1,6 @@
 /**
- * What both faces of a SimDisk (asynchronous for the loop, synchronous for jobs) do to it, with the faults
- * that the disk was told to have. Everything here takes effect at once and throws system errors.
+ * File operations shared by both interfaces of a SimDisk (asynchronous for the event loop, synchronous for jobs), with
+ * fault injection. They all take effect at once and throw system errors.
  */
 import { codedError } from '../../lib/coded-error.ts'
 import type { OpenMode } from '../../storage/disk.ts'
@@ -9,7 +9,7 @@ import type { DiskOperation } from './disk-faults.ts'
 import type { SimFile } from './file.ts'
 import type { SimProcess } from './process.ts'
 
-/** Opens for either face; throws system errors. */
+/** Opens a file, or throws a system error. */
 export function openFile(
   disk: SimDisk,
   path: string,
@@ -36,7 +36,7 @@ export function readFrom(disk: SimDisk, file: SimFile, path: string, offset: num
   return bytes
 }
 
-/** A failing write has written a random part. */
+/** A write that fails with EIO has written a random prefix. */
 export function writeFile(disk: SimDisk, file: SimFile, path: string, offset: number, bytes: Buffer): void {
   const fault = disk.faults.next('write', path)
   if (fault === null) {

@@ -1,7 +1,7 @@
 /**
- * The bytes of one simulated file: what a reader sees now and what a power failure may leave. Every sector
- * written since the last successful sync remembers its durable bytes (its "before"); a crash puts a random
- * choice of them back. A sector is the unit that is written whole or not at all.
+ * Contents of one simulated file: what a reader sees now, and what a power loss may leave. Every sector written since
+ * the last successful sync keeps a before-image of its durable bytes, and a crash restores a random subset of them. A
+ * sector is written atomically.
  */
 import { assert } from '../../lib/assert.ts'
 import type { Random } from '../../lib/random.ts'
@@ -9,8 +9,8 @@ import type { Random } from '../../lib/random.ts'
 export const SECTOR_BYTES = 512
 
 /**
- * What survives a power failure of all that was not synced: nothing, everything, a prefix in the order of
- * writing, or any subset. Synced data survives in every mode.
+ * Which unsynced data survives a power loss: none, all, a prefix in write order, or any subset. Synced data survives in
+ * every mode.
  */
 export type Keep = 'none' | 'all' | 'prefix' | 'subset'
 
@@ -23,7 +23,7 @@ export class SimFile {
   #cutSize = Infinity
   /** Sector number -> durable bytes (null: zeros), in the order of first writing. */
   #before = new Map<number, Buffer | null>()
-  /** The same for sectors whose sync failed: shown to readers, never written again by a later sync. */
+  /** The same for sectors whose sync failed. Readers see the new bytes, but no later sync writes them. */
   #lost = new Map<number, Buffer | null>()
 
   get size(): number {
@@ -73,7 +73,7 @@ export class SimFile {
     if (random.below(2) === 0) this.#durableSize = this.#size
   }
 
-  /** Inverts one bit of a stored byte, durably: damage by the medium. */
+  /** Durably flips one bit, to simulate corruption on the disk. */
   flipBit(offset: number, bit: number): void {
     assert(offset < this.#size, () => `Cannot flip a bit at ${offset}: size is ${this.#size}`)
     const flip = (bytes: Buffer, at: number): void => {

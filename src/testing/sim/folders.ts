@@ -1,7 +1,7 @@
 /**
- * The names of a simulated disk: what they are now, what a power failure leaves, and the changes between the
- * two. A creation, rename or removal is durable once its folder was synced; a crash keeps a random choice of
- * the others, each whole (a rename never leaves neither name). Folders themselves are durable at once.
+ * Directory tree of a simulated disk: the current entries, the durable ones, and the changes between them. A creation,
+ * rename or removal is durable once its directory is synced. A crash keeps a random subset of the other changes, each
+ * atomically (a rename never loses both names). Directories themselves are durable at once.
  */
 import { codedError } from '../../lib/coded-error.ts'
 import type { Random } from '../../lib/random.ts'
@@ -10,7 +10,7 @@ import { type Keep, SimFile } from './file.ts'
 
 interface Change {
   readonly folders: readonly string[]
-  /** All of it or nothing survives a crash. */
+  /** These survive a crash together or not at all. */
   readonly moves: readonly Move[]
 }
 
@@ -82,7 +82,7 @@ export class SimFolders {
     this.#change([folderOf(from), folderOf(to)], [{ removed: from, added: to, file }])
   }
 
-  /** With all that is in it. */
+  /** Renames a directory with all its contents. */
   #renameFolder(from: string, to: string): void {
     this.#needFolder(folderOf(to), `rename to '${to}'`)
     if (this.#folders.has(to)) throw codedError('ENOTEMPTY', `directory not empty, rename to '${to}'`)
@@ -107,7 +107,7 @@ export class SimFolders {
 
   removeFolder(path: string): void {
     if (this.list(path).length > 0) throw codedError('ENOTEMPTY', `directory not empty, rmdir '${path}'`)
-    // What was in it does not come back without it.
+    // A crash must not bring back the files of a removed directory.
     this.syncFolder(path)
     this.#folders.delete(normal(path))
   }
@@ -147,7 +147,7 @@ export class SimFolders {
     for (const name of this.#names.keys()) this.makeFolder(folderOf(name))
   }
 
-  /** A new, empty medium. */
+  /** Empties the disk. */
   clear(): void {
     this.#names.clear()
     this.#durableNames.clear()

@@ -1,17 +1,16 @@
 /**
- * The queue of the simulated world: events by (virtual time, tie). Ties are random numbers drawn when an
- * event is scheduled, so that events of the same instant run in an order that the seed decides and no code
- * may rely on. A cancelled event stays queued with `run` null until its time comes: removal would cost more
- * than skipping.
+ * Event queue of the simulated world, ordered by (virtual time, tie). The tie is a random number drawn when an event is
+ * scheduled, so simultaneous events run in an order that the seed decides and no code may rely on. A cancelled event
+ * stays queued with `run` null, because removing it would cost more than skipping it.
  */
 import type { Timer } from '../../lib/clock.ts'
 import type { SimProcess } from './process.ts'
 
 export class SimEvent implements Timer {
-  /** Virtual milliseconds at which it runs; later when its process is paused then. */
+  /** The virtual time at which it runs, unless its process is paused then. */
   time: number
   tie: number
-  /** Null for what no process does: the hardware, the network, the test itself. */
+  /** Null for events of the hardware, the network or the test itself. */
   readonly process: SimProcess | null
   readonly label: string
   run: (() => void) | null

@@ -1,7 +1,4 @@
-/**
- * The synchronous face of a SimDisk, for jobs: the same files, faults and crash rules as the asynchronous
- * one.
- */
+/** Synchronous interface of a SimDisk, for jobs. It has the same files, faults and crash rules as SimMount. */
 import { codedError } from '../../lib/coded-error.ts'
 import type { JobDisk, JobFile, OpenMode } from '../../storage/disk.ts'
 import type { OpenHandle, SimDisk } from './disk.ts'

@@ -1,4 +1,4 @@
-/** Simulated jobs: one slice per event, dead with their process. */
+/** Tests of simulated jobs: one slice runs per event, and jobs end with their process. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { JobSpec } from '../../storage/jobs.ts'

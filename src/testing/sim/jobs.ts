@@ -1,7 +1,7 @@
 /**
- * The simulated Jobs: runs one slice of one job per event of its process, over the process's SimDisk. A kill
- * stops the job in the middle, without running its clean-up code. Specs and outputs are cloned, as a thread
- * boundary would (SharedArrayBuffers pass by reference).
+ * Simulated Jobs host: runs one slice of one job per event of its process, over the process's SimDisk. A kill stops the
+ * job in the middle, without running its clean-up code. Specs and outputs are cloned, as a thread boundary would
+ * (SharedArrayBuffers pass by reference).
  */
 import { codedError, isBug } from '../../lib/coded-error.ts'
 import type { Random } from '../../lib/random.ts'

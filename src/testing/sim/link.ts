@@ -1,17 +1,17 @@
 /**
- * One direction between two simulated hosts, and the byte streams that run over it. Bytes of a stream arrive
- * in order or not at all. While the direction is blocked, or the receiving host has no power, they wait, as
- * TCP retransmits; a stream that makes no progress for too long breaks. Where bandwidth is limited the streams
- * take turns, a segment each, so that a few bytes never wait behind another stream's megabytes.
+ * Simulated link: one direction between two hosts, and the byte streams on it. The bytes of a stream arrive in order or
+ * not at all. While the link is blocked or the receiver has no power, they wait, as if TCP were retransmitting; a
+ * stream that makes no progress for too long breaks. With limited bandwidth, streams send segments round-robin, so a
+ * few bytes never wait for another stream's megabytes.
  */
 import type { Random } from '../../lib/random.ts'
 import type { SimConnection } from './connection.ts'
 import type { SimWorld } from './world.ts'
 
 export interface LinkOptions {
-  /** Least one-way latency. */
+  /** Minimum one-way latency. */
   readonly latencyMs: number
-  /** Mean of an exponential rest. */
+  /** The mean of an additional, exponentially distributed delay. */
   readonly jitterMs: number
   /** Probability of a delay with mean `tailMs` on top. */
   readonly tailRate: number
@@ -20,18 +20,18 @@ export interface LinkOptions {
   readonly bytesPerMs: number
 }
 
-/** What a stream sends at its turn. */
+/** The most that a stream sends in one round. */
 const SEGMENT_BYTES = 16 * 1024
 
 export class SimLink {
   readonly label: string
   options: LinkOptions
-  /** Those that wait for the way to be free. */
+  /** Streams that are stalled until the link or the receiver is back. */
   readonly waiting = new Set<SimStream>()
   readonly #world: SimWorld
   readonly #random: Random
   #blockedSinceMs = Infinity
-  /** Streams with something to send over a link of limited bandwidth, in the order of their turns. */
+  /** The round-robin queue of streams with data to send when bandwidth is limited. */
   readonly #senders: SimStream[] = []
   #transmitting = false
 
@@ -55,21 +55,21 @@ export class SimLink {
     this.#blockedSinceMs = Math.min(this.#blockedSinceMs, this.#world.nowMs)
   }
 
-  /** What waited arrives when it is sent again: within `retransmitMs`. */
+  /** Stalled data is retransmitted within `retransmitMs`. */
   unblock(retransmitMs: number): void {
     if (!this.blocked) return
     this.#blockedSinceMs = Infinity
     for (const stream of this.waiting) stream.retry(this.#random.float() * retransmitMs)
   }
 
-  /** One-way time of a packet once it is on its way. */
+  /** Draws the one-way delay of a packet. */
   delayMs(): number {
     const { latencyMs, jitterMs, tailRate, tailMs } = this.options
     const delayMs = latencyMs + this.#exponential(jitterMs)
     return tailRate > 0 && this.#random.float() < tailRate ? delayMs + this.#exponential(tailMs) : delayMs
   }
 
-  /** `stream` has something to send; it is asked for it segment by segment. */
+  /** Queues a stream that has data, which the link then takes segment by segment. */
   enqueue(stream: SimStream): void {
     this.#senders.push(stream)
     if (!this.#transmitting) this.#transmit()
@@ -89,7 +89,7 @@ export class SimLink {
   }
 }
 
-/** What a stream carries: bytes, the end of the stream, or the news that the connection is void. */
+/** Data, the end of the stream (FIN), or a reset (RST). */
 export type Packet = Buffer | 'end' | 'reset'
 
 interface InFlight {
@@ -105,13 +105,13 @@ export class SimStream {
   readonly #isReachable: () => boolean
   readonly #sender: SimConnection
   readonly #receiver: SimConnection
-  /** Taken by the kernel, and not on its way yet because bandwidth is limited. */
+  /** Taken by the kernel, but not sent yet because bandwidth is limited. */
   readonly #unsent: Packet[] = []
   readonly #queue: InFlight[] = []
   #lastArrivalMs = 0
   #waiting = false
   #isReset = false
-  /** Grows whenever something arrives: tells a stall from a slow stream. */
+  /** Incremented on every arrival, to distinguish a stalled stream from a slow one. */
   #progress = 0
 
   constructor(options: {
@@ -138,7 +138,7 @@ export class SimStream {
     return this.#unsent.length > 0
   }
 
-  /** One-way time without waiting: what the news of an arrival takes over this direction. */
+  /** The minimum one-way latency, which is what an acknowledgement takes in this direction. */
   get latencyMs(): number {
     return this.#link.options.latencyMs
   }
@@ -150,7 +150,7 @@ export class SimStream {
     if (this.#unsent.length === 1) this.#link.enqueue(this)
   }
 
-  /** For the link: the next `maxBytes` leave now. Returns how many bytes it were. */
+  /** For the link: sends up to `maxBytes` now and returns how many were sent. */
   transmit(maxBytes: number): number {
     const packet = this.#unsent.shift()
     if (packet === undefined) return 0
@@ -170,8 +170,8 @@ export class SimStream {
   }
 
   /**
-   * The sender's kernel forgets the connection: nothing is sent again, and the reset is sent once. Lost, it leaves the
-   * other side believing in the connection.
+   * The sender's kernel forgets the connection: nothing is retransmitted, and the reset is sent once. If it is lost,
+   * the peer is left with a half-open connection.
    */
   #reset(): void {
     this.#unsent.length = 0
@@ -186,7 +186,7 @@ export class SimStream {
     this.#link.waiting.delete(this)
   }
 
-  /** The way may be free again. */
+  /** Retries delivery, since the link may work again. */
   retry(delayMs: number): void {
     if (!this.#waiting) return
     this.#waiting = false

@@ -1,7 +1,7 @@
 /**
- * The Disk that one process has on a SimDisk. Every operation is an event of the hardware: it takes effect
- * when it completes, even while its process is paused; the process is told in a turn of its own. When the
- * process is killed, each operation in flight has happened, has not, or has half happened.
+ * Mount: one process's Disk on a SimDisk. Every operation is a hardware event that takes effect when it completes, even
+ * while the process is paused; the callback then waits for the process to resume. When the process is killed, each
+ * operation in flight takes effect fully, partly or not at all.
  */
 import type {
   Callback,
@@ -18,14 +18,14 @@ import { SimDiskFile } from './disk-file.ts'
 import { failIf, openFile } from './file-operations.ts'
 import type { SimProcess } from './process.ts'
 
-/** One thing in flight. */
+/** An operation in flight. */
 export interface MountOperation<T> {
   readonly kind: DiskOperation
   readonly path: string
   readonly bytes: number
   /** Takes effect; throws system errors. */
   readonly perform: () => T
-  /** Killed half-way; default: performed or not. */
+  /** The effect if the process is killed midway. By default it is performed fully or not at all. */
   readonly tear?: () => void
   readonly done: Callback<T>
   /** Waits while syncs are stalled. */
@@ -85,7 +85,7 @@ export class SimMount implements Disk {
     this.#submit('size', path, () => this.disk.folders.entry(path), done)
   }
 
-  /** There are no links here. */
+  /** The simulated disk has no symbolic links. */
   realPath(path: string, done: Callback<string>): void {
     this.#submit(
       'list',
@@ -183,7 +183,7 @@ export class SimMount implements Disk {
     this.disk.world.schedule(delayMs, this.#label + operation.kind, () => this.#complete(operation))
   }
 
-  /** For SimDiskFile: the same for writeSync, one after the other. */
+  /** For SimDiskFile: begins a writeSync. These run one at a time, in order. */
   startLogWrite(operation: MountOperation<void>): void {
     if (!this.#process.alive) return
     this.#logWrites.push(operation)
@@ -225,7 +225,7 @@ export class SimMount implements Disk {
         if (operation.tear !== undefined) operation.tear()
         else if (this.disk.random.below(2) === 0) operation.perform()
       } catch {
-        // Nobody is left to hear of the error.
+        // The process is gone, so the error has no receiver.
       }
     }
     this.#inFlight.clear()

@@ -1,6 +1,6 @@
 /**
- * What the simulated DNS says. Its addresses are names of hosts of the simulated network. Records change at any time,
- * and some askers may be told others than the rest.
+ * Simulated DNS. Its addresses are host names of the simulated network. Records may change at any time, and may differ
+ * by querying host.
  */
 import { codedError } from '../../lib/coded-error.ts'
 import type { Address } from '../../transport/network.ts'
@@ -14,17 +14,17 @@ export interface SimRecords {
 
 export class SimNames {
   readonly #records = new Map<string, SimRecords>()
-  /** Whoever asks gets an error with this code; '' = an answer. */
+  /** If not '', every query fails with this error code. */
   failure = ''
-  /** How often it was asked. */
+  /** The number of queries so far. */
   questions = 0
 
-  /** `asker`: the only host that is told so; '' = all that are told nothing else. */
+  /** Sets the records that host `asker` sees, or with '' the default for all other hosts. */
   set(name: string, records: SimRecords, asker = ''): void {
     this.#records.set(keyOf(name, asker), records)
   }
 
-  /** Throws what the asker is to get instead of an answer. */
+  /** Returns the records, or throws the error that `asker` gets. */
   ask<Kind extends keyof SimRecords>(name: string, kind: Kind, asker: string): NonNullable<SimRecords[Kind]> {
     this.questions++
     if (this.failure !== '') throw codedError(this.failure, name)
@@ -33,7 +33,7 @@ export class SimNames {
     return found
   }
 
-  /** The host behind a name; hosts are known by their own names, too. */
+  /** Resolves a name to a host. A name without records resolves to itself. */
   hostOf(name: string, asker: string): string {
     return this.#find(name, asker)?.hosts?.[0] ?? name
   }

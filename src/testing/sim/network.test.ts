@@ -1,4 +1,4 @@
-/** The simulated network: streams in order, partitions, resets, half-open connections. */
+/** Tests of the simulated network: ordered streams, partitions, resets and half-open connections. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { Connection, Network } from '../../transport/network.ts'

@@ -1,7 +1,7 @@
 /**
- * The simulated Network: hosts joined by links (sim-link.ts) on which connections run (sim-connection.ts). It
- * can lose power at a host, block any direction between any two hosts, delay, throttle and reset. A blocked
- * direction looks like silence: connections stay up until they time out, or go on when it heals.
+ * Simulated Network: hosts joined by links (link.ts) that carry connections (connection.ts). It can power off a host,
+ * block any direction between two hosts, delay, throttle and reset. A blocked direction looks like silence: connections
+ * stay up until they time out, or continue when it heals.
  */
 import { assert, must } from '../../lib/assert.ts'
 import type { Timer } from '../../lib/clock.ts'
@@ -17,17 +17,14 @@ import type { SimWorld } from './world.ts'
 
 export interface SimNetworkOptions {
   readonly link?: Partial<LinkOptions>
-  /**
-   * 'random' (default) cuts and joins what arrives anywhere; 'none' hands over what one turn wrote as one
-   * piece.
-   */
+  /** 'random' (default) splits and merges arriving data; 'none' delivers one event's writes as one chunk. */
   readonly segmentation?: 'random' | 'none'
   /**
-   * Bytes that both kernels hold for each direction of a connection, at its beginning. While the other program reads
-   * as fast as they come, they grow with what a round trip takes, up to sixteen times as much.
+   * The initial size of both kernels' buffers for each direction of a connection. While the reader keeps up, it grows
+   * with each round trip, up to sixteen times this size.
    */
   readonly windowBytes?: number
-  /** A connection whose bytes nobody acknowledges for this long breaks with ETIMEDOUT; as on Linux, 15 minutes. */
+  /** A connection with data unacknowledged for this long fails with ETIMEDOUT. Default: 15 minutes, as on Linux. */
   readonly userTimeoutMs?: number
   /** Longest wait for a retransmission after a blocked link heals. */
   readonly retransmitMs?: number
@@ -127,7 +124,7 @@ export class SimNetwork {
     })
   }
 
-  /** Loss of power at a host: its connections vanish without a word. Call it before killing the process. */
+  /** Power loss at a host: its connections vanish silently. Call it before killing the process. */
   powerOff(host: string): void {
     const at = this.#host(host)
     at.powered = false
@@ -180,7 +177,7 @@ export class SimNetwork {
     }
   }
 
-  /** Breaks one of the connections between two hosts, as `random` has it. */
+  /** Breaks one random connection between two hosts. */
   resetOneConnection(hostA: string, hostB: string, random: Random): void {
     const between = [...this.#host(hostA).connections].filter(({ remote }) => remote.startsWith(`${hostB}:`))
     const connection = between[random.below(Math.max(1, between.length))]
@@ -196,7 +193,7 @@ export class SimNetwork {
     return this.#host(host).connections.size
   }
 
-  /** Since when nothing gets from `from` to `to`; Infinity while it does. */
+  /** The time since which `from` cannot reach `to`, or Infinity if it can. */
   blockedSinceMs(from: string, to: string): number {
     return this.#links.get(`${from}>${to}`)?.blockedSinceMs ?? Infinity
   }
@@ -211,7 +208,7 @@ export class SimNetwork {
     return link
   }
 
-  /** For Dial: makes both ends; the server's program hears of its own in a turn of its own. */
+  /** For Dial: creates both ends. The server process accepts its end in a separate event. */
   join(route: Route, client: SimProcess, listener: SimListener): SimConnection {
     const { from, to, port } = route
     const server = must(to.process, 'process of a listener')
@@ -302,7 +299,7 @@ interface Route {
   readonly port: number
 }
 
-/** One attempt to connect: asks again while nothing answers, until its time is up. */
+/** One connection attempt. It retransmits while there is no answer, until its timeout. */
 class Dial {
   readonly #network: SimNetwork
   readonly #process: SimProcess

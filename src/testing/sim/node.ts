@@ -1,6 +1,6 @@
 /**
- * A machine of the simulated world: its disk, its clock and its place in the network outlive the processes it
- * runs. start() gives the seams of a new process; every end a process can have is a method.
+ * Simulated machine: its disk, clock and network address outlive the processes that it runs. start() returns the seams
+ * of a new process, and there is a method for every way in which a process can end.
  */
 
 import { assert, must } from '../../lib/assert.ts'
@@ -26,7 +26,7 @@ export interface SimNodeOptions {
   readonly jobs?: SimJobsOptions
 }
 
-/** What a program gets to know of the world. */
+/** A process's view of the simulated world. */
 export interface SimSeams {
   readonly process: SimProcess
   readonly clock: Clock
@@ -80,7 +80,7 @@ export class SimNode {
     return this.#seams(process, this.address)
   }
 
-  /** A second process on the same disk, with a network of its own as another container has it. */
+  /** Starts a second process on the same disk but with its own network, like another container. */
   startBeside(): SimSeams {
     const name = `${this.name}.${++this.#besides}`
     const process = this.world.spawn(name)
@@ -123,7 +123,7 @@ export class SimNode {
     this.#process?.resume()
   }
 
-  /** The machine sleeps: its processes stand still and so does their monotonic clock, while its wall clock goes on. */
+  /** Suspends the machine: its process and monotonic clock stop, while its wall clock keeps running. */
   sleepFor(durationMs: number): void {
     const process = this.process
     process.pause()

@@ -1,4 +1,4 @@
-/** The seam of passwords without the work: one iteration, told in a later turn as threads do. */
+/** Fast password hashing seam: one iteration, with the result deferred as it would be by a thread. */
 import { pbkdf2Sync } from 'node:crypto'
 import type { Clock } from '../../lib/clock.ts'
 import type { PasswordWork } from '../../services/accounts/passwords.ts'

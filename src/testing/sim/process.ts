@@ -1,7 +1,7 @@
 /**
- * One run of a program in the simulated world, from start to kill: what owns events. A killed process runs
- * nothing any more; a paused one (SIGSTOP, a long garbage collection, a stalled machine) runs what became due
- * when it is resumed, in the order in which it became due. A restart is a new SimProcess.
+ * Simulated process: the owner of events, from start to kill. A killed process runs nothing more. A paused one
+ * (SIGSTOP, a long garbage collection, a stalled machine) runs its overdue events in order when it resumes. A restart
+ * is a new SimProcess.
  */
 import { assert } from '../../lib/assert.ts'
 import type { SimEvent } from './heap.ts'
@@ -33,22 +33,17 @@ export class SimProcess {
     return this.#paused
   }
 
-  /** Since when it runs nothing, being paused or over; Infinity while it runs. */
+  /** The time since which the process has been paused or dead; Infinity while it runs. */
   get silentSinceMs(): number {
     return this.#silentSinceMs
   }
 
-  /**
-   * Runs `fn` in `delayMs` of world time unless the process is killed before; later when it is paused then.
-   */
+  /** Runs `fn` in `delayMs` of world time, or on resuming if paused then, or never if killed first. */
   schedule(delayMs: number, label: string, fn: () => void): SimEvent {
     return this.world.schedule(delayMs, label, fn, this)
   }
 
-  /**
-   * Runs `fn` at this instant in a later turn; functions deferred by one process keep their order
-   * (setImmediate).
-   */
+  /** Like setImmediate: runs `fn` at this instant in a later event, in order with other deferred calls. */
   defer(fn: () => void): void {
     this.#deferred.push(fn)
     if (this.#deferred.length === 1) this.schedule(0, 'defer', this.#runDeferred)
@@ -84,7 +79,7 @@ export class SimProcess {
     this.world.note('resumed', this)
     const held = this.#held
     this.#held = []
-    // Ties below every random one, in order: what waited runs as it became due, before anything newer.
+    // Increasing negative ties make the held events run in their order, before any newer event.
     held.forEach((event, i) => {
       this.world.reschedule(event, i / held.length - 1)
     })

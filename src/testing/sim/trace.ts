@@ -1,6 +1,6 @@
 /**
- * What happened last in a simulated world (a bounded ring, for printing) and a rolling hash of all that
- * happened (for comparing two runs of one seed).
+ * Trace of a simulated world: a ring buffer of the latest events for printing, and a rolling hash of all events for
+ * comparing two runs of one seed.
  */
 
 const FNV_PRIME = 0x01000193

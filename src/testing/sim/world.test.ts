@@ -1,4 +1,4 @@
-/** The simulated world: one seed, one course of events. */
+/** Tests of the simulated world: the seed determines the course of events. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { SimClock, SimTime } from './clock.ts'

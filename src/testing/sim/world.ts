@@ -1,7 +1,7 @@
 /**
- * The deterministic world: one seed decides everything that happens in it. Virtual time advances from event
- * to event; one event runs at a time and is one "turn" of its process. The same seed and the same program
- * give the same events, which the rolling hash proves. Nothing in it may read a real clock, a real random
+ * Deterministic discrete-event simulator: one seed decides everything that happens. Virtual time advances from event to
+ * event. One event runs at a time, and stands for one event-loop iteration of its process. The same seed and the same
+ * code give the same events, which the rolling hash proves. Nothing in it may read a real clock or a real random
  * source, or depend on promise order.
  */
 import { assert } from '../../lib/assert.ts'
@@ -51,7 +51,7 @@ export class SimWorld {
     return this.#eventCount
   }
 
-  /** Equal for two runs exactly when (but for collisions) the same events ran at the same times. */
+  /** Barring collisions, equal for two runs if and only if the same events ran at the same times. */
   get hash(): string {
     return this.#trace.hash()
   }
@@ -76,8 +76,8 @@ export class SimWorld {
   }
 
   /**
-   * Runs `fn` when the present event is over, before the next one: the end of the turn. What the test does
-   * between events is a turn of its own, which ends when the world goes on.
+   * Runs `fn` at the end of the current event, before the next one. What the test does between events counts as an
+   * event of its own, which ends when the world continues.
    */
   atTurnEnd(fn: () => void): void {
     if (this.#isRunning) this.#turnEnds.push(fn)
@@ -116,7 +116,7 @@ export class SimWorld {
     })
   }
 
-  /** Runs everything due within `durationMs`, then stands exactly that much later. */
+  /** Runs all events due within `durationMs`, and advances the time by exactly that much. */
   runFor(durationMs: number): void {
     const endMs = this.#nowMs + durationMs
     this.#reporting(() => {

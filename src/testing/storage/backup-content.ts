@@ -1,6 +1,6 @@
 /**
- * What is in a backup, for tests: its tables and its manifest become a store on a simulated disk, and the engine over
- * it answers reads.
+ * Backup reader for tests: installs a backup's SSTables and manifest as a store on a simulated disk, and serves reads
+ * from an engine on top of it.
  */
 
 import { commandTable } from '../../engine/commands/command-table.ts'
@@ -14,7 +14,7 @@ export class BackupContent {
   readonly engine: KvEngine
   readonly #fixture = new StoreFixture()
 
-  /** `tables`: every table that the manifest names, whole. */
+  /** `tables` must hold every SSTable that the manifest names, in full. */
   constructor(manifest: Buffer, tables: ReadonlyMap<string, Buffer>) {
     const fixture = this.#fixture
     const store = fixture.open()
@@ -37,7 +37,7 @@ export class BackupContent {
         return outcome.reply.toString()
       } catch (error) {
         if (error !== MISS) throw error
-        // Released with the process: what is asked for once may be asked for again.
+        // The pin is never released, because the same keys may be read again.
         this.#fixture.wait((done) =>
           this.#fixture.store.fetch([...engine.missedKeys], [...engine.missedRanges], done),
         )

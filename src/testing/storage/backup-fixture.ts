@@ -1,6 +1,6 @@
 /**
- * A place for backups on a simulated disk, for tests, and the state of a store as the source of one. Processes come and
- * go, the place stays.
+ * Backup fixture: a backup destination on a simulated disk that outlives processes, and a backup source made from a
+ * store.
  */
 import { assert, must } from '../../lib/assert.ts'
 import type { Clock } from '../../lib/clock.ts'
@@ -15,7 +15,7 @@ import type { StoreFixture } from './store-fixture.ts'
 
 export const PLACE = '/backups'
 
-/** What one process has of the place. */
+/** One process's view of the destination. */
 export interface PlaceUser {
   readonly process: SimProcess
   readonly clock: Clock
@@ -31,7 +31,7 @@ export class PlaceFixture {
     this.disk = new SimDisk(world, 'backups')
   }
 
-  /** A new process that uses the place. */
+  /** Starts a new process that uses the destination. */
   user(name = 'taker'): PlaceUser {
     const process = this.world.spawn(name)
     const clock = new SimClock(process, new SimTime(this.world))
@@ -56,7 +56,7 @@ export class PlaceFixture {
     return value
   }
 
-  /** Names below the place, sorted. */
+  /** The sorted file names under the destination. */
   files(): string[] {
     return this.disk.folders
       .paths()

@@ -1,6 +1,6 @@
 /**
- * One write-ahead log on a simulated disk, for tests: processes come and go, the disk stays. Drives the world
- * until what was asked for is done, so that tests read as sequences.
+ * Write-ahead log fixture on a simulated disk that outlives processes. Its methods run the simulation until the
+ * operation is done, so tests read as sequential code.
  */
 import { assert, must } from '../../lib/assert.ts'
 import { type Entry, EntryKind, encodeEntry } from '../../protocol/entry.ts'
@@ -61,14 +61,14 @@ export class LogFixture {
     return this.log.group(1)
   }
 
-  /** Starts a process that opens the log; throws what openLog refuses with. */
+  /** Starts a process that opens the log. Throws if that fails. */
   open(overrides: Partial<LogOptions> = {}): LogGroup {
     const error = this.tryOpen(overrides)
     if (error !== null) throw error
     return this.group
   }
 
-  /** Null, or what openLog refused with. */
+  /** Like open(), but returns the error, or null on success. */
   tryOpen(overrides: Partial<LogOptions> = {}): Error | null {
     let answer: Error | null | undefined
     this.start((error) => {
@@ -108,7 +108,7 @@ export class LogFixture {
     this.sync((done) => group.append(entries, state, done))
   }
 
-  /** Appends one entry per text behind the last one. */
+  /** Appends one entry per text after the last entry. */
   appendTexts(term: number, ...texts: readonly string[]): void {
     const next = this.group.lastIndex() + 1
     this.append(texts.map((text, i) => textEntry(term, next + i, text)))
@@ -124,13 +124,13 @@ export class LogFixture {
     this.world.runUntil(() => isDone, 'durable')
   }
 
-  /** Writes what is gathered and waits for it. */
+  /** Writes the pending batch and waits for it. */
   settle(): void {
     this.append([])
     this.world.runFor(100)
   }
 
-  /** The payload texts of entries [first, last], read in whatever way it takes. */
+  /** The payloads of all entries as text, read from disk if necessary. */
   texts(group: LogGroup = this.group): string[] {
     const out: string[] = []
     while (group.firstIndex() + out.length <= group.lastIndex()) {
@@ -167,7 +167,7 @@ export class LogFixture {
     this.#process?.kill()
   }
 
-  /** Loss of power. */
+  /** Simulates a power loss. */
   crash(...keep: Parameters<SimDisk['crash']>): void {
     this.disk.crash(...keep)
   }

@@ -1,6 +1,6 @@
 /**
- * The second model of the log: plain arrays. It keeps the state after every operation since the last one that
- * is known to be durable, because after a crash the log may show any of those states, and no other.
+ * Reference model of the write-ahead log, in plain arrays. It keeps the state after every operation since the last one
+ * known to be durable, because after a crash the log may show any of those states and no other.
  */
 import { assert, must } from '../../lib/assert.ts'
 import type { HardState } from '../../raft/types.ts'
@@ -51,7 +51,7 @@ export class LogModel {
     return must(this.#states[0], 'state')
   }
 
-  /** Applies an operation; the value is its number, for `acknowledged`. */
+  /** Applies an operation and returns its number, for acknowledged(). */
   operate(group: number, change: (group: ModelGroup) => void): number {
     const next = this.state.map((one) => ({ ...one, entries: [...one.entries] }))
     change(must(next[group], 'group'))
@@ -67,7 +67,7 @@ export class LogModel {
     this.#firstOperation = operation
   }
 
-  /** The log was opened again and shows `found`: it must be one of the states that a crash may leave. */
+  /** Whether `found`, the state of the reopened log, is one that a crash may leave. If so, adopts it. */
   recovered(found: ModelState): boolean {
     const wanted = JSON.stringify(found)
     const at = this.#states.findIndex((state) => JSON.stringify(afterRestart(state)) === wanted)
@@ -82,7 +82,7 @@ export class LogModel {
   }
 }
 
-/** The commit index is written lazily: a start raises it to what was compacted. */
+/** The commit index is written lazily, and startup raises it to the compaction point. */
 function afterRestart(state: ModelState): ModelState {
   return state.map((group) => {
     const commitIndex = Math.max(group.hardState.commitIndex, group.compactIndex)

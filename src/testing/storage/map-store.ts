@@ -1,6 +1,6 @@
 /**
- * A store in memory for tests of the engine and of whatever sits on it: same answers as storage/store, with
- * misses on demand. A key that missed stays readable after fetch() until release(), as a pinned block would.
+ * In-memory store for tests of the engine and the layers above it. It behaves like the LSM tree, with optional random
+ * misses. After fetch(), a key stays readable until release(), as if its block were pinned.
  */
 import type { EngineStore, RowRange } from '../../engine/state/store.ts'
 import { prefixOf, type ValuePrefix } from '../../engine/state/value-prefix.ts'
@@ -49,7 +49,7 @@ export class MapStore implements EngineStore, StateView {
     return this.#rows.get(key) ?? null
   }
 
-  /** Always cuts, so that a command that looks beyond the prefix shows. */
+  /** Always truncates, to expose a command that reads beyond the prefix. */
   getPrefix(key: ByteString): Buffer | ValuePrefix | null {
     const value = this.get(key)
     return value === null ? null : prefixOf(value)
@@ -62,7 +62,7 @@ export class MapStore implements EngineStore, StateView {
     valueBytes = Number.POSITIVE_INFINITY,
   ): Row[] {
     const isPinned = this.#pinned.has(idOf({ from, to, limit }))
-    // Tests that look at everything have no bound, and nothing of theirs misses.
+    // Tests that inspect all rows pass no bound, and their reads never miss.
     if (this.missShare > 0 && valueBytes < Number.POSITIVE_INFINITY && !isPinned) this.#perhapsMiss()
     const keys = this.#keys()
     const rows: Row[] = []
@@ -74,7 +74,7 @@ export class MapStore implements EngineStore, StateView {
     return rows
   }
 
-  /** As storage/store: any row of the range. */
+  /** Like the LSM tree's method: picks any row of the range. */
   seek(from: ByteString, to: ByteString, fraction: number): { from: ByteString; rows: number } | null {
     const rows = this.range(from, to, Number.POSITIVE_INFINITY)
     const row = rows[Math.floor(fraction * rows.length)]
@@ -94,13 +94,13 @@ export class MapStore implements EngineStore, StateView {
 
   readonly hasPinRoom = true
 
-  /** A copy of everything. */
+  /** Pins the state by copying it. */
   pin(): PinnedState {
     const rows = this.range('', null, Infinity)
     const values = new Map(this.#rows)
     let isGone = false
     const view = new RowView()
-    /** Gives items on until `visit` says false. */
+    /** Passes items to `visit` until it returns false. */
     const reading = <Item>(items: readonly Item[], visit: (item: Item, index: number) => boolean): Walk => {
       let at = 0
       return {
@@ -138,7 +138,7 @@ export class MapStore implements EngineStore, StateView {
     }
   }
 
-  /** Makes reads of `keys` and `ranges` certain until release(). */
+  /** Guarantees that reads of `keys` and `ranges` do not miss until release(). */
   fetch(keys: readonly ByteString[], ranges: readonly RowRange[] = []): void {
     for (const key of keys) this.#pinned.add(key)
     for (const range of ranges) this.#pinned.add(idOf(range))
@@ -160,7 +160,7 @@ export class MapStore implements EngineStore, StateView {
   }
 }
 
-/** Keys begin with four bytes of a database; nothing else is so long and begins so. */
+/** The id cannot collide with a key, because keys begin with a four-byte database number. */
 function idOf({ from, to, limit }: Pick<RowRange, 'from' | 'limit'> & { to: ByteString | null }): string {
   return `range ${from} ${to} ${limit}`
 }

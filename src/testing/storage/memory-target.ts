@@ -1,4 +1,4 @@
-/** A place for backups in memory, for tests: what it holds can be looked at, damaged, and made to fail. */
+/** In-memory backup destination whose objects a test can inspect or corrupt, and whose calls it can make fail. */
 import { codedError } from '../../lib/coded-error.ts'
 import type { BackupTarget, ObjectWriter, StoredObject } from '../../storage/backup/types.ts'
 import type { Callback } from '../../storage/disk.ts'
@@ -6,13 +6,13 @@ import type { Callback } from '../../storage/disk.ts'
 export class MemoryTarget implements BackupTarget {
   readonly place: string
   readonly objects = new Map<string, Buffer>()
-  /** What the next calls answer with; null: they work. */
+  /** If set, calls fail with this error. */
   failure: Error | null = null
   /** Names of objects that the disk cannot read. */
   readonly unreadable = new Set<string>()
   readonly #defer: (fn: () => void) => void
 
-  /** `defer` runs what it gets in a later turn. */
+  /** `defer` runs a function in a later event-loop iteration. */
   constructor(defer: (fn: () => void) => void = setImmediate, place = '/backups') {
     this.#defer = defer
     this.place = place
@@ -56,7 +56,7 @@ export class MemoryTarget implements BackupTarget {
     })
   }
 
-  /** Nothing shows of what is not committed. */
+  /** Does nothing, because uncommitted objects are never stored. */
   removeUnfinished(_beforeMs: number, done: Callback): void {
     this.#answer(done, undefined, () => {})
   }

@@ -1,6 +1,6 @@
 /**
- * One store on a simulated disk, for tests: processes come and go, the disk stays. Drives the world until
- * what was asked for is done, so that tests read as sequences.
+ * LSM tree fixture on a simulated disk that outlives processes. Its methods run the simulation until the operation is
+ * done, so tests read as sequential code.
  */
 import { assert, must } from '../../lib/assert.ts'
 import type { ByteString } from '../../lib/bytes.ts'
@@ -49,13 +49,13 @@ export class StoreFixture {
     return must(this.#store, 'open store')
   }
 
-  /** Starts a process that opens the store; throws what openStore refuses with. */
+  /** Starts a process that opens the store. Throws if that fails. */
   open(overrides: Partial<StoreOptions> = {}): Store {
     this.start(overrides)
     return this.store
   }
 
-  /** Opens and waits; the store before must be gone. */
+  /** Opens the store and waits. The previous process must be gone. */
   start(overrides: Partial<StoreOptions> = {}): void {
     assert(this.#process === null || !this.#process.alive, 'The process before is gone')
     const process = this.world.spawn('store')
@@ -98,7 +98,7 @@ export class StoreFixture {
     return value
   }
 
-  /** One entry: puts (null deletes) and its end at the next index. */
+  /** Applies one entry at `index`: its puts (null deletes), then endEntry(). */
   entry(index: number, changes: Readonly<Record<ByteString, string | null>>, term = 1): void {
     for (const [key, value] of Object.entries(changes)) {
       this.store.put(key, value === null ? null : Buffer.from(value, 'latin1'))
@@ -118,7 +118,7 @@ export class StoreFixture {
     this.world.runFor(2_000)
   }
 
-  /** The value of `key` by whatever way it takes. */
+  /** The value of `key`, fetched from disk if necessary. */
   read(key: ByteString): string | null {
     const pin = this.fetch([key])
     const value = this.store.get(key)
@@ -160,12 +160,12 @@ export class StoreFixture {
     this.#process?.kill()
   }
 
-  /** Loss of power. */
+  /** Simulates a power loss. */
   crash(...keep: Parameters<SimDisk['crash']>): void {
     this.disk.crash(...keep)
   }
 
-  /** Names in the store's folder, sorted. */
+  /** The sorted file names in the store's directory. */
   files(): string[] {
     return this.disk.folders
       .paths()

@@ -1,7 +1,7 @@
 /**
- * A random life of a store beside a sorted map: entries of puts, deletions and drops; reads by every way;
- * seals, compactions, faults, kills and losses of power. After each of them the store must say what the map
- * says. One seed decides everything.
+ * Model-based test driver that compares a store with a sorted map. It applies entries of puts, deletes and range drops,
+ * reads through every interface, and adds seals, compactions, faults, kills and power losses. After each step the store
+ * must agree with the map. One seed decides everything.
  */
 import assert from 'node:assert/strict'
 import type { ByteString } from '../../lib/bytes.ts'
@@ -20,7 +20,7 @@ type ModelMap = Map<ByteString, Buffer>
 export interface StoreModelOptions extends StoreFixtureOptions {
   /** Distinct keys in use. */
   readonly keys?: number
-  /** Values are at most this long; now and then one of 100 times that. */
+  /** The usual maximum size of a value. An occasional one is up to 100 times larger. */
   readonly valueSize?: number
 }
 
@@ -29,7 +29,7 @@ interface HeldPin {
   readonly keys: readonly ByteString[]
 }
 
-/** A pinned state and what it must go on saying. */
+/** A pinned state and the contents that it must keep returning. */
 interface HeldState {
   readonly pinned: PinnedState
   readonly map: ModelMap
@@ -45,13 +45,13 @@ export class StoreModel {
   #pins: HeldPin[] = []
   #states: HeldState[] = []
   #scans = 0
-  /** Processes so far. */
+  /** The number of restarts so far. */
   #life = 0
-  /** What get() gave out, and copies of it. */
+  /** The buffers that get() returned, each with a copy. */
   readonly #given: (readonly [Buffer, Buffer])[] = []
   /** Pages of pinned states that were compared. */
   pages = 0
-  /** The same of keys that were looked up in them. */
+  /** Lookups in pinned states that were compared. */
   lookups = 0
 
   constructor(seed: number, options: StoreModelOptions = {}) {
@@ -104,7 +104,7 @@ export class StoreModel {
     this.fixture.store.seal(Buffer.from(`meta ${this.log.length}`))
   }
 
-  /** Every key by get(), after a fetch where needed, and every row by a range. */
+  /** Checks some keys with get(), fetching where needed, and all rows with a range read. */
   checkAll(): void {
     for (let i = 0; i < 20; i++) this.checkKey(this.key())
     const rows = this.fixture.rows()
@@ -117,7 +117,7 @@ export class StoreModel {
     pin.release()
   }
 
-  /** get() without a fetch before it: right, or MISS. */
+  /** A get() without a prior fetch must return the right value or throw MISS. */
   checkGet(key: ByteString): void {
     try {
       const value = this.fixture.store.get(key)
@@ -128,14 +128,12 @@ export class StoreModel {
     }
   }
 
-  /** Whatever checkGet() was given is as it was. */
+  /** Checks that no buffer returned to checkGet() has changed since. */
   checkGiven(): void {
     for (const [value, copy] of this.#given) assert.deepEqual(value, copy)
   }
 
-  /**
-   * A range that may take several turns, during which others may write: its answer is the map when it comes.
-   */
+  /** Starts an asynchronous range read during which writes continue. It must match the map at completion. */
   startScan(): void {
     const from = this.key()
     const to = this.random.below(3) === 0 ? null : this.key()
@@ -149,7 +147,7 @@ export class StoreModel {
     })
   }
 
-  /** The synchronous range: right, or MISS. */
+  /** A synchronous range read must return the right rows or throw MISS. */
   checkRange(): void {
     const from = this.key()
     const limit = 1 + this.random.below(30)
@@ -184,7 +182,7 @@ export class StoreModel {
     this.#states.push({ pinned: this.fixture.store.pin(), map: new Map(this.#map) })
   }
 
-  /** A page of a pinned state, up or down, while others may write: as it was when it was pinned. */
+  /** Scans a page of a pinned state in either direction while writes continue. It must be unchanged. */
   startPage(): void {
     const state = this.#states[this.random.below(Math.max(1, this.#states.length))]
     if (state === undefined) return
@@ -205,7 +203,7 @@ export class StoreModel {
     })
   }
 
-  /** Some keys of a pinned state, in slices, while others may write. */
+  /** Looks up some keys of a pinned state, in slices, while writes continue. */
   startLookup(): void {
     const state = this.#states[this.random.below(Math.max(1, this.#states.length))]
     if (state === undefined) return
@@ -245,7 +243,7 @@ export class StoreModel {
     this.reopen(overrides)
   }
 
-  /** After the process ended: the store is at a manifest, and the log gives the rest. */
+  /** Reopens the store at its manifest after the process ended, and replays the rest of the log. */
   reopen(overrides: Partial<StoreOptions> = {}): void {
     this.#life++
     this.#pins = []

@@ -1,7 +1,4 @@
-/**
- * Moves a snapshot from one store to another the way nodes do, for tests; may stop early or damage what it
- * carries.
- */
+/** Snapshot transfer for tests: copies a snapshot between two stores as nodes do, and can stop early or corrupt it. */
 import type { SnapshotFile, StoreSnapshot } from '../../storage/store/types.ts'
 import type { StoreFixture } from './store-fixture.ts'
 

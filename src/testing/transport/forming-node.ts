@@ -1,4 +1,4 @@
-/** One process on a simulated network and disk that takes part in formation (R8) and does nothing else. */
+/** Bootstrap fixture: a process on a simulated network and disk that runs only the cluster bootstrap (R8). */
 import assert from 'node:assert/strict'
 import { must } from '../../lib/assert.ts'
 import { silentLogger } from '../../lib/logger.ts'
@@ -17,10 +17,10 @@ export interface FormingOptions {
   readonly world: TransportWorld
   readonly host: string
   readonly self: Member
-  /** The nodes it was told by name; or none, and it has a directory of addresses. */
+  /** The nodes configured by name. It is empty if the node has a directory of addresses instead. */
   readonly listed: readonly ListedNode[]
   readonly directory?: FormationDirectory
-  /** Or DNS has them at this name, so many. */
+  /** Alternatively, a DNS name for discovery and the expected number of nodes. */
   readonly found?: { readonly name: string; readonly expect: number }
 }
 
@@ -76,7 +76,7 @@ export class FormingNode {
     return must(this.#driver, 'formation')
   }
 
-  /** What formation waits for, in words; '' before it has begun. */
+  /** What the bootstrap is waiting for, as text; '' before it has begun. */
   get reasons(): string {
     return this.#driver?.status().reasons.join('; ') ?? ''
   }

@@ -1,7 +1,6 @@
 /**
- * A node whose hello lacks `speaks` at the other end of a connection, as far as silence goes: it answers pings, and
- * pings by itself only when it heard nothing for a second. So where it only receives, and data never stops, it says
- * nothing.
+ * Fake peer of an older version, whose hello lacks `speaks`. It models only the keepalives: it answers pings, and pings
+ * only after a second without input. So it stays silent while it receives a continuous stream of data.
  */
 import type { Clock } from '../../lib/clock.ts'
 import { limits } from '../../protocol/limits.ts'
@@ -16,7 +15,7 @@ const TICK_MS = 50
 const PING_MS = 1_000
 
 export class OldPeer {
-  /** Frames of others than the connection itself. */
+  /** The number of frames received, not counting the connection's own. */
   frames = 0
   isClosed = false
   readonly #clock: Clock

@@ -1,6 +1,6 @@
 /**
- * Transports in a simulated world, without the nodes above them: what tests of the transport and of formation
- * share. Every call of the handlers is recorded.
+ * Transport fixture: transports in a simulated world without the nodes above them, shared by the transport and
+ * bootstrap tests. It records every call of the handlers.
  */
 import { must } from '../../lib/assert.ts'
 import { type PeerId, peerIdOf } from '../../protocol/members.ts'
@@ -34,11 +34,11 @@ export class TransportNode implements TransportHandlers {
   readonly frames: ReceivedFrame[] = []
   readonly peersSeen: PeerInfo[] = []
   readonly controlLost: PeerId[] = []
-  /** Lanes that got another connection to some peer. */
+  /** The lanes that reconnected to some peer. */
   readonly reconnected: Lane[] = []
   readonly refusals: string[] = []
   hello: HelloInfo
-  /** What sits on the transport, if anything: hears what was recorded. */
+  /** The layer above the transport, if any. Recorded calls are forwarded to it. */
   user: Partial<TransportHandlers> = {}
   #transport: Transport | null = null
 
@@ -146,7 +146,7 @@ export function helloOf(name: string, boot: string): HelloInfo {
   }
 }
 
-/** What to tell a transport about others. */
+/** The peer list for these nodes, as setPeers() takes it. */
 export function peersOf(...nodes: readonly TransportNode[]): { name: string; address: string }[] {
   return nodes.map((node) => ({ name: node.hello.name, address: `${node.hello.name}:${PEER_PORT}` }))
 }
