@@ -34,8 +34,14 @@ const LAYERS: Readonly<Record<string, readonly string[]>> = {
   engine: ['lib', 'protocol', 'lua', 'sql'],
   storage: ['lib', 'protocol', 'raft', 'engine'],
   transport: ['lib', 'protocol', 'raft', 'engine'],
-  ...Object.fromEntries(NODE.map((layer) => [layer, [...CORE, ...NODE]])),
-  frontends: [...CORE, ...NODE],
+  api: CORE,
+  replica: [...CORE, 'api'],
+  // These three work on a Raft group through api/group.ts and cannot reach into its replica.
+  services: [...CORE, 'api'],
+  backup: [...CORE, 'api'],
+  query: [...CORE, 'api'],
+  node: [...CORE, ...NODE],
+  frontends: [...CORE, 'api'],
   client: ['lib', 'protocol'],
   console: ['lib', 'protocol', 'client'],
   server: [...CORE, ...NODE, 'frontends'],
@@ -93,7 +99,11 @@ describe('layers', () => {
         .filter((file) => LAYERS[layerOf(file.path)] !== undefined)
         .flatMap((file) => {
           const layer = layerOf(file.path)
-          const allowed = [layer, ...(LAYERS[layer] ?? []), ...(file.isTest ? ['testing'] : [])]
+          const allowed = [
+            layer,
+            ...(LAYERS[layer] ?? []),
+            ...(file.isTest ? ['testing', ...(NODE.includes(layer) ? NODE : [])] : []),
+          ]
           return localImports(file)
             .filter((entry) => {
               const target = layerOf(entry.path)
@@ -102,6 +112,30 @@ describe('layers', () => {
             })
             .map((entry) => `${file.path} imports ${entry.path}`)
         }),
+    )
+  })
+
+  test('a running node enters replica/ only through RaftGroup', () => {
+    const entrances = ['raft-group', 'timing', 'apply-trace'].map((name) => `src/replica/${name}.ts`)
+    // These work on the files of a node that is not running.
+    const offline = /^src\/node\/(restore|inspect)\//
+    none(
+      program
+        .filter(({ path }) => !['replica', 'testing'].includes(layerOf(path)) && !offline.test(path))
+        .flatMap((file) => [
+          ...localImports(file)
+            .filter(({ path }) => layerOf(path) === 'replica' && !entrances.includes(path))
+            .map(({ path }) => `${file.path} imports ${path}`),
+          ...places(file, /\bgroup\.replica\b/),
+        ]),
+    )
+  })
+
+  test('only node/ knows which group there is', () => {
+    none(
+      program
+        .filter(({ path }) => !['node', 'testing'].includes(layerOf(path)))
+        .flatMap((file) => places(file, /\bDEFAULT_GROUP\b|\.group\(\d/)),
     )
   })
 

@@ -3,7 +3,7 @@
  * of the cluster.
  */
 
-import type { Backups } from '../backup/source.ts'
+import { AclRules } from '../engine/accounts/acl/rules.ts'
 import type { SettingName } from '../engine/cluster/settings.ts'
 import type { Effects } from '../engine/effects/effects.ts'
 import type { Histogram } from '../lib/histogram.ts'
@@ -12,7 +12,8 @@ import type { Command, CommandSpec } from '../protocol/commands.ts'
 import type { ErrorCode } from '../protocol/errors.ts'
 import type { Member, PeerId } from '../protocol/members.ts'
 import type { ConfState, Role } from '../raft/types.ts'
-import type { RandomPlace } from '../replica/clients/random-key.ts'
+import type { BackupSource } from '../storage/backup/types.ts'
+import type { Callback } from '../storage/disk.ts'
 import type { Accounts, LiveAccount } from './accounts.ts'
 import type { BackupFigures } from './backup-metrics.ts'
 import type { Waiting } from './blocking.ts'
@@ -36,6 +37,12 @@ export interface Principal {
 }
 
 export const ROOT: Principal = { name: 'default', account: null }
+
+/** What a principal may do, and what its commands call further; null: root. Who is off or dropped may do nothing. */
+export function rulesOf({ account }: Principal): AclRules | null {
+  if (account === null) return null
+  return AclRules.of(account.now?.isOn === true ? account.now.acl : '')
+}
 
 /**
  * One client connection (or one HTTP request) as the cluster sees it: commands of one session take effect in the
@@ -154,19 +161,32 @@ export interface HealthCheck {
 }
 
 /** What metrics show beside the status. Histograms are live: read them, and keep none. */
-export interface Measurements {
-  /** Of entries, in seconds by stage (docs/metrics.md): queued, synced, committed, applied, replied. */
-  readonly stages: Readonly<Record<string, Histogram>>
+export interface Measurements extends GroupMetrics {
   /** Seconds per write and sync of the log. */
   readonly logSync: Histogram
   readonly peers: readonly PeerMeasurement[]
+  readonly watches: WatchMeasurement
+  /** Those that the node makes by itself. */
+  readonly backups: BackupFigures
+}
+
+export interface GroupMetrics {
+  /** The latency of log entries in seconds, by stage (docs/metrics.md): queued, synced, committed, applied, replied. */
+  readonly stages: Readonly<Record<string, Histogram>>
   /** This node's wall clock minus what the cluster's show, in ms (R12); 0 while that is not known. */
   readonly clockSkewMs: number
   /** The length of a recent outage that was too long to count towards TTLs (R12); else 0. */
   readonly uncountedOutageMs: number
-  readonly watches: WatchMeasurement
-  /** Those that the node makes by itself. */
-  readonly backups: BackupFigures
+  readonly jobs: readonly JobMetrics[]
+}
+
+/** The counters of one leader job since this process started. */
+export interface JobMetrics {
+  readonly name: string
+  readonly rowsRead: number
+  readonly commands: number
+  /** Reads that failed, and commands that the cluster refused or lost. */
+  readonly failures: number
 }
 
 /** The watches of this node, and the ring of recent changes that they read. */
@@ -232,6 +252,21 @@ export interface EffectsListener {
   reset(): void
   /** MONITOR: a script that a client of this node ran has called a command. Kept only for those who have it. */
   scriptCalled?(database: number, words: readonly Buffer[]): void
+}
+
+/** About `rows` rows from `key` on are one choice. */
+export interface RandomPlace {
+  readonly key: Buffer
+  readonly rows: number
+}
+
+/** What doors and schedules take backups from. */
+export interface Backups {
+  /**
+   * The state that a linearizable read would see, or a newer one. Errors have an ErrorCode as their code. `done` may
+   * take as long as the node's tables need to be written.
+   */
+  open(options: ExecuteOptions, done: Callback<BackupSource>): void
 }
 
 export interface Executor {

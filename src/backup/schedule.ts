@@ -5,15 +5,13 @@
 
 import { type BackupFigures, NO_BACKUPS } from '../api/backup-metrics.ts'
 import type { BackupPlan } from '../api/backup-plan.ts'
-import { type ExecuteOptions, type Executor, ROOT } from '../api/execute.ts'
-import { stateCommand } from '../engine/kv/kv-command.ts'
-import type { Engine } from '../engine/types.ts'
+import type { Backups } from '../api/execute.ts'
+import type { Group } from '../api/group.ts'
 import type { Clock, Timer } from '../lib/clock.ts'
 import { codedError } from '../lib/coded-error.ts'
 import type { Logger } from '../lib/logger.ts'
 import type { Random } from '../lib/random.ts'
 import { errorMeaning } from '../protocol/errors.ts'
-import type { ReplicaHost } from '../replica/supervisor.ts'
 import type { Callback, Disk } from '../storage/disk.ts'
 import type { Log } from '../storage/log/types.ts'
 import { PlannedBackups } from './planned-backups.ts'
@@ -21,18 +19,15 @@ import { PlannedBackups } from './planned-backups.ts'
 const LOOK_MS = 250
 /** While there is no plan. */
 const IDLE_MS = 2_000
-const READ_MS = 5_000
 /** So many places of former plans may hang before no other is opened. */
 const HANGING_MAX = 2
 /** The node keeps this many times its reserve free on its disk before a backup may have anything of it. */
 const RESERVES = 2
 
-export type ScheduledNode = Pick<Executor, 'execute' | 'openSession' | 'backups'>
-
 export interface BackupScheduleOptions {
   readonly plan: () => BackupPlan | null
   readonly clusterId: string
-  readonly group: number
+  readonly group: Group
   readonly clock: Clock
   readonly random: Random
   readonly logger: Logger
@@ -42,14 +37,11 @@ export interface BackupScheduleOptions {
   /** R6: the node's reserve on its disk. */
   readonly lowSpaceBytes: number
   readonly log: Log
-  readonly engine: Engine
-  readonly host: ReplicaHost
-  readonly node: ScheduledNode
+  readonly sources: Backups
 }
 
 export class BackupSchedule {
   readonly #options: BackupScheduleOptions
-  readonly #read: Omit<ExecuteOptions, 'deadlineMs'>
   #plan: BackupPlan | null = null
   #planned: PlannedBackups | null = null
   /** Of plans that do not hold any more: those whose places have not answered yet. */
@@ -64,11 +56,6 @@ export class BackupSchedule {
 
   constructor(options: BackupScheduleOptions) {
     this.#options = options
-    this.#read = {
-      session: options.node.openSession(),
-      consistency: 'linearizable',
-      principal: ROOT,
-    }
   }
 
   start(): void {
@@ -93,9 +80,9 @@ export class BackupSchedule {
   }
 
   #noteLeader(): void {
-    const { replica } = this.#options.host
-    if (replica.leading) this.#ledLast = true
-    else if (replica.core.leader !== 0 && !this.#isLeaving) this.#ledLast = false
+    const { group } = this.#options
+    if (group.leaderTimeMs() !== null) this.#ledLast = true
+    else if (group.cluster.leader !== 0 && !this.#isLeaving) this.#ledLast = false
   }
 
   /** The shutdown begins. A leader still archives its log in stop(), because its successor may be stopping too. */
@@ -115,8 +102,7 @@ export class BackupSchedule {
 
   /** R9: log up to here may go, as far as its archive is concerned. */
   get freeIndex(): number {
-    const hasRoom = this.#options.host.space.state === 'ok'
-    return hasRoom && this.#planned !== null ? this.#planned.freeIndex : Number.POSITIVE_INFINITY
+    return this.#planned?.freeIndex ?? Number.POSITIVE_INFINITY
   }
 
   /** An ordinary end of the process would wait for a place, perhaps for ever. */
@@ -130,18 +116,22 @@ export class BackupSchedule {
   }
 
   #carryOut(plan: BackupPlan): PlannedBackups {
-    const { host, engine, node } = this.#options
-    const { replica } = host
-    const { wallTime } = engine
+    const { group, clusterId, clock, random, logger, log, sources } = this.#options
+    const { wallTime } = group.state
     return new PlannedBackups({
-      ...this.#options,
+      clusterId,
+      clock,
+      random,
+      logger,
+      log,
+      group: group.id,
       plan,
       wallTime,
-      logMs: () => (replica.leading && plan === this.#plan && !this.#isStopped ? replica.time.nowMs() : null),
-      wallMs: () => wallTime.toWall(Math.max(engine.stampMs, replica.time.staleMs())),
+      logMs: () => (plan === this.#plan && !this.#isStopped ? group.leaderTimeMs() : null),
+      wallMs: () => wallTime.toWall(Math.max(group.state.stampMs, group.logTimeMs())),
       toWall: (logMs) => wallTime.pastToWall(logMs),
-      appliedIndex: () => replica.applier.index,
-      openSource: (done) => node.backups.open(this.#readOptions(), done),
+      appliedIndex: () => group.cluster.appliedIndex,
+      openSource: (done) => sources.open(group.ownReadOptions('linearizable'), done),
       confirm: (done) => this.#confirm(done),
       mayOpen: () => this.#refusal(),
       hasRoom: (done) => this.#hasRoom(plan, done),
@@ -153,12 +143,9 @@ export class BackupSchedule {
     return codedError('ETIMEDOUT', 'former places for backups still do not answer: repair these mounts first')
   }
 
-  #readOptions(): ExecuteOptions {
-    return { ...this.#read, deadlineMs: this.#options.clock.monotonicMs() + READ_MS }
-  }
-
   #confirm(done: Callback): void {
-    this.#options.node.execute(stateCommand(0), this.#readOptions(), ({ error }) =>
+    const { group } = this.#options
+    group.readBarrier(group.ownReadOptions('linearizable'), (error) =>
       done(error === null ? null : codedError(error, errorMeaning(error))),
     )
   }

@@ -4,39 +4,23 @@
  * node but that the tables stay until it is over; any member can give one.
  */
 
-import type { ExecuteDone, ExecuteOptions } from '../api/execute.ts'
-import { stateCommand } from '../engine/kv/kv-command.ts'
+import type { Backups, ExecuteOptions } from '../api/execute.ts'
+import type { Checkpoint, Group } from '../api/group.ts'
 import { stateFigures } from '../engine/state-figures.ts'
 import type { Clock } from '../lib/clock.ts'
 import { codedError } from '../lib/coded-error.ts'
-import type { Command } from '../protocol/commands.ts'
 import { type ErrorCode, errorMeaning } from '../protocol/errors.ts'
 import { limits } from '../protocol/limits.ts'
-import { decodeMeta } from '../replica/durable/meta.ts'
 import type { BackupHead, BackupSource } from '../storage/backup/types.ts'
 import type { Callback } from '../storage/disk.ts'
 import { GoneError } from '../storage/store/errors.ts'
-import type { Store, StoreSnapshot } from '../storage/store/types.ts'
+import type { StoreSnapshot } from '../storage/store/types.ts'
 import { ReadPace } from './read-throttle.ts'
-
-/** What doors and schedules take backups from. */
-export interface Backups {
-  /**
-   * The state that a linearizable read would see, or a newer one. Errors have an ErrorCode as their code. `done` may
-   * take as long as the node's tables need to be written.
-   */
-  open(options: ExecuteOptions, done: Callback<BackupSource>): void
-}
 
 export interface BackupSourcesOptions {
   readonly clock: Clock
-  readonly store: Pick<Store, 'snapshot' | 'readFile' | 'manifestMeta'>
-  readonly execute: (command: Command, options: ExecuteOptions, done: ExecuteDone) => void
-  /** Calls `done` when all that is applied by now is in a durable manifest; with false when that does not come. */
-  readonly persist: (done: (isDurable: boolean) => void) => void
-  /** Of an applied entry; null when the log does not have it any more. */
-  readonly checksumOf: (index: number, done: (checksum: number | null) => void) => void
-  /** This node and its cluster, for the head. */
+  readonly group: Group
+  /** This node and its cluster, for the backup's header. */
   readonly origin: () => Pick<BackupHead, 'clusterId' | 'node' | 'version'>
 }
 
@@ -63,10 +47,11 @@ export class BackupSources implements Backups {
       this.#open--
       refuse(code, detail, done)
     }
-    this.#options.execute(stateCommand(0), { ...options, consistency: 'linearizable' }, ({ error }) => {
+    const { group } = this.#options
+    group.readBarrier({ ...options, consistency: 'linearizable' }, (error) => {
       if (error !== null) return refused(error, '')
-      this.#options.persist((isDurable) => {
-        if (isDurable) this.#hold((source) => done(null, source))
+      group.checkpoint((checkpoint) => {
+        if (checkpoint !== null) done(null, this.#hold(checkpoint))
         else refused('NOT_READY', 'its state could not be written to its disk in time')
       })
     })
@@ -79,23 +64,13 @@ export class BackupSources implements Backups {
     for (const source of [...this.#held]) source.end(codedError('GONE', 'the node is short of disk space'))
   }
 
-  #hold(done: (source: BackupSource) => void): void {
-    const { store, origin, checksumOf } = this.#options
-    const snapshot = store.snapshot()
+  #hold({ snapshot, engineState, lastChecksum, read }: Checkpoint): BackupSource {
     const { index, term } = snapshot
-    const figures = stateFigures(decodeMeta(store.manifestMeta).engine)
-    checksumOf(index, (lastChecksum) =>
-      done(this.#heldSource({ ...origin(), index, term, lastChecksum, ...figures }, snapshot)),
-    )
-  }
-
-  #heldSource(head: BackupHead, snapshot: StoreSnapshot): BackupSource {
-    const { store } = this.#options
     const held = new HeldSource({
-      head,
+      head: { ...this.#options.origin(), index, term, lastChecksum, ...stateFigures(engineState) },
       snapshot,
       pace: this.#pace,
-      read: (table, offset, length, done) => store.readFile(table, offset, length, done),
+      read,
       onRelease: () => {
         this.#held.delete(held)
         this.#open--

@@ -27,6 +27,7 @@ import { openStore } from '../storage/store/store.ts'
 import type { Store } from '../storage/store/types.ts'
 import { loadFormation } from './bootstrap/bootstrap-driver.ts'
 import type { FormationRecord } from './bootstrap/bootstrap-record.ts'
+import { DEFAULT_GROUP } from './default-group.ts'
 import { judgeFolder, type ReadParts } from './missing-files.ts'
 
 export interface NodeStorageOptions {
@@ -64,8 +65,6 @@ export interface NodeStorage {
   readonly beginLog: (done: () => void) => void
   close(done: () => void): void
 }
-
-const GROUP = 0
 
 export function openNodeStorage(options: NodeStorageOptions, done: Callback<NodeStorage>): void {
   const fail = (error: Error): void => done(error, undefined as never)
@@ -120,7 +119,7 @@ function openBoth(
   }
   openLog(logOptions, (error, log) => {
     if (error !== null) return refuse(error)
-    const { install } = log.recovered(GROUP)
+    const { install } = log.recovered(DEFAULT_GROUP)
     openStore(
       {
         folder: `${folder}/store`,
@@ -140,12 +139,12 @@ function openBoth(
       },
       (failure, store) => {
         if (failure !== null) return log.close(() => refuse(failure))
-        if (install !== null) log.group(GROUP).installed(install.index)
+        if (install !== null) log.group(DEFAULT_GROUP).installed(install.index)
         const beginLog = (begun: () => void): void => {
-          log.group(GROUP).append([], log.recovered(GROUP).hardState, begun)
+          log.group(DEFAULT_GROUP).append([], log.recovered(DEFAULT_GROUP).hardState, begun)
           log.flush()
         }
-        const replayed = { applied: store.manifestIndex, last: log.group(GROUP).lastIndex() }
+        const replayed = { applied: store.manifestIndex, last: log.group(DEFAULT_GROUP).lastIndex() }
         openApplyTrace({ ...options, ...replayed }, (trace) => {
           reportFailure(trace, logger)
           const close = (closed: () => void): void =>

@@ -1,8 +1,7 @@
 /**
- * A node: takes part in formation (R8) over its opened storage and transport, and then runs its replica.
- * Implements the internal call for the doors from the first moment on: until the node is formed commands wait.
+ * Node: the wiring of one process. It takes part in bootstrap (R8), starts its Raft group when the cluster exists, and
+ * implements the Executor that frontends call. Commands that arrive before the cluster exists wait for it.
  */
-
 import type { Accounts } from '../api/accounts.ts'
 import { NO_BACKUPS } from '../api/backup-metrics.ts'
 import type { Waiting } from '../api/blocking.ts'
@@ -15,87 +14,181 @@ import type {
   Measurements,
   NodeStatus,
   Position,
+  RandomPlace,
   Session,
 } from '../api/execute.ts'
 import type { SnapshotDone, SnapshotOptions } from '../api/listing.ts'
 import type { LiveQueries } from '../api/live.ts'
 import type { SqlExecutor } from '../api/sql.ts'
 import type { Watch, WatchOptions } from '../api/watch.ts'
-import type { BackupSources } from '../backup/source.ts'
+import { BackupSchedule } from '../backup/schedule.ts'
+import { BackupSources } from '../backup/source.ts'
 import type { SettingName } from '../engine/cluster/settings.ts'
 import { commandTable } from '../engine/commands/command-table.ts'
-import type { KvEngine } from '../engine/engine.ts'
+import { KvEngine } from '../engine/engine.ts'
+import { CollectionIds } from '../engine/keyspace/collections/collection-ids.ts'
+import { ENGINE_LEVEL } from '../engine/level.ts'
 import { assert } from '../lib/assert.ts'
 import type { Scheduler } from '../lib/scheduler.ts'
 import type { Command } from '../protocol/commands.ts'
-import type { OrderedSession } from '../replica/clients/pending.ts'
-import { type RandomPlace, randomPlace } from '../replica/clients/random-key.ts'
-import { refusalOf } from '../replica/members/admission.ts'
-import { formingStatus, type NodeIdentity, nodeStatus, positionOf } from '../replica/status.ts'
-import { openReplicaHost, type ReplicaHost } from '../replica/supervisor.ts'
+import { limits } from '../protocol/limits.ts'
+import type { Member } from '../protocol/members.ts'
+import { TableFiles } from '../query/parquet/table-files.ts'
+import { RaftGroup } from '../replica/raft-group.ts'
+import { randomPlace } from '../services/random-key.ts'
 import type { Connection } from '../transport/network.ts'
 import { FrameType, type PeerInfo, type Transport } from '../transport/types.ts'
 import type { FormationResult } from './bootstrap/bootstrap.ts'
+import { FormationDriver } from './bootstrap/bootstrap-driver.ts'
 import { compareClusterFlag } from './bootstrap/bootstrap-status.ts'
-import { decodeInvitation } from './bootstrap/invitation.ts'
-import { measurements } from './measurements.ts'
-import { helloOf } from './node-defaults.ts'
+import { Discovery } from './bootstrap/discovery.ts'
+import { decodeInvitation, encodeInvitation } from './bootstrap/invitation.ts'
+import { directoryOf } from './bootstrap/seed-directory.ts'
+import { DEFAULT_GROUP } from './default-group.ts'
+import { GroupServices } from './group-services.ts'
+import { helloOf, lowSpaceBytes } from './node-defaults.ts'
 import type { NodeOptions } from './node-options.ts'
-import { GROUP, type NodeBasis, NodeParts } from './node-parts.ts'
 import type { NodeStorage } from './node-storage.ts'
 
-/** What is left then has an outcome that nobody here will know. */
+/** How long a shutdown waits for the commands of blocked clients. The outcome of those that remain is unknown. */
 const SETTLE_MS = 1_000
+
+/** What openNode() has opened. */
+export interface NodeResources {
+  readonly scheduler: Scheduler
+  readonly storage: NodeStorage
+  readonly transport: Transport
+  readonly self: Member
+  readonly bootId: string
+}
 
 export class Node implements Executor {
   readonly commands = commandTable
-  readonly #basis: NodeBasis
+  readonly scheduler: Scheduler
+  readonly sql: SqlExecutor
+  readonly accounts: Accounts
+  readonly live: LiveQueries
+  readonly waiting: Waiting
+  readonly backups: BackupSources
+  readonly group: RaftGroup
+  /** The engine and the storage are public for offline tools and the simulation's checkers. */
+  readonly engine: KvEngine
+  readonly storage: NodeStorage
+  /** The Parquet export; null until the group has started. */
+  files: TableFiles | null = null
   readonly #options: NodeOptions
-  readonly #storage: NodeStorage
+  readonly #resources: NodeResources
   readonly #transport: Transport
-  readonly #parts: NodeParts
+  readonly #services: GroupServices
+  /** Null if this node was given a list of members, or nothing. */
+  readonly #discovery: Discovery | null
+  readonly #formation: FormationDriver
+  /** Null until the group has started, and if backups cannot be configured. */
+  #schedule: BackupSchedule | null = null
   #formed: FormationResult | null = null
-  #host: ReplicaHost | null = null
-  /** Where clients reach the doors. */
-  #addresses: Pick<NodeIdentity, 'redisAddress' | 'httpAddress'>
+  /** Where clients reach the frontends. */
+  #addresses: { readonly redisAddress: string; readonly httpAddress: string }
   #nextSession = 1
   #stopped = false
 
-  /** Made by openNode() (open-node.ts). */
-  constructor(basis: NodeBasis) {
-    const { redisAddress, httpAddress } = basis.options.settings
-    this.#basis = basis
-    this.#options = basis.options
-    this.#storage = basis.storage
-    this.#transport = basis.transport
-    this.#addresses = { redisAddress, httpAddress }
-    this.#parts = new NodeParts(basis, {
-      host: () => this.#host,
-      lack: () => this.status().reasons[0],
+  constructor(options: NodeOptions, resources: NodeResources) {
+    const { settings, seams, logger } = options
+    const { clock, network } = seams
+    const { scheduler, storage } = resources
+    this.#options = options
+    this.#resources = resources
+    this.#transport = resources.transport
+    this.#addresses = { redisAddress: settings.redisAddress, httpAddress: settings.httpAddress }
+    this.scheduler = scheduler
+    this.storage = storage
+    const ids = new CollectionIds(settings.collectionShape)
+    this.engine = new KvEngine(storage.store, () => clock.monotonicMs(), settings.engineLevel, ids)
+    this.group = this.#makeGroup()
+    this.#services = new GroupServices(this.group, {
+      clock,
+      scheduler,
+      random: seams.random.fork('accounts'),
+      passwordWork: seams.passwordWork,
+      watchHistoryBytes: settings.watchHistoryBytes,
       status: () => this.status(),
-      execute: (command, options, done) => this.execute(command, options, done),
-      openSession: () => this.openSession(),
-      formed: (result) => this.#onFormed(result),
+      files: () => this.files,
+      onBug: (error) => logger.error('A statement met a mistake in this program', { stack: error.stack }),
+    })
+    this.sql = this.#services.sql
+    this.accounts = this.#services.accounts
+    this.live = this.#services.live
+    this.waiting = this.#services.waiting
+    this.backups = new BackupSources({
+      clock,
+      group: this.group,
+      origin: () => ({ clusterId: this.#clusterId, node: resources.self.name, version: options.version }),
+    })
+    const { discovery = null } = settings
+    this.#discovery = discovery === null ? null : new Discovery({ clock, network, ...discovery })
+    this.#formation = this.#makeFormation()
+  }
+
+  #makeGroup(): RaftGroup {
+    const { settings, seams, logger, onFatal, onDead } = this.#options
+    const { self, bootId, transport } = this.#resources
+    const { log, store, trace, damage } = this.storage
+    const options = {
+      group: DEFAULT_GROUP,
+      self,
+      bootId,
+      clock: seams.clock,
+      logger,
+      transport,
+      disk: seams.disk,
+      folder: settings.folder,
+      log,
+      store,
+      trace,
+      damage,
+      engine: this.engine,
+      timing: settings.timing,
+      coreLimits: settings.coreLimits ?? {},
+      trailingLogBytes: settings.trailingLogBytes,
+      lowSpaceBytes: this.#lowSpaceBytes,
+      slicedReplyBytes: settings.clientBytes ?? limits.clientBytes,
+      confirmOutageUntil: settings.confirmOutageUntil ?? 0,
+      engineLevelMax: settings.engineLevel ?? ENGINE_LEVEL,
+      onFatal,
+      onDead,
+    }
+    return new RaftGroup(options, () => this.status().reasons[0])
+  }
+
+  #makeFormation(): FormationDriver {
+    const { settings, seams, logger } = this.#options
+    const { storage, transport, self } = this.#resources
+    return new FormationDriver({
+      self,
+      listed: settings.cluster.filter(({ name }) => name !== ''),
+      directory: directoryOf(self, settings.cluster, settings.discovery?.expect ?? null),
+      discovery: this.#discovery,
+      record: storage.formation,
+      clock: seams.clock,
+      disk: seams.disk,
+      dataFolder: settings.folder,
+      transport,
+      logger,
+      beginLog: storage.beginLog,
+      onFormed: (result) => this.#onFormed(result),
     })
   }
 
+  get #clusterId(): string {
+    return this.#formed?.clusterId ?? ''
+  }
+
+  get #lowSpaceBytes(): number {
+    const { settings } = this.#options
+    return settings.lowSpaceBytes > 0 ? settings.lowSpaceBytes : lowSpaceBytes(settings)
+  }
+
   start(): void {
-    this.#parts.formation.start()
-  }
-
-  /** The replica once the node is formed; for the server's shutdown and for checkers. */
-  get host(): ReplicaHost | null {
-    return this.#host
-  }
-
-  /** The applied state; for checkers. */
-  get engine(): KvEngine {
-    return this.#parts.engine
-  }
-
-  /** Log, store and folder; for checkers. */
-  get storage(): NodeStorage {
-    return this.#storage
+    this.#formation.start()
   }
 
   get peerPort(): number {
@@ -109,146 +202,112 @@ export class Node implements Executor {
   }
 
   execute(command: Command, options: ExecuteOptions, done: ExecuteDone): void {
-    if (this.#host !== null && !this.#stopped) this.#host.execute(command, options, done)
-    else this.#parts.early.take(command, options, done)
-  }
-
-  get sql(): SqlExecutor {
-    return this.#parts.sql
-  }
-
-  get accounts(): Accounts {
-    return this.#parts.accounts
-  }
-
-  get scheduler(): Scheduler {
-    return this.#basis.scheduler
-  }
-
-  get live(): LiveQueries {
-    return this.#parts.live
+    this.group.execute(command, options, done)
   }
 
   openSession(): Session {
-    const id = this.#nextSession++
-    const session: OrderedSession = { id, closed: false, lastWrite: 0, newestWrite: null, reads: [] }
-    return session
+    return this.group.openSession(this.#nextSession++)
   }
 
   closeSession(session: Session): void {
     session.closed = true
-    this.#parts.waiting.leave(session)
-  }
-
-  get waiting(): Waiting {
-    return this.#parts.waiting
+    this.#services.waiting.leave(session)
   }
 
   listen(listener: EffectsListener): () => void {
-    return this.#parts.effects.listen(listener)
+    return this.group.listen(listener)
   }
 
   wantNotices(classes: number): void {
-    this.#parts.engine.wantNotices(classes)
+    this.engine.wantNotices(classes)
   }
 
   setting(name: SettingName): string | null {
-    return this.#parts.engine.setting(name)
+    return this.group.state.setting(name)
   }
 
   status(): NodeStatus {
-    const identity = this.#identity()
-    const host = this.#host
-    if (host === null) return formingStatus(identity, this.#parts.formation.status().reasons)
-    const nowMs = this.#options.seams.clock.monotonicMs()
-    const { replica, space, leaving } = host
-    const transport = this.#transport
-    return nodeStatus({
-      ...this.#storage,
-      identity,
-      replica,
-      engine: this.#parts.engine,
-      space,
-      transport,
-      timing: this.#options.settings.timing,
-      nowMs,
-      leaving,
-    })
+    const { self, bootId } = this.#resources
+    const { version, machine = null } = this.#options
+    const identity = { self, bootId, clusterId: this.#clusterId, version, machine, ...this.#addresses }
+    return this.group.status(identity, () => this.#formation.status().reasons)
   }
 
   position(): Position {
-    return positionOf(this.#basis.self.name, this.#parts.engine, this.#host?.replica ?? null)
+    return this.group.position()
   }
 
   openSnapshot(options: SnapshotOptions, done: SnapshotDone): void {
-    this.#parts.listings.open(options, done)
-  }
-
-  get backups(): BackupSources {
-    return this.#parts.backups
+    this.#services.listings.open(options, done)
   }
 
   watch(options: WatchOptions, onReady: () => void): Watch | null {
-    return this.#parts.watches.open(options, onReady)
+    return this.#services.watches.open(options, onReady)
   }
 
   randomPlace(database: number, fraction: number): RandomPlace {
-    return randomPlace({ engine: this.#parts.engine, store: this.#storage.store }, database, fraction)
+    return randomPlace({ engine: this.engine, store: this.storage.store }, database, fraction)
   }
 
   get oldestWatchRevision(): number {
-    return this.#parts.watches.history.oldestRevision
+    return this.#services.watches.history.oldestRevision
   }
 
   measurements(): Measurements {
-    const { watches, schedule } = this.#parts
-    const replica = this.#host?.replica ?? null
-    return measurements(this.#storage.log, this.#transport, watches, replica, schedule?.figures ?? NO_BACKUPS)
+    const { size, history } = this.#services.watches
+    const names = new Set<string>()
+    return {
+      ...this.group.metrics(),
+      logSync: this.storage.log.syncDurations,
+      // Another incarnation of a member may have had the same name; the newest one counts.
+      peers: this.#transport
+        .traffic()
+        .toReversed()
+        .filter(({ info }) => !names.has(info.name) && names.add(info.name))
+        .map(({ info, rttMs, connections, framesDropped, bytesIn, bytesOut }) => {
+          return { name: info.name, rttMs, connections, framesDropped, bytesIn, bytesOut }
+        }),
+      watches: { open: size, historyBytes: history.bytes, oldestRevision: history.oldestRevision },
+      backups: this.#schedule?.figures ?? NO_BACKUPS,
+    }
   }
 
-  /** A place for backups does not answer, and an ordinary end of the process would wait for it. */
+  /** A backup destination does not answer, and an ordinary exit of the process would wait for it. */
   get isHeldUp(): boolean {
-    return this.#parts.schedule?.isHanging === true
+    return this.#schedule?.isHanging === true
   }
 
   takeExecutedMs(): number {
-    return this.#parts.engine.takeExecutedMs()
+    return this.engine.takeExecutedMs()
   }
 
   admin(request: AdminRequest, done: (error: string | null) => void): void {
-    if (this.#host === null) return done('this node is not a member of a cluster yet')
-    this.#parts.adminDesk.request(request, done)
+    this.group.admin(request, done)
   }
 
   replicasHolding(session: Session): number {
-    return this.#host?.replicasHolding(session.lastWrite) ?? 0
+    return this.group.replicasHolding(session.lastWrite)
   }
 
   shutdown(now: boolean): void {
     this.#options.onShutdown(now)
   }
 
-  /** R17, first step: leadership goes to another node if one can take it within `waitMs`. */
+  /** R17, first step: transfers leadership if another node can take it within `waitMs`. */
   leave(waitMs: number, done: () => void): void {
-    if (this.#host === null) return done()
-    this.#parts.schedule?.leave()
-    this.#host.leave(waitMs, done)
+    this.#schedule?.leave()
+    this.group.leave(waitMs, done)
   }
 
-  /** R17, last step: answers what is left, archives the rest of the log, closes every connection and file. */
+  /** R17, last step: answers pending commands, archives the rest of the log, and closes every connection and file. */
   close(done: () => void): void {
     const close = (): void => {
       this.#stopped = true
-      this.#parts.early.close()
-      this.#parts.formation.stop()
-      this.#host?.stop()
-      this.#transport.close(() => this.#storage.close(done))
+      this.#formation.stop()
+      this.group.stop()
+      this.#transport.close(() => this.storage.close(done))
     }
-    this.#settleWaiting(() => {
-      const { schedule } = this.#parts
-      if (schedule === null) close()
-      else schedule.stop(close)
-    })
+    this.#settleWaiting(() => (this.#schedule === null ? close() : this.#schedule.stop(close)))
   }
 
   /** What is under way for clients that wait becomes a reply or goes back first, if that comes soon. */
@@ -259,7 +318,7 @@ export class Node implements Executor {
       isOver = true
       done()
     }
-    this.#parts.waiting.close(goOn)
+    this.#services.waiting.close(goOn)
     if (!isOver) this.#options.seams.clock.setTimer(SETTLE_MS, goOn)
   }
 
@@ -273,43 +332,23 @@ export class Node implements Executor {
     this.#transport.accept(connection)
   }
 
-  /** Why a peer is refused, or null. */
-  admit(peer: PeerInfo): string | null {
-    const host = this.#host
-    return host === null ? null : refusalOf(peer, host.replica.configuration, this.#parts.engine.engineLevel)
-  }
-
   onFrame(from: PeerInfo, type: FrameType, group: number, payload: Buffer): void {
     if (this.#stopped) return
-    switch (type) {
-      case FrameType.formation:
-        return this.#parts.formation.receive(from, payload)
-      case FrameType.invite:
-        return this.#onInvitation(payload)
-      case FrameType.admin:
-        return this.#parts.adminDesk.onRequest(from.peerId, payload)
-      case FrameType.adminReply:
-        return this.#parts.adminDesk.onReply(payload)
-      case FrameType.files:
-        return this.#host?.files.receive(from.peerId, payload)
-      default:
-        if (group === GROUP) this.#host?.replica.onFrame(from, type, payload)
-    }
+    if (type === FrameType.formation) return this.#formation.receive(from, payload)
+    if (type === FrameType.invite) return this.#onInvitation(payload)
+    if (group !== this.group.id) return
+    if (type === FrameType.files) this.files?.receive(from.peerId, payload)
+    else this.group.onFrame(from, type, payload)
   }
 
   onPeer(): void {
-    this.#parts.formation.peerSeen()
-    this.#host?.peerSeen()
-  }
-
-  onControlLost(peer: number): void {
-    this.#host?.replica.onControlLost(peer)
-    this.#parts.adminDesk.connectionLost(peer)
+    this.#formation.peerSeen()
+    this.group.onPeer()
   }
 
   #onInvitation(payload: Buffer): void {
     const invitation = decodeInvitation(payload)
-    if (invitation === null || !this.#parts.formation.join(invitation.clusterId, invitation.founders)) {
+    if (invitation === null || !this.#formation.join(invitation.clusterId, invitation.founders)) {
       this.#options.logger.warn('Refused an invitation to a cluster', { clusterId: invitation?.clusterId })
     }
   }
@@ -324,48 +363,89 @@ export class Node implements Executor {
       founders: result.members.map((member) => member.name).join(','),
     })
     this.#announce()
-    this.#host = openReplicaHost(this.#parts.hostOptions(result))
-    if (this.#host === null) return
-    this.#parts.scheduleBackups(result.clusterId, this.#host, this)
-    this.#parts.effects.reset()
-    this.#checkList(this.#host)
-    this.#parts.early.release((command, options, done) => this.execute(command, options, done))
+    this.#startGroup(result)
   }
 
-  /**
-   * R8: another --cluster list than the committed configuration is worth a warning; some are a mistake that must not
-   * go on.
-   */
-  #checkList(host: ReplicaHost): void {
+  #startGroup({ clusterId, members }: FormationResult): void {
+    const { settings, seams } = this.#options
+    const { group } = this
+    const discovery = this.#discovery
+    const start = {
+      clusterId,
+      initialMembers: members,
+      random: seams.random.fork('replica'),
+      listed: () => discovery?.addresses().map((address) => ({ name: '', address })) ?? settings.cluster,
+      movedRemedy: () =>
+        discovery === null
+          ? 'when members have other addresses now, start them with a --cluster list of the new ones'
+          : discovery.problem || `when it has another address now, ${discovery.name} must lead there`,
+      archivedIndex: () => this.#schedule?.freeIndex ?? Number.POSITIVE_INFINITY,
+      onLowSpace: () => this.backups.letGo(),
+      onPeers: (peers, present) => {
+        this.#transport.setPeers(peers)
+        this.#formation.setMembers(present)
+      },
+      invite: (peer) => {
+        const payload = encodeInvitation({ clusterId, founders: members })
+        this.#transport.send(peer, 'control', FrameType.invite, group.id, [payload])
+      },
+      onTick: (nowMs) => this.files?.tick(nowMs),
+    } satisfies Parameters<RaftGroup['start']>[0]
+    group.start(start, () => {
+      this.#startBackgroundWork()
+      this.#checkList(members)
+    })
+  }
+
+  #startBackgroundWork(): void {
+    const { settings, seams, logger } = this.#options
+    const { clock, disk } = seams
+    const shared = { group: this.group, clusterId: this.#clusterId, clock, disk, logger }
+    this.files = new TableFiles({
+      ...shared,
+      self: this.#resources.self,
+      transport: this.#transport,
+      fileJobs: seams.fileJobs ?? seams.jobs,
+      storageRoot: settings.storageRoot,
+      reserveBytes: this.#lowSpaceBytes,
+      fileLimits: settings.fileLimits,
+    })
+    if (settings.backups === undefined) return
+    this.#schedule = new BackupSchedule({
+      ...shared,
+      plan: settings.backups,
+      random: seams.random.fork('backups'),
+      folder: settings.folder,
+      lowSpaceBytes: this.#lowSpaceBytes,
+      log: this.storage.log,
+      sources: this.backups,
+    })
+    this.#schedule.start()
+  }
+
+  /** R8: a --cluster list that differs from the committed configuration causes a warning, or in some cases an exit. */
+  #checkList(initialMembers: readonly Member[]): void {
     const { settings, logger, onFatal } = this.#options
-    if (this.#storage.store.manifestIndex === 0 && host.replica.core.commitIndex === 0) return
-    const { members, former } = host.replica.configuration
-    const { warnings, refusal } = compareClusterFlag(settings.cluster, members, this.#basis.self, former)
+    const { self } = this.#resources
+    const committed = this.group.committedMembers()
+    if (committed === null) return
+    const { warnings, refusal } = compareClusterFlag(
+      settings.cluster,
+      committed.members,
+      self,
+      committed.former,
+    )
     for (const warning of warnings) logger.warn(warning)
     if (refusal === null) return
-    // A node that joined later may stand before the entry that made it a member: only a founder was one from the start.
-    const { peerId } = this.#basis.self
-    const isFounder = this.#formed?.members.some((member) => member.peerId === peerId) === true
-    if (isFounder || host.replica.configuration.contains(peerId)) onFatal(new Error(refusal))
+    // A node that joined later may not yet have applied the entry that made it a member.
+    const isMember = [...initialMembers, ...committed.members].some(({ peerId }) => peerId === self.peerId)
+    if (isMember) onFatal(new Error(refusal))
     else logger.warn(refusal)
   }
 
-  #identity(): NodeIdentity {
-    const { self, bootId } = this.#basis
-    return {
-      self,
-      bootId,
-      clusterId: this.#formed?.clusterId ?? '',
-      version: this.#options.version,
-      machine: this.#options.machine ?? null,
-      redisAddress: this.#addresses.redisAddress,
-      httpAddress: this.#addresses.httpAddress,
-    }
-  }
-
   #announce(): void {
-    const { self, bootId } = this.#basis
+    const { self, bootId } = this.#resources
     const settings = { ...this.#options.settings, ...this.#addresses }
-    this.#transport.setHello(helloOf(self, bootId, this.#formed?.clusterId ?? '', settings))
+    this.#transport.setHello(helloOf(self, bootId, this.#clusterId, settings))
   }
 }

@@ -1,32 +1,23 @@
 /** What the parts that execute statements have of their node, and how one statement reaches them. */
 
 import type { Accounts } from '../api/accounts.ts'
-import type { ExecuteDone, ExecuteOptions, NodeStatus } from '../api/execute.ts'
+import type { ExecuteOptions, NodeStatus } from '../api/execute.ts'
+import type { Group } from '../api/group.ts'
 import type { LiveFacts } from '../api/live.ts'
 import type { ParameterValue, SqlRequest, StatementError, StatementResult } from '../api/sql.ts'
-import type { Engine } from '../engine/types.ts'
 import type { Clock } from '../lib/clock.ts'
 import type { Scheduler } from '../lib/scheduler.ts'
-import type { Command } from '../protocol/commands.ts'
 import type { KvIdempotency } from '../protocol/kv.ts'
 import type { ParsedStatement } from '../sql/parser/syntax.ts'
 import type { Catalogue } from '../sql/schema/definition.ts'
-import type { Store } from '../storage/store/types.ts'
 import type { Actor } from './actor.ts'
 import type { TableFiles } from './parquet/table-files.ts'
 
 export interface QueryHost {
+  readonly group: Group
   readonly clock: Clock
   readonly scheduler: Scheduler
   readonly accounts: Accounts
-  readonly engine: Engine
-  readonly store: Pick<Store, 'pin' | 'hasPinRoom'>
-  /** R12: log time as this node knows it, in ms. */
-  readonly nowMs: () => number
-  /** As doors give commands: writes through the log, reads confirmed as `options` say. */
-  readonly execute: (command: Command, options: ExecuteOptions, done: ExecuteDone) => void
-  /** Calls `done` at the end of an entry, where the store can be pinned; with false when that does not come in time. */
-  readonly atBoundary: (deadlineMs: number, done: (inTime: boolean) => void) => void
   readonly status: () => NodeStatus
   /** Logs what should not happen; the statement is answered INTERNAL. */
   readonly onBug: (error: Error) => void

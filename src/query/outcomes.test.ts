@@ -7,7 +7,8 @@ import type { SqlAnswer } from '../api/sql.ts'
 import { commandRow } from '../engine/commands/command-table.ts'
 import { ENGINE_LEVEL } from '../engine/level.ts'
 import { errorCodeReply } from '../protocol/reply.ts'
-import { TableDuty } from '../services/jobs/table-duty.ts'
+import { IndexBackfill } from '../services/jobs/index-backfill.ts'
+import { runLeaderJobs } from '../testing/leader-jobs.ts'
 import { TestAccount } from '../testing/queries/accounts.ts'
 import { type RowList, SqlNode } from '../testing/queries/sql-node.ts'
 
@@ -40,17 +41,15 @@ function validateRows(t: TestContext, node: SqlNode): void {
   const { executor } = node
   const { engine, store } = executor
   const execute = executor.execute.bind(executor)
-  const duty = new TableDuty({
-    engine,
-    store: { fetchRange: (from, to, limit, done) => done(null, store.range(from, to, limit)) },
-    stampMs: Date.now,
+  const jobs = runLeaderJobs([new IndexBackfill(engine)], store, {
+    leaderTimeMs: Date.now,
     submit: ({ code, args }, done) =>
       execute({ spec: commandRow(code), database: 0, args }, node.options(), done),
   })
-  duty.tick(0)
+  jobs.tick(0)
   t.mock.method(executor, 'execute', (...[command, options, done]: Parameters<typeof execute>) =>
     execute(command, options, (result) => {
-      duty.tick(0)
+      jobs.tick(0)
       setImmediate(done, result)
     }),
   )

@@ -2,7 +2,6 @@
 
 import type { ExecuteOptions } from '../api/execute.ts'
 import type { SqlAnswer, SqlExecutor, SqlRequest, StatementError } from '../api/sql.ts'
-import { stateCommand } from '../engine/kv/kv-command.ts'
 import { SQL_LEVEL } from '../engine/level.ts'
 import { limits } from '../protocol/limits.ts'
 import { SqlFailure } from '../sql/errors/failure.ts'
@@ -27,11 +26,11 @@ export class SqlDesk implements SqlExecutor {
   }
 
   run(request: SqlRequest, options: ExecuteOptions, done: Done): void {
-    const { clock, engine, execute } = this.#host
+    const { clock, group } = this.#host
     clock.defer(() => {
-      if (engine.engineLevel >= SQL_LEVEL) return this.#begin(request, options, done)
+      if (group.state.engineLevel >= SQL_LEVEL) return this.#begin(request, options, done)
       // R7: this node may not have caught up yet; then the level, which every member must know, comes within moments.
-      execute(stateCommand(0), options, ({ error }) => {
+      group.readBarrier(options, (error) => {
         if (error !== null) return done(refused({ kind: 'cluster', code: error, detail: '' }))
         this.#whenKnown(clock.monotonicMs() + LEVEL_MS, () => this.#begin(request, options, done))
       })
@@ -39,14 +38,14 @@ export class SqlDesk implements SqlExecutor {
   }
 
   #whenKnown(untilMs: number, then: () => void): void {
-    const { clock, engine } = this.#host
-    if (engine.engineLevel >= SQL_LEVEL || clock.monotonicMs() >= untilMs) then()
+    const { clock, group } = this.#host
+    if (group.state.engineLevel >= SQL_LEVEL || clock.monotonicMs() >= untilMs) then()
     else clock.setTimer(LOOK_MS, () => this.#whenKnown(untilMs, then))
   }
 
   #begin(request: SqlRequest, options: ExecuteOptions, done: Done): void {
-    const { clock, engine } = this.#host
-    if (engine.engineLevel < SQL_LEVEL)
+    const { clock, group } = this.#host
+    if (group.state.engineLevel < SQL_LEVEL)
       return done(refused({ kind: 'cluster', code: 'UPGRADING', detail: '' }))
     const beganMs = clock.monotonicMs()
     let statements: readonly ParsedStatement[]

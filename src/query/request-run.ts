@@ -7,7 +7,6 @@
 import type { ExecuteOptions } from '../api/execute.ts'
 import type { Effect, SqlAnswer, SqlRequest, StatementError, StatementResult } from '../api/sql.ts'
 import { encodeNote } from '../engine/accounts/audit.ts'
-import { stateCommand } from '../engine/kv/kv-command.ts'
 import { assert } from '../lib/assert.ts'
 import type { ErrorCode } from '../protocol/errors.ts'
 import { SqlFailure } from '../sql/errors/failure.ts'
@@ -212,7 +211,7 @@ export class RequestRun {
     const { statement } = step[0] as ParsedStatement
     if (statement.kind === 'use namespace') {
       const { text } = statement.name
-      this.#namespace = this.#host.engine.tables.catalogue.namespace(text)?.name ?? text
+      this.#namespace = this.#host.group.state.tables.catalogue.namespace(text)?.name ?? text
     }
     this.#at += step.length
     this.#steps.next()
@@ -286,7 +285,7 @@ export class RequestRun {
   }
 
   #confirm(fail: Take, then: () => void): void {
-    this.#host.execute(stateCommand(0), this.#options, ({ error }) => {
+    this.#host.group.readBarrier(this.#options, (error) => {
       if (error === null) then()
       else fail(refusedWith(error))
     })
@@ -294,7 +293,7 @@ export class RequestRun {
 
   #use(name: string, take: Take): void {
     this.#attempt((_actor, done) => {
-      const namespace = this.#host.engine.tables.catalogue.namespace(name)
+      const namespace = this.#host.group.state.tables.catalogue.namespace(name)
       if (namespace === null) throw new SqlFailure('NAMESPACE_NOT_FOUND', [name])
       const message = `Namespace switched to '${namespace.name}'`
       done({ kind: 'results', results: [{ kind: 'done', message, count: 0 }] })
@@ -303,7 +302,7 @@ export class RequestRun {
 
   /** What a statement is, and whom it acts as. Throws SqlFailure when that may not be. */
   #checked(given: ParsedStatement, asking: Actor, namespace: string): Acted {
-    const { catalogue } = this.#host.engine.tables
+    const { catalogue } = this.#host.group.state.tables
     const acted = actedBy(given, asking, this.#targets, this.#request.address ?? '')
     const { statement } = acted.parsed
     if (acted.note !== null) checkOwned(statement, { catalogue, namespace })
@@ -312,7 +311,7 @@ export class RequestRun {
   }
 
   #call({ parsed, actor, note: acting }: Acted): StatementCall {
-    const { catalogue } = this.#host.engine.tables
+    const { catalogue } = this.#host.group.state.tables
     const { address = '', isRootOpen = false, isSecure = false } = this.#request
     const about = { actor: actor.user, namespace: this.#namespace, address }
     const note = acting === null ? noteOf(parsed.statement, about) : encodeNote(acting)

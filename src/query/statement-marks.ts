@@ -63,7 +63,7 @@ export class StatementMarks {
   /** `done` is told whether the mark was there before. */
   put(mark: Mark, done: (found: boolean | ErrorCode) => void): void {
     const args = encodeKv({ compares: [], then: [], otherwise: [], idempotency: this.keyOf(mark) })
-    this.#host.execute(
+    this.#host.group.execute(
       { spec: internalCommands.kv, database: 0, args },
       this.#options,
       ({ error, reply }) => {

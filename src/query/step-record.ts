@@ -92,7 +92,7 @@ export class StepRecord {
     const marks = this.#marks
     if (marks === null) return done(null)
     const needsNoMarks = (): boolean =>
-      this.#host.engine.engineLevel >= RESULTS_LEVEL && this.#step.every(isSchemaChange)
+      this.#host.group.state.engineLevel >= RESULTS_LEVEL && this.#step.every(isSchemaChange)
     const withoutMarks = (stored: Stored): void => {
       this.#marks = null
       this.isStoredBySchemaChange = true
@@ -139,7 +139,7 @@ export class StepRecord {
    */
   end(outcome: StepOutcome, isFirst: boolean, done: (outcome: StepOutcome) => void): void {
     if (this.isReplay) return done(outcome)
-    const canStore = this.#host.engine.engineLevel >= RESULTS_LEVEL
+    const canStore = this.#host.group.state.engineLevel >= RESULTS_LEVEL
     if (this.isStoredBySchemaChange && this.isChecked) return this.#storeMessage(outcome, done)
     if (outcome.kind === 'results') {
       const own = { ...outcome, results: outcome.results.map(unwrapped) }
@@ -187,15 +187,19 @@ export class StepRecord {
   }
 
   #ask(command: Command, done: (stored: Stored) => void): void {
-    this.#host.execute(command, { ...this.#options, consistency: 'linearizable' }, ({ error, reply }) => {
-      if (error !== null) return done({ kind: 'cluster', code: error, detail: '', effect: 'none' })
-      if (reply.equals(NOT_KEPT)) return done(reply)
-      const once = decodeOnceReply(reply)
-      if (!isErrorReply(reply)) return done(once.isReplay ? once.reply : null)
-      const code = errorCodeOf(reply.toString('utf8', 1, reply.length - 2)) ?? 'INTERNAL'
-      // A lookup answers DISK_FULL for a key that has no reply.
-      done(code === 'DISK_FULL' ? null : { kind: 'cluster', code, detail: '', effect: 'none' })
-    })
+    this.#host.group.execute(
+      command,
+      { ...this.#options, consistency: 'linearizable' },
+      ({ error, reply }) => {
+        if (error !== null) return done({ kind: 'cluster', code: error, detail: '', effect: 'none' })
+        if (reply.equals(NOT_KEPT)) return done(reply)
+        const once = decodeOnceReply(reply)
+        if (!isErrorReply(reply)) return done(once.isReplay ? once.reply : null)
+        const code = errorCodeOf(reply.toString('utf8', 1, reply.length - 2)) ?? 'INTERNAL'
+        // A lookup answers DISK_FULL for a key that has no reply.
+        done(code === 'DISK_FULL' ? null : { kind: 'cluster', code, detail: '', effect: 'none' })
+      },
+    )
   }
 }
 

@@ -34,7 +34,7 @@ test('R15: requests get the lag as grace only while the applier makes progress',
 test('a node that lacks a single committed entry for more than 5 s is not ready', () => {
   const cluster = new SmallCluster()
   const node = must(cluster.follower.node, 'node')
-  must(node.host, 'host').replica.applier.stop()
+  must(node.group.replica, 'replica').applier.stop()
   cluster.run(cluster.leader, ['set', 'k', 'v'])
   cluster.pass(4_000)
   assert.equal(node.status().ready, true)
@@ -56,6 +56,6 @@ for (const [way, trailingLogBytes] of Object.entries({ 'the log': 2 ** 26, 'a sn
     cluster.pass(8_000)
     assert.match(node.status().reasons.join(), /lacks \d+ committed entries and is \d+ s behind/)
     cluster.until('it is ready', () => node.status().ready)
-    assert.equal(node.host?.replica.intake.receiver.received, way === 'the log' ? 0 : 1)
+    assert.equal(node.group.replica?.intake.receiver.received, way === 'the log' ? 0 : 1)
   })
 }

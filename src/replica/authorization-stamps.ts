@@ -1,7 +1,6 @@
 /** On whose behalf commands go into the log (protocol/warrant.ts), and what becomes of those whose account changed. */
 
 import type { ExecuteDone, ExecuteOptions, Principal } from '../api/execute.ts'
-import { AclRules } from '../engine/accounts/acl/rules.ts'
 import { ACCOUNT_CHANGED } from '../engine/accounts/under-warrant.ts'
 import { ACCOUNTS_LEVEL } from '../engine/level.ts'
 import { type Command, encodeCommand, withWarrant } from '../protocol/commands.ts'
@@ -32,10 +31,4 @@ export function tellingChanges({ account }: Principal, done: ExecuteDone): Execu
     const isChanged = result.error === null && result.reply.equals(ACCOUNT_CHANGED)
     done(isChanged ? { reply: result.reply, error: 'ACCOUNT_CHANGED' } : result)
   }
-}
-
-/** What a principal may do, and what its commands call further; null: root. Who is off or dropped may do nothing. */
-export function rulesOf({ account }: Principal): AclRules | null {
-  if (account === null) return null
-  return AclRules.of(account.now?.isOn === true ? account.now.acl : '')
 }

@@ -1,45 +1,71 @@
-/** What a replica is made of and with. */
+/** What a group's replica is given by its node: its dependencies, its settings and the node's callbacks. */
 import type { Engine } from '../engine/types.ts'
 import type { Clock } from '../lib/clock.ts'
 import type { Logger } from '../lib/logger.ts'
 import type { Random } from '../lib/random.ts'
-import type { Member } from '../protocol/members.ts'
+import type { Member, PeerId } from '../protocol/members.ts'
 import type { CoreLimits } from '../raft/state.ts'
-import type { ConfState } from '../raft/types.ts'
+import type { DamageRegister } from '../storage/damage.ts'
+import type { Disk } from '../storage/disk.ts'
 import type { Log } from '../storage/log/types.ts'
 import type { Store } from '../storage/store/types.ts'
-import type { Transport } from '../transport/types.ts'
+import type { DialledPeer, Transport } from '../transport/types.ts'
 import type { ApplyTrace } from './apply-trace.ts'
 import type { EffectsHub } from './effects-hub.ts'
+import type { WhereaboutsOptions } from './members/address-book.ts'
 import type { Timing } from './timing.ts'
 
-export interface ReplicaOptions {
+/** What is known from the start of the process. */
+export interface GroupOptions {
   readonly group: number
   readonly self: Member
   readonly bootId: string
   readonly clock: Clock
-  readonly random: Random
+  readonly logger: Logger
+  readonly transport: Transport
+  readonly disk: Disk
+  /** The data directory. */
+  readonly folder: string
   readonly log: Log
   readonly store: Store
   readonly trace: ApplyTrace
+  readonly damage: DamageRegister
   readonly engine: Engine
-  readonly effects: EffectsHub
-  readonly transport: Transport
-  readonly logger: Logger
-  /** The formation set (R8): the configuration at index 0. */
-  readonly initial: { readonly confState: ConfState; readonly members: readonly Member[] }
-  readonly trailingLogBytes: number
-  /** R9: no archive of the log lacks entries up to here; Infinity: there is none. */
-  readonly archivedIndex: () => number
-  /** C13: what the replies of all reads that run in time slices may take together. */
-  readonly slicedReplyBytes: number
   readonly timing: Timing
+  readonly coreLimits: Partial<CoreLimits>
+  readonly trailingLogBytes: number
+  readonly lowSpaceBytes: number
+  /** C13: the total size of the replies of all reads that run in time slices. */
+  readonly slicedReplyBytes: number
   /** R12: see NodeSettings. */
   readonly confirmOutageUntil: number
-  readonly coreLimits?: Partial<CoreLimits>
-  /** R7: the highest engine level that this program executes. */
+  /** R7: the highest cluster version that this binary can execute. */
   readonly engineLevelMax: number
   readonly onFatal: (error: Error) => void
-  /** The configuration or who leads changed. */
+  /** R4: the log's disk hangs for good; every socket must close and the process must die. */
+  readonly onDead: () => void
+}
+
+/** What is known once the cluster is bootstrapped. */
+export interface GroupStart extends Pick<WhereaboutsOptions, 'listed' | 'movedRemedy'> {
+  readonly clusterId: string
+  /** R8: the voters of the configuration at index 0. */
+  readonly initialMembers: readonly Member[]
+  readonly random: Random
+  /** R9: the log archive has all entries up to here; Infinity if there is no archive. */
+  readonly archivedIndex: () => number
+  /** R6: disk space is short, so checkpoints must be released. */
+  readonly onLowSpace: () => void
+  /** The peers to connect to have changed: the members, and a node that is joining. */
+  readonly onPeers: (peers: readonly DialledPeer[], members: readonly Member[]) => void
+  /** Invites a new node into the cluster. */
+  readonly invite: (peer: PeerId) => void
+  /** Called with monotonic time at each tick, for the node's own periodic work. */
+  readonly onTick: (nowMs: number) => void
+}
+
+export interface ReplicaOptions extends GroupOptions, GroupStart {
+  readonly effects: EffectsHub
+  /** The configuration or the leader has changed. */
   readonly onChange: () => void
 }

@@ -33,7 +33,7 @@ test('R1: what a turn brings for others and for the log is on its way before any
     'advance',
     (advance) =>
       function (this: Applier, index) {
-        const host = cluster.machines.find((machine) => machine.node?.host?.replica.applier === this)
+        const host = cluster.machines.find((machine) => machine.node?.group.replica?.applier === this)
         const log = host?.node?.storage.log
         if (log !== undefined && index > this.index) {
           if (log.busy) early++

@@ -1,7 +1,7 @@
 /**
  * One Raft group on this node: drives the pure core with ticks and messages and carries out what it asks for (send,
- * persist, apply, confirm reads, install), once per turn of the loop. The parts (replica-parts.ts) own their state;
- * this file owns the order between them.
+ * persist, apply, confirm reads, install), once per turn of the loop. The parts own their state; this class
+ * connects them and owns the order between them.
  *
  * A turn (drain): the client side forwards and asks, the leader side cuts entries; then every Ready is taken: messages
  * leave before the disk write starts, so that the followers' disks work in parallel with ours (Raft thesis 10.2.1).
@@ -11,38 +11,49 @@
 import { assert } from '../lib/assert.ts'
 import type { Timer } from '../lib/clock.ts'
 import type { PeerId } from '../protocol/members.ts'
-import type { RaftCore } from '../raft/core.ts'
+import { RaftCore } from '../raft/core.ts'
+import { EMPTY_CONF } from '../raft/membership.ts'
 import type { Message } from '../raft/messages.ts'
 import { FrameType, type Lane, type PeerInfo } from '../transport/types.ts'
-import type { Applier } from './applier.ts'
-import type { ApplyLag } from './apply-lag.ts'
-import type { ClientSide } from './clients/client-side.ts'
-import type { SnapshotIntake } from './durable/snapshot-intake.ts'
-import type { ElectionLog } from './election-log.ts'
-import type { EntryStages } from './entry-stages.ts'
-import type { Reachability } from './guards/reachability.ts'
-import type { LeaderSide } from './leader/leader-side.ts'
-import type { Configuration } from './members/configuration.ts'
-import type { ReadsAhead } from './reads-ahead.ts'
+import { loadAppliedState, saveAppliedState, snapshotMetaOf } from './applied-state.ts'
+import { Applier } from './applier.ts'
+import { ApplyLag } from './apply-lag.ts'
+import { ClientSide, type LeaderLink } from './clients/client-side.ts'
+import { ClusterEntries } from './cluster-entries.ts'
+import { LogRetention } from './durable/log-retention.ts'
+import { Persister } from './durable/persister.ts'
+import { SnapshotIntake } from './durable/snapshot-intake.ts'
+import { ElectionLog } from './election-log.ts'
+import { EntryStages } from './entry-stages.ts'
+import { Reachability } from './guards/reachability.ts'
+import { levelOf } from './leader/cluster-version.ts'
+import { LeaderSide, type OriginLink } from './leader/leader-side.ts'
+import { Configuration } from './members/configuration.ts'
+import { ReadsAhead } from './reads-ahead.ts'
 import type { ReplicaOptions } from './replica-options.ts'
-import { ReplicaParts } from './replica-parts.ts'
-import type { LogTime } from './time/log-time.ts'
+import { LogTime } from './time/log-time.ts'
+import { SlicedQueue } from './time-slice.ts'
+import { coreTicks } from './timing.ts'
+import { Wire, type WireHandlers } from './wire.ts'
 
 export class Replica {
-  readonly core: RaftCore
   readonly configuration: Configuration
+  readonly reachability: Reachability
+  readonly core: RaftCore
+  readonly elections: ElectionLog
+  readonly stages = new EntryStages()
+  readonly #wire: Wire
+  readonly #persister: Persister
+  readonly readsAhead: ReadsAhead
   readonly time: LogTime
   readonly clients: ClientSide
   readonly leaderSide: LeaderSide
+  readonly #retention: LogRetention
+  readonly #entries: ClusterEntries
   readonly applier: Applier
   readonly lag: ApplyLag
   readonly intake: SnapshotIntake
-  readonly elections: ElectionLog
-  readonly stages: EntryStages
-  readonly reachability: Reachability
-  readonly readsAhead: ReadsAhead
   readonly #options: ReplicaOptions
-  readonly #parts: ReplicaParts
   #scheduled = false
   #stopped = false
   /** The arrays of a Ready are valid until the next one is taken. */
@@ -56,27 +67,35 @@ export class Replica {
   #waitUntilMs = 0
 
   constructor(options: ReplicaOptions) {
-    const { clock } = options
+    const { group, self, clock, log, store, engine, logger, transport, initialMembers, timing } = options
     this.#options = options
-    this.#parts = new ReplicaParts(options, {
-      schedule: () => this.schedule(),
-      pump: () => this.#pump(clock.monotonicMs()),
-      durable: (number, lastIndex) => this.#durable(number, lastIndex),
-      applied: (index) => this.#applied(index),
-    })
-    const parts = this.#parts
-    this.core = parts.core
-    this.configuration = parts.configuration
-    this.time = parts.time
-    this.clients = parts.clients
-    this.leaderSide = parts.leaderSide
-    this.applier = parts.applier
-    this.lag = parts.lag
-    this.intake = parts.intake
-    this.elections = parts.elections
-    this.stages = parts.stages
-    this.reachability = parts.reachability
-    this.readsAhead = parts.readsAhead
+    const voters = initialMembers.map(({ peerId }) => peerId)
+    this.configuration = new Configuration({ ...EMPTY_CONF, voters }, initialMembers)
+    this.reachability = this.#makeReachability()
+    loadAppliedState({ store, engine, configuration: this.configuration })
+    this.core = this.#makeCore()
+    this.elections = new ElectionLog(
+      logger,
+      (peer) => this.configuration.member(peer)?.name ?? '',
+      () => clock.monotonicMs(),
+    )
+    const handlers = this.#wireHandlers()
+    this.#wire = new Wire({ group, self: self.peerId, transport, logger, handlers })
+    this.#persister = new Persister(log.group(group), (number, lastIndex) => this.#durable(number, lastIndex))
+    this.readsAhead = new ReadsAhead(engine, store)
+    this.time = this.#makeTime()
+    this.clients = this.#makeClientSide()
+    this.leaderSide = this.#makeLeaderSide()
+    this.#retention = this.#makeRetention()
+    this.#entries = this.#makeEntries()
+    this.applier = this.#makeApplier()
+    this.lag = new ApplyLag(
+      { core: this.core, applier: this.applier, stalledMs: timing.holdMs },
+      clock.monotonicMs(),
+    )
+    this.intake = this.#makeIntake()
+    this.#connectStorage()
+    this.#entries.keepLevel()
   }
 
   /** True when this node leads and has applied the first entry of its term. */
@@ -93,13 +112,13 @@ export class Replica {
 
   /** R6: space is short; what was deleted shall leave the disk. */
   sealEarly(): void {
-    if (this.#maySeal) this.#parts.retention.sealEarly(this.applier.index)
+    if (this.#maySeal) this.#retention.sealEarly(this.applier.index)
   }
 
   /** Whether a durable manifest holds the applied state up to `index`. If not, it is seen to as soon as it can be. */
   isPersisted(index: number): boolean {
     if (this.#options.store.manifestIndex >= index) return true
-    if (this.#maySeal) this.#parts.retention.sealUpTo(index, this.applier.index)
+    if (this.#maySeal) this.#retention.sealUpTo(index, this.applier.index)
     return false
   }
 
@@ -133,7 +152,7 @@ export class Replica {
 
   onFrame(from: PeerInfo, type: FrameType, payload: Buffer): void {
     if (this.#stopped) return
-    this.#parts.wire.receive(from, type, payload)
+    this.#wire.receive(from, type, payload)
     if (type !== FrameType.raft || this.#isDue) this.schedule()
   }
 
@@ -195,7 +214,7 @@ export class Replica {
       const ready = this.core.takeReady()
       this.#noteRole()
       for (const message of ready.messages) this.#sendMessage(message)
-      this.#parts.persister.take(ready)
+      this.#persister.take(ready)
       this.readsAhead.onEntries(ready.entries)
       const [first] = ready.entries
       if (first !== undefined) this.stages.onAppended(first.index, ready.entries.at(-1)?.index ?? 0, nowMs)
@@ -247,7 +266,7 @@ export class Replica {
     this.stages.onApplied(index, nowMs)
     this.leaderSide.proposer.applied(index, nowMs)
     this.core.appliedTo(index)
-    this.#parts.retention.afterEntry(index)
+    this.#retention.afterEntry(index)
     this.leaderSide.reign.applied(index)
     this.clients.applied(index)
     // Commands and reads may have waited for this.
@@ -255,6 +274,249 @@ export class Replica {
   }
 
   #sendMessage(message: Message): void {
-    if (!this.#parts.wire.message(message)) this.core.reportUnreachable(message.to)
+    if (!this.#wire.message(message)) this.core.reportUnreachable(message.to)
+  }
+
+  #makeReachability(): Reachability {
+    const { self, transport, timing } = this.#options
+    return new Reachability({
+      self: self.peerId,
+      configuration: this.configuration,
+      lastHeardMs: (peer) => transport.lastHeardMs(peer),
+      silenceMs: timing.silenceMs,
+      firstMs: timing.holdMs,
+    })
+  }
+
+  #makeCore(): RaftCore {
+    const { group, self, random, log, store, timing, coreLimits } = this.#options
+    return new RaftCore({
+      group,
+      peerId: self.peerId,
+      log: log.group(group),
+      random: random.fork('raft'),
+      hardState: log.recovered(group).hardState,
+      confState: this.configuration.confState,
+      appliedIndex: store.manifestIndex,
+      ...coreTicks(timing),
+      limits: coreLimits,
+    })
+  }
+
+  #makeTime(): LogTime {
+    const { self, clock, logger, engine, transport, confirmOutageUntil } = this.#options
+    return new LogTime({
+      clock,
+      logger,
+      engine,
+      confirmOutageUntil,
+      self: self.peerId,
+      core: this.core,
+      configuration: this.configuration,
+      send: (to, frame) => this.#wire.clock(to, frame),
+      levelOf: (peer) => levelOf(transport, peer),
+      level: () => this.leaderSide.reign.level,
+      proposeTick: () => this.leaderSide.reign.proposeTick(),
+    })
+  }
+
+  #makeClientSide(): ClientSide {
+    const { self, bootId, clock, engine, store, transport, timing, slicedReplyBytes } = this.#options
+    return new ClientSide({
+      bootId,
+      engine,
+      store,
+      transport,
+      slicedReplyBytes,
+      self: self.peerId,
+      link: this.#leaderLink(),
+      readQueue: new SlicedQueue({ clock, onOverrun: () => this.#sendHeartbeats() }),
+      hasQuorum: () => this.reachability.hasQuorum(),
+      nowMs: clock.monotonicMs(),
+      holdMs: timing.holdMs,
+      staleMs: () => this.time.staleMs(),
+      schedule: () => this.schedule(),
+    })
+  }
+
+  #makeLeaderSide(): LeaderSide {
+    const { group, self, clock, random, store, engine, timing, engineLevelMax, transport } = this.#options
+    return new LeaderSide({
+      group,
+      clock,
+      random,
+      store,
+      engine,
+      self: self.peerId,
+      core: this.core,
+      configuration: this.configuration,
+      time: this.time,
+      link: this.#originLink(),
+      holdMs: timing.holdMs,
+      levelMax: engineLevelMax,
+      levelOf: (peer) => levelOf(transport, peer),
+      schedule: () => this.schedule(),
+      pump: () => this.#pump(clock.monotonicMs()),
+    })
+  }
+
+  #makeRetention(): LogRetention {
+    const { group, log, store, engine, trailingLogBytes, archivedIndex } = this.#options
+    return new LogRetention({
+      group,
+      log,
+      store,
+      trailingBytes: trailingLogBytes,
+      neededIndex: () => Math.min(this.leaderSide.sender.lowestIndex(), archivedIndex()),
+      appliedMs: () => this.applier.busyMs,
+      meta: () => saveAppliedState({ engine, configuration: this.configuration }),
+    })
+  }
+
+  #makeEntries(): ClusterEntries {
+    const { self, bootId, engine, log, logger, onChange } = this.#options
+    const { core, configuration, clients, leaderSide } = this
+    return new ClusterEntries({
+      self,
+      bootId,
+      engine,
+      log,
+      logger,
+      onChange,
+      core,
+      configuration,
+      clients,
+      leaderSide,
+    })
+  }
+
+  #makeApplier(): Applier {
+    const { group, clock, log, store, engine, effects, trace, logger, onFatal } = this.#options
+    const { origin, runner } = this.clients
+    const applier = new Applier({
+      clock,
+      store,
+      engine,
+      effects,
+      trace,
+      onFatal,
+      log: log.group(group),
+      ownSession: () => origin.session,
+      authorOf: (sequence) => origin.authorOf(sequence),
+      readsBefore: (sequence) => origin.readsBefore(sequence),
+      serveRead: (read, resume) => runner.serveNow(read, resume),
+      resolve: (sequence, reply, index) => {
+        this.stages.onReply()
+        origin.resolve(sequence, reply, index, this.clients.ranMs(clock.monotonicMs()))
+      },
+      applyOther: (entry) => this.#entries.apply(entry),
+      onApplied: (index) => this.#applied(index),
+      mustWait: () => this.intake.isInstalling || this.#retention.mustWait(),
+      onCrash: (error, { index, command }) => {
+        logger.error('Applying a log entry threw an exception', { entry: index, command })
+        throw error
+      },
+      onOverrun: (ms) => {
+        this.reachability.expectSilence(clock.monotonicMs(), ms)
+        this.leaderSide.commitNews.expectSlowCommands()
+        this.#sendHeartbeats()
+      },
+    })
+    applier.reset(store.manifestIndex)
+    return applier
+  }
+
+  #sendHeartbeats(): void {
+    this.core.heartbeatNow()
+    this.schedule()
+  }
+
+  #makeIntake(): SnapshotIntake {
+    const { core, configuration, clients, applier } = this
+    return new SnapshotIntake(this.#options, {
+      core,
+      configuration,
+      clients,
+      applier,
+      entries: this.#entries,
+      request: (to, request) => this.#wire.snapshotRequest(to, request),
+      schedule: () => this.schedule(),
+    })
+  }
+
+  #connectStorage(): void {
+    const { group, log, store } = this.#options
+    const groupLog = log.group(group)
+    groupLog.setSnapshotProvider(() => snapshotMetaOf(store))
+    groupLog.onFetched(() => {
+      this.core.entriesFetched()
+      this.schedule()
+    })
+    store.onManifest((index) => {
+      this.#retention.compact(index)
+      this.core.snapshotReady()
+      this.applier.resume()
+      this.clients.waiters.applied()
+      this.schedule()
+    })
+  }
+
+  /** What frames of other nodes mean here. */
+  #wireHandlers(): WireHandlers {
+    const { clock } = this.#options
+    return {
+      onMessage: (message) => {
+        if (message.kind === 'appendEntries') this.lag.heard(message.commitIndex)
+        else if (message.kind === 'installSnapshot') this.lag.heard(message.meta.index)
+        this.core.step(message)
+      },
+      onForward: (from, payload) => this.leaderSide.proposer.receive(from, payload, clock.monotonicMs()),
+      onRefuse: ({ stream, frame }) => this.clients.origin.refused(stream, frame),
+      onReadRequest: (from, request) => this.leaderSide.readRequested(from, request),
+      onReadResponse: (response) => this.clients.gate.confirmed(response, this.applier.index),
+      onOpenSession: (from, bootId) => this.leaderSide.reign.proposeSession(from, bootId),
+      onClock: (from, frame) => this.time.receive(from, frame),
+      onSnapshotRequest: (from, request) =>
+        this.leaderSide.sender.receive(from, request, clock.monotonicMs()),
+      onSnapshotReply: (from, reply, bytes) =>
+        this.intake.receiver.receive(from, reply, bytes, clock.monotonicMs()),
+    }
+  }
+
+  /** From this node's clients to the leader, which may be this node. */
+  #leaderLink(): LeaderLink {
+    const { self, bootId, clock } = this.#options
+    return {
+      forward: (leader, chunks) => {
+        if (leader !== self.peerId) return this.#wire.forward(leader, chunks)
+        return this.leaderSide.proposer.receive(leader, Buffer.concat(chunks), clock.monotonicMs())
+      },
+      isCrowded: (leader) => leader !== self.peerId && this.#wire.forwardIsCrowded(leader),
+      ask: (leader, request) => {
+        if (leader !== self.peerId) return this.#wire.readRequest(leader, request)
+        return this.leaderSide.readRequested(leader, request)
+      },
+      openSession: (leader) => {
+        if (leader !== self.peerId) return this.#wire.openSession(leader, bootId)
+        this.leaderSide.reign.proposeSession(leader, bootId)
+        return this.leaderSide.reign.leading
+      },
+    }
+  }
+
+  /** From the leader to nodes with clients, of which this node is one. */
+  #originLink(): OriginLink {
+    const { self } = this.#options
+    return {
+      refuse: (origin, header, reason) => {
+        if (origin === self.peerId) this.clients.origin.refused(header.stream, header.frame)
+        else this.#wire.refuse(origin, header, reason)
+      },
+      respond: (origin, response) => {
+        if (origin === self.peerId) this.clients.gate.confirmed(response, this.applier.index)
+        else this.#wire.readResponse(origin, response)
+      },
+      snapshot: (to, reply, bytes) => this.#wire.snapshotReply(to, reply, bytes),
+    }
   }
 }

@@ -32,6 +32,7 @@ export interface NodeIdentity {
 }
 
 export interface StatusSources {
+  readonly group: number
   readonly identity: NodeIdentity
   readonly replica: Replica
   readonly engine: Engine
@@ -106,7 +107,7 @@ export function nodeStatus(sources: StatusSources): NodeStatus {
     commitIndex: core.commitIndex,
     appliedIndex: applier.index,
     lastIndex: core.lastIndex,
-    firstIndex: sources.log.group(0).firstIndex(),
+    firstIndex: sources.log.group(sources.group).firstIndex(),
     engineLevel: engine.engineLevel,
     revision: engine.revision,
     confState: configuration.confState,

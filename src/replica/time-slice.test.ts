@@ -34,7 +34,7 @@ for (const consistency of ['linearizable', 'stale'] as const) {
     const cluster = new SmallCluster()
     const { leader, follower } = cluster
     cluster.run(leader, ['set', 'n', '1'])
-    const { replica } = must(follower.node?.host, 'host')
+    const replica = must(follower.node?.group.replica, 'replica')
     let frames = 0
     const step = replica.core.step.bind(replica.core)
     replica.core.step = (message) => {

@@ -29,14 +29,6 @@ export function linkSilentMs({ electionMs }: Timing): number {
   return Math.max(timing.controlSilentMs, 2 * electionMs)
 }
 
-/**
- * After which time an answer that should take `leastMs` at most is late, from a node whose round trip is `rttMs` (NaN:
- * not measured). What was asked may need two round trips of that node's own, and one packet may get lost.
- */
-export function answerMs(leastMs: number, rttMs: number): number {
-  return Number.isNaN(rttMs) ? leastMs : Math.max(leastMs, 4 * rttMs)
-}
-
 /** Beyond it a round trip says more of a node that stands still than of the way to it. */
 const RTT_MAX_MS = 1_000
 

@@ -3,7 +3,7 @@
  * would have seen, or of a later one, at the end of an entry.
  */
 
-import type { ExecuteDone, ExecuteOptions } from '../api/execute.ts'
+import type { Group } from '../api/group.ts'
 import type {
   ListingEntry,
   ListingPage,
@@ -15,35 +15,22 @@ import type {
 import { recordRange, userKeyOf } from '../engine/keyspace/keys.ts'
 import { KeyRecord } from '../engine/keyspace/records.ts'
 import type { WallTime } from '../engine/keyspace/wall-time.ts'
-import { stateCommand } from '../engine/kv/kv-command.ts'
 import { itemOf } from '../engine/kv/kv-item.ts'
-import type { Engine } from '../engine/types.ts'
 import { assert } from '../lib/assert.ts'
 import { fromByteString, toByteString } from '../lib/bytes.ts'
 import { errorCode } from '../lib/coded-error.ts'
 import type { Scheduler } from '../lib/scheduler.ts'
-import type { Command } from '../protocol/commands.ts'
-import { decodeKvReply, isKvFailure } from '../protocol/kv-reply.ts'
 import { limits } from '../protocol/limits.ts'
-import type { PinnedState, Row, ScanRange, Store } from '../storage/store/types.ts'
-
-export interface ListingsOptions {
-  readonly scheduler: Scheduler
-  readonly engine: Engine
-  readonly store: Pick<Store, 'pin'>
-  /** R12: log time as this node knows it. */
-  readonly nowMs: () => number
-  readonly execute: (command: Command, options: ExecuteOptions, done: ExecuteDone) => void
-  /** Calls `done` at the end of an entry; with false when that does not come in time. */
-  readonly atBoundary: (deadlineMs: number, done: (inTime: boolean) => void) => void
-}
+import type { PinnedState, Row, ScanRange } from '../storage/store/types.ts'
 
 export class Listings {
-  readonly #options: ListingsOptions
+  readonly #group: Group
+  readonly #scheduler: Scheduler
   #open = 0
 
-  constructor(options: ListingsOptions) {
-    this.#options = options
+  constructor(group: Group, scheduler: Scheduler) {
+    this.#group = group
+    this.#scheduler = scheduler
   }
 
   /** Snapshots that are open. */
@@ -54,38 +41,31 @@ export class Listings {
   open(options: SnapshotOptions, done: SnapshotDone): void {
     if (this.#open >= limits.openSnapshots) return done(null, 'OVERLOADED')
     this.#open++
-    const refuse: SnapshotDone = (_none, error) => {
+    this.#group.snapshot(options, (pinned) => {
+      if (typeof pinned !== 'string') return done(this.#listing(pinned, options), null)
       this.#open--
-      done(null, error)
-    }
-    const { database, deadlineMs } = options
-    this.#options.execute(stateCommand(database), options, ({ reply, error }) => {
-      const decoded = decodeKvReply(reply)
-      if (error !== null || isKvFailure(decoded)) return refuse(null, error ?? 'INTERNAL')
-      this.#options.atBoundary(deadlineMs, (inTime) => {
-        if (inTime) done(this.#pin(options), null)
-        else refuse(null, 'BEHIND')
-      })
+      done(null, pinned)
     })
   }
 
-  #pin({ database, consistency }: SnapshotOptions): PinnedSnapshot {
-    const { scheduler, engine, store } = this.#options
-    const { stampMs } = engine
+  #listing(pinned: PinnedState, { database, consistency }: SnapshotOptions): PinnedSnapshot {
+    const { state } = this.#group
+    const { stampMs } = state
     // All pages tell times by one clock, whatever is set meanwhile.
-    const wallTime = engine.wallTime.copy()
-    const pinned = store.pin()
-    const nowMs = Math.max(this.#options.nowMs(), stampMs)
+    const wallTime = state.wallTime.copy()
+    const nowMs = Math.max(this.#group.logTimeMs(), stampMs)
     // R12: what is due by the stamp stays hidden, whoever leads next.
     const hiddenMs = consistency === 'stale' ? nowMs : stampMs
-    const physicalDatabase = engine.physicalDatabase(database)
+    const physicalDatabase = state.physicalDatabase(database)
     let isOpen = true
     return {
-      revision: engine.revision,
+      revision: state.revision,
       timeMs: wallTime.toWall(nowMs),
       // Frontends encode a page outside the scheduler's budget, so only one page begins per event-loop iteration.
       page: (page, done) =>
-        scheduler.enqueue(() => new Page(page, hiddenMs, wallTime).read(pinned, physicalDatabase, done)),
+        this.#scheduler.enqueue(() =>
+          new Page(page, hiddenMs, wallTime).read(pinned, physicalDatabase, done),
+        ),
       release: () => {
         if (!isOpen) return
         isOpen = false

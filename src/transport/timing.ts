@@ -46,3 +46,11 @@ export const timing = {
   /** A disconnected peer that this node does not dial is forgotten after this time. */
   forgetPeerMs: 600_000,
 } as const
+
+/**
+ * After which time an answer that should take `leastMs` at most is late, from a node whose round trip is `rttMs` (NaN:
+ * not measured). What was asked may need two round trips of that node's own, and one packet may get lost.
+ */
+export function answerMs(leastMs: number, rttMs: number): number {
+  return Number.isNaN(rttMs) ? leastMs : Math.max(leastMs, 4 * rttMs)
+}

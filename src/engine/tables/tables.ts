@@ -53,6 +53,30 @@ interface Undo {
   readonly changes: number
 }
 
+/** The read-only part of Tables, for code outside the engine. */
+export interface TablesView
+  extends Pick<Tables, 'catalogue' | 'lastSeq' | 'rowsOf' | 'changesOf' | 'seqAt' | 'timeOf' | 'expiredSeq'> {
+  readonly cold: Pick<
+    ColdFiles,
+    | 'epoch'
+    | 'changedFolders'
+    | 'storage'
+    | 'storages'
+    | 'job'
+    | 'jobs'
+    | 'flushOf'
+    | 'lastFlushOf'
+    | 'nextFlush'
+    | 'schemaJobOf'
+    | 'archive'
+    | 'archiveOf'
+    | 'archives'
+    | 'archivedSeq'
+    | 'unwritten'
+    | 'cleanupOf'
+  >
+}
+
 export class Tables {
   /** Storages, jobs and the export directories of tables. */
   readonly cold = new ColdFiles()

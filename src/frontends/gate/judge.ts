@@ -4,6 +4,7 @@
  */
 
 import type { ExecuteDone, ExecuteOptions, Principal } from '../../api/execute.ts'
+import { rulesOf } from '../../api/execute.ts'
 import { type Denial, denialText } from '../../engine/accounts/acl/denial.ts'
 import { commandRow, commandTable, internalCommands, KV_CODES } from '../../engine/commands/command-table.ts'
 import { must } from '../../lib/assert.ts'
@@ -12,7 +13,6 @@ import { decodeKv, type KvOperation } from '../../protocol/kv.ts'
 import { decodeOnce } from '../../protocol/once.ts'
 import { errorCodeReply, errorReply } from '../../protocol/reply.ts'
 import { decodeInner, decodeWatched } from '../../protocol/transaction.ts'
-import { rulesOf } from '../../replica/authorization-stamps.ts'
 
 /** A Redis command and its arguments. */
 interface Given {

@@ -2,6 +2,7 @@
  * The last steps of making a folder that of a founder: its store is ready, and log, formation and identity follow, in
  * an order in which no node can start before all of it is durable.
  */
+
 import type { Clock } from '../../lib/clock.ts'
 import { codedError, errorCode } from '../../lib/coded-error.ts'
 import type { Member } from '../../protocol/members.ts'
@@ -13,10 +14,10 @@ import type { Log } from '../../storage/log/types.ts'
 import { type Step, steps } from '../../storage/steps.ts'
 import type { Store } from '../../storage/store/types.ts'
 import { clusterIdOf, encodeFormationFile, sortedByName } from '../bootstrap/bootstrap-record.ts'
+import { DEFAULT_GROUP } from '../default-group.ts'
 import type { Attempt } from './attempt.ts'
 import type { OfflineState } from './offline-state.ts'
 
-const GROUP = 0
 const LOOK_MS = 1_000
 /** Of nobody: others find the node by what it says of itself. */
 export const ADDRESS_UNKNOWN = '0.0.0.0:9090'
@@ -30,7 +31,7 @@ export interface LogBeginning {
 
 /** The log begins behind what the store holds, as behind an installed snapshot: entries of before are void (R10). */
 export function beginLog({ log, store, clock, attempt }: LogBeginning, done: Callback): void {
-  const group = log.group(GROUP)
+  const group = log.group(DEFAULT_GROUP)
   const snapshot = store.snapshot()
   const { index, term, manifest } = snapshot
   snapshot.release()

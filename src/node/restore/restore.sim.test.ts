@@ -23,7 +23,7 @@ function saved(): { cluster: SmallCluster; backup: CopiedBackup; source: Machine
   const source = must(cluster.machines[0], 'machine')
   for (let i = 0; i < KEYS; i++) cluster.run(source, ['set', `k${i}`, `${i} `.repeat(100)])
   cluster.run(source, ['hset', 'hash', 'field', 'value'])
-  cluster.run(source, ['set', 'short', 'life', 'EX', '100'])
+  cluster.run(source, ['set', 'expiring', 'value', 'EX', '100000'])
   return { cluster, source, backup: new CopiedBackup(cluster, source) }
 }
 

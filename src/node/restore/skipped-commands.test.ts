@@ -79,7 +79,7 @@ test('R21: recover names the command that throws, then leaves out only it and it
   const { leader } = cluster
   const resend = (): unknown =>
     cluster.ask(leader, (node, answer) => {
-      const { core, clients } = must(node.host, 'host').replica
+      const { core, clients } = must(node.group.replica, 'replica')
       const { spec, args } = command('incr', 'poison')
       const header = {
         session: clients.origin.session,

@@ -4,6 +4,7 @@
  * IDENTITY says that the folder is unfinished, and the same call goes on from whatever an earlier one has left.
  * Commands that crash every node can be left out (R21).
  */
+
 import { ENGINE_LEVEL } from '../../engine/level.ts'
 import { must } from '../../lib/assert.ts'
 import { codedError, errorCode } from '../../lib/coded-error.ts'
@@ -25,6 +26,7 @@ import type { FoundGroup, Log } from '../../storage/log/types.ts'
 import { inTurn, steps } from '../../storage/steps.ts'
 import { readManifestFile } from '../../storage/store/manifest-file.ts'
 import { clusterIdOf, decodeFormationFile, formedClusterId } from '../bootstrap/bootstrap-record.ts'
+import { DEFAULT_GROUP } from '../default-group.ts'
 import { judgeFolder, type ReadParts } from '../missing-files.ts'
 import { selfMember } from '../node-storage.ts'
 import { Attempt } from './attempt.ts'
@@ -35,8 +37,6 @@ import { EntryReplay, reportEarlierFailure, type SkipOptions } from './replay.ts
 import { type SkippedCommand, skippedIn, unmatchedError } from './skipped-commands.ts'
 import { type LogEnd, type Role, readLogEnd, type Survey } from './survey.ts'
 import { traceRemoved } from './target-directory.ts'
-
-const GROUP = 0
 
 export interface RecoverOptions extends StateShape, SkipOptions {
   readonly folder: string
@@ -193,16 +193,16 @@ class Recovery {
 
   #openState(done: Callback): void {
     const log = must(this.#log, 'log')
-    const { install } = log.recovered(GROUP)
+    const { install } = log.recovered(DEFAULT_GROUP)
     const founders = this.#parts.formation?.members ?? []
     const pendingInstall = install?.manifest ?? null
     const { fail } = this.#attempt
     openState({ ...this.#options, identity: this.#known, founders, pendingInstall, fail }, (error, state) => {
       if (error !== null) return done(error)
       this.#state = state
-      if (install !== null) log.group(GROUP).installed(install.index)
-      const { commitIndex } = log.recovered(GROUP).hardState
-      readLogEnd(state, log.group(GROUP), commitIndex, (failure, end) => {
+      if (install !== null) log.group(DEFAULT_GROUP).installed(install.index)
+      const { commitIndex } = log.recovered(DEFAULT_GROUP).hardState
+      readLogEnd(state, log.group(DEFAULT_GROUP), commitIndex, (failure, end) => {
         if (failure !== null) return done(failure)
         this.#opened = { log, state, end, self: this.#founder(end) }
         done(null)
@@ -219,7 +219,7 @@ class Recovery {
   #openTrace(done: Callback): void {
     const { folder, seams } = this.#options
     const { log, state } = must(this.#opened, 'folder')
-    const last = log.group(GROUP).lastIndex()
+    const last = log.group(DEFAULT_GROUP).lastIndex()
     openApplyTrace({ ...seams, folder, applied: state.store.manifestIndex, last }, (trace) => {
       this.#trace = trace
       reportEarlierFailure(trace, this.#options)
@@ -229,7 +229,7 @@ class Recovery {
 
   #findSkipped(done: Callback): void {
     const { log, state } = must(this.#opened, 'folder')
-    const group = log.group(GROUP)
+    const group = log.group(DEFAULT_GROUP)
     const applied = state.store.manifestIndex
     // An earlier call may have come past some of them.
     const skips = (this.#options.skips ?? []).filter(({ index }) => !this.#goesOn || index > applied)
@@ -262,7 +262,7 @@ class Recovery {
       const alone = codedError('ALONE', `${node} is a cluster of its own: it needs no others to start`)
       return done(this.#toSkip.length > 0 ? null : alone)
     }
-    const group = log.group(GROUP)
+    const group = log.group(DEFAULT_GROUP)
     const survey: Survey = {
       node,
       clusterId: formedClusterId(this.#parts.formation),
@@ -271,7 +271,7 @@ class Recovery {
       lastIndex: group.lastIndex(),
       lastTerm: group.term(group.lastIndex()) ?? 0,
       lastMs: state.engine.wallTime.toWall(stampMs),
-      commitIndex: log.recovered(GROUP).hardState.commitIndex,
+      commitIndex: log.recovered(DEFAULT_GROUP).hardState.commitIndex,
     }
     this.#options.confirm(survey, (isWanted) => done(isWanted ? null : declined()))
   }
@@ -282,7 +282,7 @@ class Recovery {
     const { log, state, self } = must(this.#opened, 'folder')
     if (state.configuration.member(self.peerId) !== undefined) return done(null)
     const { clock } = seams
-    const group = log.group(GROUP)
+    const group = log.group(DEFAULT_GROUP)
     const first = state.store.manifestIndex
     const last = group.lastIndex()
     const replay = new EntryReplay({
@@ -295,7 +295,7 @@ class Recovery {
       onApplied: (index) => onProgress?.(index - first, last - first),
     })
     this.#replay = replay
-    const term = Math.max(log.recovered(GROUP).hardState.term, group.term(last) ?? 0)
+    const term = Math.max(log.recovered(DEFAULT_GROUP).hardState.term, group.term(last) ?? 0)
     steps(
       [
         (next) => replay.advance(last, next),

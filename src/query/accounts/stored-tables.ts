@@ -22,7 +22,7 @@ export const storedTables: { readonly [N in SystemTableName<'system'>]?: StoredS
 
 /** As old as the cluster's tables. */
 function root(host: QueryHost): SystemRow {
-  const sinceMs = host.engine.tables.catalogue.namespace('default')?.createdMs ?? 0
+  const sinceMs = host.group.state.tables.catalogue.namespace('default')?.createdMs ?? 0
   const since = timestampOf(host, sinceMs)
   return userRow('root', {
     role: 'system',

@@ -153,12 +153,12 @@ export class LiveHub implements EffectsListener, LiveQueries, SubscriptionHost {
     const before = this.#watched.get(table) ?? 0
     if (before + more > 0) this.#watched.set(table, before + more)
     else this.#watched.delete(table)
-    if (before === 0 || before + more === 0) this.host.engine.wantRows(new Set(this.#watched.keys()))
+    if (before === 0 || before + more === 0) this.host.group.wantRows(new Set(this.#watched.keys()))
   }
 
   /** Where all members stand, as far as the queue tells. */
   get #toldSeq(): number {
-    return this.#next === this.#queue.length ? this.host.engine.tables.lastSeq : this.#doneSeq
+    return this.#next === this.#queue.length ? this.host.group.state.tables.lastSeq : this.#doneSeq
   }
 
   #empty(): void {
@@ -211,7 +211,7 @@ export class LiveHub implements EffectsListener, LiveQueries, SubscriptionHost {
 
   /** Q5: queries are planned again with the tables that are there now. */
   #adoptSchema(): void {
-    const { catalogue } = this.host.engine.tables
+    const { catalogue } = this.host.group.state.tables
     const isOver = ({ definition }: LiveTable): boolean => catalogue.tableById(definition.id) !== definition
     this.#giveUp(
       [...this.#tables].filter(([, table]) => isOver(table)),

@@ -85,7 +85,7 @@ export class LivePlans {
 
   constructor(host: QueryHost) {
     this.#host = host
-    const { tables } = host.engine
+    const { tables } = host.group.state
     this.#forms = new PlanCache(
       (call, inputs) => this.#bind(call, inputs),
       ({ source, table }) => isForSize(source.access, tables.rowsOf(table.id)),
@@ -111,7 +111,7 @@ export class LivePlans {
     if (parsed === undefined || others.length > 0) throw new LiveFailure('INVALID_SQL', FORM)
     if (parsed.parameters > parameters.length)
       throw new SqlFailure('MISSING_PARAMETER', [`${parsed.parameters}`, `${parameters.length}`])
-    const { catalogue } = this.#host.engine.tables
+    const { catalogue } = this.#host.group.state.tables
     const surroundings = { catalogue, namespace: NAMESPACE }
     checkRights(actor, parsed.statement, surroundings)
     const { plan: form, inputs } = this.#forms.get({ parsed, parameters, ...surroundings })
@@ -132,7 +132,7 @@ export class LivePlans {
 
   #bind({ parsed: { statement }, catalogue, namespace }: PlannedCall, inputs: Inputs): LiveForm {
     if (statement.kind !== 'select') throw new LiveFailure('INVALID_SQL', FORM)
-    const { tables } = this.#host.engine
+    const { tables } = this.#host.group.state
     const rowsOf = (table: number): number => tables.rowsOf(table)
     const plan = planSelect(simpleQuery(statement.query), { catalogue, namespace, inputs, rowsOf })
     const { source, where, taken } = plan

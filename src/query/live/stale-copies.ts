@@ -3,9 +3,9 @@
  * client whose copy is affected has to subscribe again.
  */
 
+import type { TablesView } from '../../engine/tables/tables.ts'
 import { isSameType } from '../../sql/expression/coerce.ts'
 import { livingColumns, type TableDefinition } from '../../sql/schema/definition.ts'
-import type { QueryHost } from '../host.ts'
 import type { LiveForm } from './live-plan.ts'
 
 /** Whether a copy that was made while the table was `earlier` differs from what the query shows now. */
@@ -25,7 +25,7 @@ export function isStale({ table, usedColumns }: LiveForm, earlier: TableDefiniti
 }
 
 /** Whether a copy from `seq` is still valid: no TRUNCATE or ALTER TABLE since then affects it. */
-export function canResume(form: LiveForm, tables: QueryHost['engine']['tables'], seq: number): boolean {
+export function canResume(form: LiveForm, tables: TablesView, seq: number): boolean {
   const { id, createdMs } = form.table
   const versions = tables.catalogue.versionsOf(id).filter((version) => version.id === id)
   // TRUNCATE takes no `_seq` of its own, so a client at that one may still have the rows from before.

@@ -42,7 +42,7 @@ export const liveTables = { live, live_queries: live } as const
 /** The command reaches every node; one of them may have it. */
 const kill: SchemaRunner<'kill live'> = (host, { options }, { query }, done) => {
   const command = { spec: internalCommands.killLive, database: 0, args: [Buffer.from(query)] }
-  host.execute(command, options, (result) => {
+  host.group.execute(command, options, (result) => {
     const error = errorOf(result)
     done(error === null ? told(`Live query killed: ${query}`) : { kind: 'error', error })
   })

@@ -89,7 +89,7 @@ export class Subscription implements Task, LiveMember, LiveSubscription {
     const { principal } = options
     this.#user = actorOf(principal)?.user ?? principal.name
     this.#moment = new OriginMoment(hub.host, this.#user)
-    this.#createdMs = Math.floor(hub.host.nowMs())
+    this.#createdMs = Math.floor(hub.host.group.logTimeMs())
     // Whoever was dropped hears of it although nothing changes.
     this.#letGo =
       principal.account?.hold(() => this.#reader !== null && this.#try(() => this.#planned())) ?? null
@@ -180,7 +180,7 @@ export class Subscription implements Task, LiveMember, LiveSubscription {
     const reader = this.#planned()
     if (this.#beginSeq === null && this.#request.from === null && !this.#isLarge) {
       const memory = this.#hub.reads.memory.open()
-      const tableRows = this.#hub.host.engine.tables.rowsOf(reader.plan.form.table.id)
+      const tableRows = this.#hub.host.group.state.tables.rowsOf(reader.plan.form.table.id)
       const beginning = beginningOf(reader, tableRows, this.#request.lastRows, memory)
       if (beginning !== null) return this.#readBeginning(reader, beginning, memory, done)
     }
@@ -190,7 +190,7 @@ export class Subscription implements Task, LiveMember, LiveSubscription {
       database: 0,
       args: changedSinceArgs(reader.plan.form.table.id, reader.plan.owner, this.#toldSeq),
     }
-    this.#hub.host.execute(command, this.#patient, (result) =>
+    this.#hub.host.group.execute(command, this.#patient, (result) =>
       this.#try(() => {
         const error = errorOf(result)
         if (error !== null) throw failureOf(error)
@@ -227,7 +227,7 @@ export class Subscription implements Task, LiveMember, LiveSubscription {
 
   /** Q5: with schema and rights as they are now. */
   #planned(): LiveQuery {
-    const { catalogue } = this.#hub.host.engine.tables
+    const { catalogue } = this.#hub.host.group.state.tables
     const before = this.#reader
     const known = before?.plan.form.table
     if (before !== null && catalogue.tableById(known?.id ?? 0) === known && this.#isPermitted) return before
@@ -248,7 +248,7 @@ export class Subscription implements Task, LiveMember, LiveSubscription {
 
   #take(reader: LiveQuery, changed: ChangedSince | null): Step {
     const { host } = this.#hub
-    const { tables } = host.engine
+    const { tables } = host.group.state
     const { table } = reader.plan.form
     const isSame = changed !== null && tables.catalogue.tableById(table.id) === table
     if (!isSame || !this.#isPermitted) return 'again'
@@ -283,7 +283,7 @@ export class Subscription implements Task, LiveMember, LiveSubscription {
   #begin(reader: LiveQuery, lastSeq: number, found: number): void {
     const { from, lastRows, batchRows } = this.#request
     const { table, shape, matches } = reader.plan.form
-    const { tables } = this.#hub.host.engine
+    const { tables } = this.#hub.host.group.state
     if (from !== null) {
       if (from > lastSeq || !canResume(reader.plan.form, tables, from)) throw tooOld()
       this.#beginSeq = from
@@ -328,7 +328,7 @@ export class Subscription implements Task, LiveMember, LiveSubscription {
       table,
       (state, ready) => {
         memory.release()
-        lastSeq = host.engine.tables.lastSeq
+        lastSeq = host.group.state.tables.lastSeq
         return beginning.begin(state, ready)
       },
       (outcome) => {
@@ -376,7 +376,7 @@ export class Subscription implements Task, LiveMember, LiveSubscription {
 
   #give(change: LiveChange): void {
     this.#changes++
-    this.#updatedMs = Math.floor(this.#hub.host.nowMs())
+    this.#updatedMs = Math.floor(this.#hub.host.group.logTimeMs())
     this.#sink.change(change)
   }
 

@@ -1,13 +1,13 @@
 /** Keeps the folders of shared tables on this node in line with the replicated state (folder-order.ts). */
 
+import type { Group } from '../../api/group.ts'
 import { isOfOwners } from '../../engine/tables/parquet/folders.ts'
 import { decodeFile, type FileFacts } from '../../engine/tables/parquet/job-steps.ts'
-import type { Tables } from '../../engine/tables/tables.ts'
+import type { TablesView } from '../../engine/tables/tables.ts'
 import type { Logger } from '../../lib/logger.ts'
 import { limits } from '../../protocol/limits.ts'
 import { kinds, TablePlaces } from '../../sql/rows/places.ts'
 import type { Callback } from '../../storage/disk.ts'
-import type { Store } from '../../storage/store/types.ts'
 import { bringInOrder, type OrderHost } from './folder-order.ts'
 import { manifestText } from './manifest.ts'
 
@@ -17,8 +17,8 @@ const FILES_MAX = 1_000_000
 const REST_MS = 10_000
 
 export interface FileKeeperOptions extends OrderHost {
-  readonly tables: Tables
-  readonly store: Pick<Store, 'fetchRange'>
+  readonly tables: TablesView
+  readonly group: Pick<Group, 'readRange'>
   readonly logger: Logger
 }
 
@@ -97,11 +97,11 @@ export class FileKeeper {
   }
 
   #settle(folder: string, done: Callback): void {
-    const { tables, store } = this.#options
+    const { tables, group } = this.#options
     const tableId = tables.cold.archive(folder)?.tableId ?? 0
     if (tableId === 0) return this.#compare(folder, tableId, [], done)
     const { from, to } = TablePlaces.ofRecord(tableId, '').range(kinds.file)
-    store.fetchRange(from, to, FILES_MAX, (error, rows) => {
+    group.readRange({ from, to }, FILES_MAX, (error, rows) => {
       if (error !== null) done(error)
       else
         this.#compare(

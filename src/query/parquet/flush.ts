@@ -4,6 +4,7 @@
  * entered, and the rows are in the store as before.
  */
 
+import type { Group } from '../../api/group.ts'
 import { type Archive, type Job, OUTDATED } from '../../engine/tables/parquet/definitions.ts'
 import {
   ALL_LEFT,
@@ -11,7 +12,7 @@ import {
   type FilesLeft,
   type JobStep,
 } from '../../engine/tables/parquet/job-steps.ts'
-import type { Tables } from '../../engine/tables/tables.ts'
+import type { TablesView } from '../../engine/tables/tables.ts'
 import { must } from '../../lib/assert.ts'
 import type { Clock } from '../../lib/clock.ts'
 import { errorCode } from '../../lib/coded-error.ts'
@@ -20,7 +21,7 @@ import type { PeerId } from '../../protocol/members.ts'
 import { TablePlaces } from '../../sql/rows/places.ts'
 import type { TableDefinition } from '../../sql/schema/definition.ts'
 import type { JobHandle, Jobs } from '../../storage/jobs.ts'
-import type { PinnedState, Store } from '../../storage/store/types.ts'
+import type { PinnedState } from '../../storage/store/types.ts'
 import { type ChangedRows, type FileLimits, readChangedRows } from './changed-rows.ts'
 import type { FileOffers } from './file-offers.ts'
 import { fileName } from './paths.ts'
@@ -34,8 +35,8 @@ const LOST_MAX = 5
 export interface FlushHost {
   readonly clock: Clock
   readonly logger: Logger
-  readonly tables: Tables
-  readonly store: Pick<Store, 'pin'>
+  readonly tables: TablesView
+  readonly group: Group
   readonly jobs: Jobs
   readonly root: StorageRoot
   readonly offers: FileOffers
@@ -45,8 +46,6 @@ export interface FlushHost {
   readonly nameOf: (peer: PeerId) => string
   /** `done` gets false when the job is not what the step was made from, or the command is lost. */
   readonly submit: (step: JobStep, done: (isDone: boolean) => void) => void
-  /** Calls `done` at the end of an entry; with false when that does not come in time. */
-  readonly atBoundary: (done: (inTime: boolean) => void) => void
   /** What was written into the folder may belong to nobody. */
   readonly lookAgain: (folder: string) => void
 }
@@ -108,16 +107,19 @@ export class Flush {
   }
 
   #nextFile(): void {
-    const { atBoundary, store, tables } = this.#host
-    atBoundary((inTime) => {
-      // The leader's loop takes the job again.
-      if (!inTime) return this.#done()
+    const { group, tables } = this.#host
+    group.snapshot(group.ownReadOptions('stale'), (pin) => {
+      // The flusher takes the job again.
+      if (typeof pin === 'string') return this.#done()
       const job = this.#job
       const table = tables.catalogue.tableById(job?.tableId ?? 0)
       const archive = tables.cold.archiveOf(job?.tableId ?? 0)
-      if (job === null || table === null || archive === null) return this.#done()
+      if (job === null || table === null || archive === null) {
+        pin.release()
+        return this.#done()
+      }
       const moment = {
-        pin: store.pin(),
+        pin,
         table,
         archive,
         file: job.file,

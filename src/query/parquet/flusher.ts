@@ -1,137 +1,105 @@
 /**
- * The leader's loop over flushes: starts those that policies ask for, takes over what nobody does any more, and does
- * one after the other. Also ends the jobs that tell of removed files.
+ * Parquet export: a leader job that starts the flushes which tables' policies ask for, takes over those that no node is
+ * running any more, and runs them one at a time. It also ends the jobs that report the removal of files.
  */
+import type { JobPass, JobSteps, LeaderJob, OwnCommand } from '../../api/group.ts'
+import { internalCommands } from '../../engine/commands/command-table.ts'
 import { isUnfinished, type Job, OUTDATED } from '../../engine/tables/parquet/definitions.ts'
 import { isOfOwners } from '../../engine/tables/parquet/folders.ts'
-import type { JobStep } from '../../engine/tables/parquet/job-steps.ts'
+import { encodeStep, type JobStep } from '../../engine/tables/parquet/job-steps.ts'
 import { OwnerRecords } from '../../engine/tables/parquet/owner-records.ts'
+import { writeU32 } from '../../lib/bytes.ts'
 import { isOwned, type TableDefinition } from '../../sql/schema/definition.ts'
-import type { Callback } from '../../storage/disk.ts'
-import { inTurn } from '../../storage/steps.ts'
-import type { Store } from '../../storage/store/types.ts'
 import { Flush, type FlushHost } from './flush.ts'
 import { OwnersFlush } from './owners/owners-flush.ts'
 import { tableFolder } from './paths.ts'
 
-/** Between two looks at what is due. */
-const LOOK_MS = 500
-/** So long a flush waits at its end for this node's folder, or for those of all owners. */
+/** The pause between two checks for due tables, unless a job changes its state earlier. */
+const POLL_MS = 500
+/** How long a flush waits at its end for this node's directory, or for those of all owners. */
 const FOLDER_MS = 1_000
 const FOLDERS_MS = 30_000
-/** After a job that could not be begun. */
-const REST_MS = 1_000
-/** A disk that is full or broken fails the next flush as well. */
-const FAILURE_REST_MS = 30_000
+/** The pause after a job could not be taken. */
+const RETRY_MS = 1_000
+/** The pause after a failed flush: a full or broken disk would fail the next one too. */
+const FAILURE_MS = 30_000
 
 export interface FlusherOptions extends FlushHost {
-  readonly leads: () => boolean
   readonly self: string
-  readonly store: Pick<Store, 'pin' | 'fetchRange'>
-  /** Begins flushes of these tables; `isOnlyDue`: of owners who have as much as the policy says. */
-  readonly begin: (tables: readonly number[], isOnlyDue: boolean, done: () => void) => void
-  /** This node has brought the folder in order. */
+  /** Whether this node's copy of the directory matches the replicated state. */
   readonly isSettled: (folder: string) => boolean
 }
 
-export class Flusher {
+export class Flusher implements LeaderJob {
+  readonly name = 'parquet_export'
+  readonly intervalMs = 0
   readonly #options: FlusherOptions
   #flush: Flush | OwnersFlush | null = null
-  /** An answer is awaited. */
-  #isAsking = false
-  #nextMs = 0
-  /** Policies start nothing before. */
+  /** Policies start no flush before this monotonic time. */
   #policiesMs = 0
-  /** The state of jobs when this was looked at. */
-  #epoch = -1
-  /** USER tables without an owner who is due: how many changes they had had by then. */
+  /** For each USER table in which no owner was due, its number of changes at that time. */
   readonly #waiting = new Map<number, number>()
 
   constructor(options: FlusherOptions) {
     this.#options = options
   }
 
-  /** Called every 10 ms while something is under way. */
-  tick(nowMs: number): void {
-    const { leads, tables } = this.#options
-    if (!leads()) return this.#stop()
-    const flush = this.#flush
-    if (flush !== null) {
-      const job = tables.cold.job(flush.number)
-      if (job === null || !isUnfinished(job)) this.#stop()
-      return
-    }
-    if (this.#isAsking || (nowMs < this.#nextMs && tables.cold.epoch === this.#epoch)) return
-    this.#nextMs = nowMs + LOOK_MS
-    this.#epoch = tables.cold.epoch
-    if (this.#takeJob(nowMs)) return
-    if (nowMs < this.#policiesMs || !this.#beginDue()) this.#endCleanups()
+  *run(pass: JobPass): JobSteps {
+    const { tables, clock } = this.#options
+    const { epoch, nextFlush } = tables.cold
+    const beganMs = clock.monotonicMs()
+    const pauseMs = nextFlush === null ? null : yield* this.#advance(pass, nextFlush)
+    if (pauseMs === null && (beganMs < this.#policiesMs || !(yield* this.#beginDue(pass))))
+      yield* this.#endCleanup(pass)
+    const untilMs = beganMs + (pauseMs ?? POLL_MS)
+    while (tables.cold.epoch === epoch && clock.monotonicMs() < untilMs) yield* pass.sleep(0)
   }
 
-  #stop(): void {
+  stop(): void {
     this.#flush?.stop()
     this.#flush = null
-    if (this.#waiting.size > 0) this.#waiting.clear()
+    this.#waiting.clear()
   }
 
-  /** The oldest flush that is not over. */
-  #takeJob(nowMs: number): boolean {
-    const { tables, self, clock } = this.#options
-    const job = tables.cold.nextFlush
-    if (job === null) return false
-    const { number } = job
-    if (job.state === 'running' && job.file < 0) return this.#endFlush(job, nowMs)
+  /** Runs or ends the oldest unfinished flush. Returns the pause after that, or null if nothing can be done for it. */
+  *#advance(pass: JobPass, job: Job): JobSteps<number | null> {
+    const { tables, self, clock, isSettled } = this.#options
+    const { number, folder } = job
+    if (job.state === 'running' && job.file < 0) {
+      // Everything is written. The wait lets whoever sees the job completed find a manifest.json that agrees with it.
+      const waitMs = isOfOwners(folder) ? FOLDERS_MS : FOLDER_MS
+      if (isSettled(folder) || pass.nowMs() - job.updatedMs >= waitMs) yield* complete(pass, job, '')
+      return 0
+    }
     const table = tables.catalogue.tableById(job.tableId)
     const storage = tables.cold.storage(table?.options.storage ?? '')
-    if (table === null || storage === null) return false
-    this.#ask({ kind: 'take', job: number, node: self, folder: tableFolder(storage, table) }, (isTaken) => {
-      if (!isTaken) this.#nextMs = nowMs + REST_MS
-      else {
-        const Kind = isOwned(table) ? OwnersFlush : Flush
-        const flush = new Kind(this.#options, number, () => {
-          if (this.#flush === flush) this.#flush = null
-          if (tables.cold.job(number)?.state === 'failed')
-            this.#policiesMs = clock.monotonicMs() + FAILURE_REST_MS
-        })
-        this.#flush = flush
-      }
+    if (table === null || storage === null) return null
+    const take: JobStep = { kind: 'take', job: number, node: self, folder: tableFolder(storage, table) }
+    if (!isStepDone(yield* pass.submit(stepCommand(take)))) return RETRY_MS
+    const Kind = isOwned(table) ? OwnersFlush : Flush
+    let isOver = false
+    this.#flush = new Kind(this.#options, number, () => {
+      isOver = true
+      if (tables.cold.job(number)?.state === 'failed') this.#policiesMs = clock.monotonicMs() + FAILURE_MS
     })
-    return true
+    while (!isOver && this.#isUnfinished(number)) yield* pass.sleep(0)
+    if (isOver) this.#flush = null
+    else this.stop()
+    return POLL_MS
   }
 
-  /** All is written: who sees the job completed finds manifest.json as it says, unless the folder is in trouble. */
-  #endFlush({ number, folder, updatedMs }: Job, nowMs: number): true {
-    const { isSettled, stampMs } = this.#options
-    this.#nextMs = nowMs
-    const waitMs = isOfOwners(folder) ? FOLDERS_MS : FOLDER_MS
-    if (isSettled(folder) || stampMs() - updatedMs >= waitMs) {
-      this.#ask({ kind: 'end', job: number, file: -1, state: 'completed', message: '' }, () => {})
-    }
-    return true
+  #isUnfinished(number: number): boolean {
+    const job = this.#options.tables.cold.job(number)
+    return job !== null && isUnfinished(job)
   }
 
-  /** Tables whose policy asks for a flush. */
-  #beginDue(): boolean {
-    const { tables } = this.#options
-    const all = tables.catalogue.tables.filter(({ id, kind }) => id !== 0 && kind !== 'stream')
-    const due = all.filter((table) => this.#isDue(table))
-    if (due.length > 0) {
-      this.#begin(due, false)
-      return true
-    }
-    const ofUsers = all.filter(({ id, kind, options }) => {
-      return kind === 'user' && options.flushRows > 0 && tables.changesOf(id) !== this.#waiting.get(id)
-    })
-    if (ofUsers.length > 0) this.#findDueOwners(ofUsers)
-    return ofUsers.length > 0
-  }
-
-  #begin(tables: readonly TableDefinition[], isOnlyDue: boolean): void {
-    this.#isAsking = true
-    const ids = tables.map(({ id }) => id)
-    this.#options.begin(ids, isOnlyDue, () => {
-      this.#isAsking = false
-    })
+  /** Begins the flushes that policies ask for; false if there are none. */
+  *#beginDue(pass: JobPass): JobSteps<boolean> {
+    const all = this.#options.tables.catalogue.tables.filter(({ id, kind }) => id !== 0 && kind !== 'stream')
+    const due = all.filter((table) => this.#isDue(table)).map(({ id }) => id)
+    const ids = due.length > 0 ? due : yield* this.#withDueOwners(pass, all)
+    if (ids.length > 0) yield* pass.submit(flushCommand(ids, due.length === 0))
+    return ids.length > 0
   }
 
   #isDue({ id, kind, options, createdMs }: TableDefinition): boolean {
@@ -147,42 +115,45 @@ export class Flusher {
     return flushSeconds > 0 && sinceMs >= flushSeconds * 1_000
   }
 
-  /** Writes keep the lists of owners who have as much as their table's policy says. */
-  #findDueOwners(candidates: readonly TableDefinition[]): void {
-    const { tables, store } = this.#options
-    const due: TableDefinition[] = []
-    this.#isAsking = true
-    const look = (table: TableDefinition, next: Callback): void => {
-      const { from, to } = new OwnerRecords(table.id).range('due')
-      store.fetchRange(from, to, 1, (error, owners) => {
-        const isOutdated = tables.cold.archiveOf(table.id)?.changes === OUTDATED
-        if (owners?.length > 0 || isOutdated) due.push(table)
-        else if (error === null) this.#waiting.set(table.id, tables.changesOf(table.id))
-        next(null)
-      })
+  /** The USER tables in which an owner has as many changes as the policy says. Writes maintain lists of such owners. */
+  *#withDueOwners(pass: JobPass, all: readonly TableDefinition[]): JobSteps<number[]> {
+    const { tables } = this.#options
+    const ids: number[] = []
+    for (const { id, kind, options } of all) {
+      if (kind !== 'user' || options.flushRows === 0 || tables.changesOf(id) === this.#waiting.get(id))
+        continue
+      const owners = yield* pass.read(new OwnerRecords(id).range('due'), 1)
+      if (owners.length > 0 || tables.cold.archiveOf(id)?.changes === OUTDATED) ids.push(id)
+      else this.#waiting.set(id, tables.changesOf(id))
     }
-    inTurn(candidates, look, () => {
-      this.#isAsking = false
-      if (due.length > 0) this.#begin(due, true)
-      else this.#endCleanups()
-    })
+    return ids
   }
 
-  #endCleanups(): void {
+  *#endCleanup(pass: JobPass): JobSteps {
     const { tables, isSettled } = this.#options
     const job = tables.cold.jobs.find(
       ({ kind, state, folder }) => kind === 'cleanup' && state === 'running' && isSettled(folder),
     )
-    if (job === undefined) return
-    const message = 'Removed the files of the table'
-    this.#ask({ kind: 'end', job: job.number, file: -1, state: 'completed', message }, () => {})
+    if (job !== undefined) yield* complete(pass, job, 'Removed the files of the table')
   }
+}
 
-  #ask(step: JobStep, done: (isDone: boolean) => void): void {
-    this.#isAsking = true
-    this.#options.submit(step, (isDone) => {
-      this.#isAsking = false
-      done(isDone)
-    })
-  }
+function* complete(pass: JobPass, { number }: Job, message: string): JobSteps {
+  yield* pass.submit(stepCommand({ kind: 'end', job: number, file: -1, state: 'completed', message }))
+}
+
+export function stepCommand(step: JobStep): OwnCommand {
+  return { code: internalCommands.stepJob.code, args: [encodeStep(step)] }
+}
+
+/** False if the job was no longer in the state that the step was made for. */
+export function isStepDone(reply: Buffer): boolean {
+  return reply.toString('latin1') === ':1\r\n'
+}
+
+/** The command that begins flushes of these tables; `isOnlyDue`: of owners who have as much as the policy says. */
+export function flushCommand(tables: readonly number[], isOnlyDue = false): OwnCommand {
+  const ids = Buffer.allocUnsafe(4 * tables.length)
+  for (const [i, id] of tables.entries()) writeU32(ids, 4 * i, id)
+  return { code: internalCommands.beginFlushes.code, args: isOnlyDue ? [ids, Buffer.from('DUE')] : [ids] }
 }

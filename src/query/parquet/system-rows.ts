@@ -10,7 +10,7 @@ import { MANIFEST } from './paths.ts'
 export const fileTables = {
   storages: (host) => {
     const root = host.files()?.root.path ?? ''
-    return host.engine.tables.cold.storages.map((storage) => ({
+    return host.group.state.tables.cold.storages.map((storage) => ({
       storage_id: storage.name,
       storage_name: storage.title,
       description: storage.description === '' ? null : storage.description,
@@ -25,7 +25,7 @@ export const fileTables = {
 
   jobs: (host) => {
     const leader = host.status().leader
-    return host.engine.tables.cold.jobs.map((job) => ({
+    return host.group.state.tables.cold.jobs.map((job) => ({
       job_id: jobId(job),
       job_type: job.kind,
       status: job.state,
@@ -46,7 +46,7 @@ export const fileTables = {
 
   /** Of flushes: who had all files when the job ended. */
   job_nodes: (host) =>
-    host.engine.tables.cold.jobs.flatMap((job) =>
+    host.group.state.tables.cold.jobs.flatMap((job) =>
       job.holders.map((node) => ({
         job_id: jobId(job),
         node_id: node,
@@ -59,7 +59,7 @@ export const fileTables = {
 
   manifest: (host) => {
     const files = host.files()
-    const { cold, catalogue } = host.engine.tables
+    const { cold, catalogue } = host.group.state.tables
     const rows: SystemRow[] = []
     for (const archive of cold.archives) {
       const table = catalogue.tableById(archive.tableId)
@@ -86,7 +86,7 @@ export const fileTables = {
 
 /** `stale`: the files that count are not all in this node's folder yet, or manifest.json does not tell of them. */
 function syncState(host: QueryHost, { folder, tableId }: Archive): string {
-  const { tables } = host.engine
+  const { tables } = host.group.state
   const files = host.files()
   if (files?.hasFailed(folder) === true) return 'error'
   if (tables.cold.flushOf(tableId) !== null) return 'syncing'

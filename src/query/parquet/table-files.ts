@@ -3,21 +3,14 @@
  * while it leads.
  */
 
-import type { ExecuteDone } from '../../api/execute.ts'
-import { internalCommands } from '../../engine/commands/command-table.ts'
+import type { Group } from '../../api/group.ts'
 import { isOfOwners } from '../../engine/tables/parquet/folders.ts'
-import { encodeStep, type JobStep } from '../../engine/tables/parquet/job-steps.ts'
-import type { Tables } from '../../engine/tables/tables.ts'
-import { writeU32 } from '../../lib/bytes.ts'
 import type { Clock } from '../../lib/clock.ts'
 import type { Logger } from '../../lib/logger.ts'
 import { limits } from '../../protocol/limits.ts'
 import type { Member, PeerId } from '../../protocol/members.ts'
-import type { OwnCommand } from '../../replica/clients/pending.ts'
-import type { Configuration } from '../../replica/members/configuration.ts'
 import type { Disk } from '../../storage/disk.ts'
 import type { Jobs } from '../../storage/jobs.ts'
-import type { Store } from '../../storage/store/types.ts'
 import { decodeJsonFrame, encodeJsonFrame } from '../../transport/json-frame.ts'
 import { FrameType, type Transport } from '../../transport/types.ts'
 import type { FileLimits } from './changed-rows.ts'
@@ -26,32 +19,23 @@ import { FileFetcher, readChunk } from './file-fetcher.ts'
 import type { FileMessage } from './file-frames.ts'
 import { FileKeeper } from './file-keeper.ts'
 import { FileOffers } from './file-offers.ts'
-import { Flusher } from './flusher.ts'
+import { Flusher, isStepDone, stepCommand } from './flusher.ts'
 import { OwnersKeeper } from './owners/owners-keeper.ts'
 import { isInside } from './paths.ts'
 import { StorageRoot } from './storage-root.ts'
 
 export interface TableFilesOptions {
-  readonly group: number
+  readonly group: Group
   readonly self: Member
   readonly clusterId: string
   readonly clock: Clock
   readonly logger: Logger
   readonly transport: Transport
-  readonly store: Store
   readonly disk: Disk
   readonly fileJobs: Jobs
   readonly storageRoot: string
   readonly reserveBytes: number
-  readonly fileLimits?: FileLimits
-  readonly tables: Tables
-  readonly configuration: Configuration
-  readonly leader: () => PeerId
-  readonly leads: () => boolean
-  /** R12: log time, in ms. */
-  readonly nowMs: () => number
-  readonly submit: (command: OwnCommand, done: ExecuteDone) => void
-  readonly atBoundary: (done: (inTime: boolean) => void) => void
+  readonly fileLimits: FileLimits | undefined
 }
 
 const FILE_LIMITS: FileLimits = {
@@ -60,7 +44,6 @@ const FILE_LIMITS: FileLimits = {
   files: limits.tableFiles,
   owners: limits.fileOwners,
 }
-const ONE = ':1\r\n'
 
 export class TableFiles {
   readonly root: StorageRoot
@@ -69,34 +52,45 @@ export class TableFiles {
   readonly #offers: FileOffers
   readonly keeper: FileKeeper
   readonly owners: OwnersKeeper
-  readonly #flusher: Flusher
 
   constructor(options: TableFilesOptions) {
-    const { self, configuration, storageRoot } = options
-    this.#options = options
-    this.root = new StorageRoot({ ...options, path: storageRoot, node: self.name })
-    const { root } = this
+    const { group, self, clusterId, clock, logger, transport, disk, reserveBytes } = options
+    const { tables } = group.state
+    const root = new StorageRoot({
+      disk,
+      clusterId,
+      reserveBytes,
+      path: options.storageRoot,
+      node: self.name,
+    })
     const send = (to: PeerId, message: FileMessage): void => this.#send(to, message)
-    const voters = (): readonly PeerId[] => configuration.confState.voters
     const sources = (): readonly PeerId[] => this.#sources()
-    this.#fetcher = new FetchLanes(() => new FileFetcher({ ...options, root, send, sources }))
-    this.#offers = new FileOffers({ self: self.peerId, voters, send })
-    this.keeper = new FileKeeper({ ...options, root, fetcher: this.#fetcher })
-    this.owners = new OwnersKeeper({ ...options, root, fetcher: this.#fetcher })
-    this.#flusher = new Flusher({
-      ...options,
+    const fetcher = new FetchLanes(() => new FileFetcher({ clock, disk, transport, root, send, sources }))
+    const offers = new FileOffers({ self: self.peerId, voters: () => group.cluster.voters, send })
+    this.#options = options
+    this.root = root
+    this.#fetcher = fetcher
+    this.#offers = offers
+    this.keeper = new FileKeeper({ group, tables, disk, logger, root, fetcher })
+    this.owners = new OwnersKeeper({ group, tables, disk, logger, root, fetcher, clock })
+    const flusher = new Flusher({
+      group,
+      tables,
+      clock,
+      logger,
       root,
+      offers,
       self: self.name,
       jobs: options.fileJobs,
-      offers: this.#offers,
       fileLimits: options.fileLimits ?? FILE_LIMITS,
-      stampMs: options.nowMs,
-      nameOf: (peer) => configuration.member(peer)?.name ?? String(peer),
-      submit: (step, done) => this.#submitStep(step, done),
-      begin: (ids, isOnlyDue, done) => options.submit(flushCommand(ids, isOnlyDue), () => done()),
+      stampMs: () => group.leaderTimeMs() ?? group.logTimeMs(),
+      nameOf: (peer) => group.cluster.members.find(({ peerId }) => peerId === peer)?.name ?? String(peer),
+      submit: (step, done) =>
+        group.submit(stepCommand(step), ({ error, reply }) => done(error === null && isStepDone(reply))),
       isSettled: (folder) => this.isSettled(folder),
       lookAgain: (folder) => this.#lookAgain(folder),
     })
+    group.addLeaderJob(flusher)
   }
 
   tick(nowMs: number): void {
@@ -104,7 +98,6 @@ export class TableFiles {
     this.#offers.tick(nowMs)
     this.keeper.tick(nowMs)
     this.owners.tick(nowMs)
-    this.#flusher.tick(nowMs)
   }
 
   receive(from: PeerId, payload: Buffer): void {
@@ -147,33 +140,20 @@ export class TableFiles {
   }
 
   #lookAgain(folder: string): void {
-    if (this.#options.tables.cold.archive(folder) === null) this.owners.lookAgain(folder)
+    if (this.#options.group.state.tables.cold.archive(folder) === null) this.owners.lookAgain(folder)
     else this.keeper.lookAgain(folder)
   }
 
   /** The leader first: it has what is newest. */
   #sources(): readonly PeerId[] {
-    const { configuration, self, leader } = this.#options
-    const others = configuration.members.map(({ peerId }) => peerId).filter((peer) => peer !== self.peerId)
-    return others.sort((a, b) => Number(b === leader()) - Number(a === leader()))
+    const { group, self } = this.#options
+    const { members, leader } = group.cluster
+    const others = members.map(({ peerId }) => peerId).filter((peer) => peer !== self.peerId)
+    return others.sort((a, b) => Number(b === leader) - Number(a === leader))
   }
 
   #send(to: PeerId, message: FileMessage, bytes?: Buffer): void {
     const { transport, group } = this.#options
-    transport.send(to, 'bulk', FrameType.files, group, encodeJsonFrame(message, bytes))
+    transport.send(to, 'bulk', FrameType.files, group.id, encodeJsonFrame(message, bytes))
   }
-
-  #submitStep(step: JobStep, done: (isDone: boolean) => void): void {
-    const command = { code: internalCommands.stepJob.code, args: [encodeStep(step)] }
-    this.#options.submit(command, ({ reply, error }) =>
-      done(error === null && reply.toString('latin1') === ONE),
-    )
-  }
-}
-
-/** The command that begins flushes of these tables; `isOnlyDue`: of owners who have as much as the policy says. */
-export function flushCommand(tables: readonly number[], isOnlyDue = false): OwnCommand {
-  const ids = Buffer.allocUnsafe(4 * tables.length)
-  for (const [i, id] of tables.entries()) writeU32(ids, 4 * i, id)
-  return { code: internalCommands.beginFlushes.code, args: isOnlyDue ? [ids, Buffer.from('DUE')] : [ids] }
 }

@@ -69,10 +69,10 @@ export function readFew(
   done: (outcome: FewOutcome) => void,
 ): void {
   const command = { spec: internalCommands.readRows, database: 0, args }
-  host.execute(command, options, (result) => {
+  host.group.execute(command, options, (result) => {
     const error = errorOf(result)
     if (error !== null) return done({ kind: 'error', error })
-    if (!isCurrent(table, host.engine.tables.catalogue)) return done({ kind: 'again' })
+    if (!isCurrent(table, host.group.state.tables.catalogue)) return done({ kind: 'again' })
     const rows = decodeRows(result.reply)
     done(rows === null ? { kind: 'many' } : { kind: 'rows', rows })
   })

@@ -5,13 +5,11 @@
 
 import type { ExecuteOptions } from '../../api/execute.ts'
 import type { StatementError } from '../../api/sql.ts'
-import { stateCommand } from '../../engine/kv/kv-command.ts'
 import { settledCommand } from '../../engine/tables/changed-since.ts'
 import { assert } from '../../lib/assert.ts'
 import type { ByteString } from '../../lib/bytes.ts'
 import { errorCode } from '../../lib/coded-error.ts'
 import { type Slice, WeighedSlice } from '../../lib/slice.ts'
-import type { ErrorCode } from '../../protocol/errors.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { compile } from '../../sql/expression/compile.ts'
 import type { Expression, Frame } from '../../sql/expression/expression.ts'
@@ -67,7 +65,7 @@ export class Reads {
 
   constructor(host: QueryHost) {
     this.#host = host
-    this.ids = new NodeIds(host)
+    this.ids = new NodeIds(host.group)
   }
 
   /**
@@ -125,7 +123,7 @@ export class Reads {
 
   /** Confirms, as `options` say, that what this node has applied is new enough to be read. */
   confirm(options: ExecuteOptions, done: (error: StatementError | null) => void): void {
-    this.#host.execute(stateCommand(0), options, ({ error }) =>
+    this.#host.group.readBarrier(options, (error) =>
       done(error === null ? null : { kind: 'cluster', code: error, detail: '' }),
     )
   }
@@ -135,7 +133,7 @@ export class Reads {
     { call, table, condition, from, frame, begin, visit }: RowSearch,
     done: (outcome: ReadOutcome, state: SearchedState) => void,
   ): void {
-    const { tables } = this.#host.engine
+    const { tables } = this.#host.group.state
     const memory = this.memory.open()
     const matches = condition === null ? null : compile(condition)
     const row = new StoredRow(frame.moment.meter)
@@ -186,53 +184,43 @@ export class Reads {
 
   #attempt(read: PinnedRead, wasGone: boolean): void {
     const { caller, table, begin, done } = read
-    const { clock, engine } = this.#host
-    this.#atPin(read, (error) => {
-      if (error !== null) return done({ kind: 'error', error })
-      if (table !== null && !isCurrent(table, engine.tables.catalogue)) return done({ kind: 'again' })
-      const state = this.#pin(table, caller.options)
-      new QueryTask(this.#host.scheduler, clock, caller, (failure) => {
-        state.release()
-        if (failure === null) done({ kind: 'done' })
-        else if (errorCode(failure) === 'GONE' && !wasGone) this.#attempt(read, true)
-        else done({ kind: 'error', error: this.#errorOf(failure) })
-      }).start((ready) => begin(state, ready))
-    })
+    const { clock, group } = this.#host
+    const barrier = table?.kind === 'stream' ? settledCommand(table, caller.actor.owner) : undefined
+    group.snapshot(
+      caller.options,
+      (snapshot) => {
+        if (typeof snapshot === 'string')
+          return done({ kind: 'error', error: { kind: 'cluster', code: snapshot, detail: '' } })
+        if (table !== null && !isCurrent(table, group.state.tables.catalogue)) {
+          snapshot.release()
+          return done({ kind: 'again' })
+        }
+        const state = this.#hideExpired(snapshot, table, caller.options)
+        new QueryTask(this.#host.scheduler, clock, caller, (failure) => {
+          state.release()
+          if (failure === null) done({ kind: 'done' })
+          else if (errorCode(failure) === 'GONE' && !wasGone) this.#attempt(read, true)
+          else done({ kind: 'error', error: this.#errorOf(failure) })
+        }).start((ready) => begin(state, ready))
+      },
+      barrier,
+    )
   }
 
   /** Q15: rows of a stream are there for as long as the applied stamp says, as for all other commands. */
-  #pin(table: TableDefinition | null, { consistency }: ExecuteOptions): PinnedState {
-    const { store, engine, nowMs } = this.#host
-    const state = store.pin()
+  #hideExpired(
+    state: PinnedState,
+    table: TableDefinition | null,
+    { consistency }: ExecuteOptions,
+  ): PinnedState {
+    const { group } = this.#host
     if (table?.kind !== 'stream') return state
-    const { stampMs, tables } = engine
-    const shownMs = consistency === 'stale' ? Math.max(stampMs, Math.floor(nowMs())) : stampMs
+    const { stampMs, tables } = group.state
+    const shownMs = consistency === 'stale' ? Math.max(stampMs, Math.floor(group.logTimeMs())) : stampMs
     return livingRows(state, tables.expiredSeq(table, shownMs))
-  }
-
-  /**
-   * Where a state can be pinned that is new enough. Waits while another pin would end an older one: else long queries
-   * would never come to their end.
-   */
-  #atPin({ caller, table }: PinnedRead, done: (error: StatementError | null) => void): void {
-    const { options, actor } = caller
-    const { clock, store, atBoundary } = this.#host
-    const refuse = (code: ErrorCode): void => done({ kind: 'cluster', code, detail: '' })
-    const wait = (): void => {
-      atBoundary(options.deadlineMs, (inTime) => {
-        if (!inTime) refuse('BEHIND')
-        else if (store.hasPinRoom) done(null)
-        else if (options.session.closed || clock.monotonicMs() >= options.deadlineMs) refuse('OVERLOADED')
-        else clock.setTimer(ROOM_MS, wait)
-      })
-    }
-    const command = table?.kind === 'stream' ? settledCommand(table, actor.owner) : stateCommand(0)
-    this.#host.execute(command, options, ({ error }) => (error === null ? wait() : refuse(error)))
   }
 }
 
-/** How often it is looked whether there is room for another pin. */
-const ROOM_MS = 20
 /** The weight of the work that does not wait for a time slice: about two milliseconds. */
 const AT_ONCE_BYTES = 128 * 1024
 const ENDLESS: Slice = { goesOn: () => true }

@@ -25,7 +25,7 @@ export type SelectPlans = PlanCache<PreparedSelect>
 
 /** Of statements that are a SELECT. */
 export function selectPlans(host: QueryHost): SelectPlans {
-  const rowsOf = (table: number): number => host.engine.tables.rowsOf(table)
+  const rowsOf = (table: number): number => host.group.state.tables.rowsOf(table)
   return new PlanCache(
     ({ parsed: { statement }, catalogue, namespace }, inputs) => {
       assert(statement.kind === 'select', () => `No SELECT, but ${statement.kind}`)
@@ -110,7 +110,7 @@ function readSource(
       else reads.run(call, () => run.over(systemTuples(table, host, call.actor)), end)
     })
   }
-  const { tables } = host.engine
+  const { tables } = host.group.state
   if (source.isCounted) {
     return reads.confirm(call.options, (error) => {
       if (error !== null) end({ kind: 'error', error })

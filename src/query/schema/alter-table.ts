@@ -28,7 +28,7 @@ export const alterTable: SchemaRunner<'alter table'> = (host, call, statement, d
   }
   const table = tableOf(call, name)
   if (isBeingChanged(table)) return waitForTable(host, call, table, done)
-  const hasRows = host.engine.tables.rowsOf(table.id) > 0
+  const hasRows = host.group.state.tables.rowsOf(table.id) > 0
   const {
     table: after,
     said,
@@ -63,7 +63,7 @@ export const createIndex: SchemaRunner<'create index'> = (host, call, statement,
     const hint = 'add a column that has its value'
     throw new SqlFailure('NOT_SUPPORTED', ['an index on an expression', hint], expression.at)
   })
-  const hasRows = host.engine.tables.rowsOf(table.id) > 0
+  const hasRows = host.group.state.tables.rowsOf(table.id) > 0
   const after = withIndex(
     nextVersion(table),
     { name, columns: names, isUnique, at },

@@ -3,7 +3,6 @@
 import type { Result } from '../../api/execute.ts'
 import type { StatementError, StatementResult } from '../../api/sql.ts'
 import { internalCommands } from '../../engine/commands/command-table.ts'
-import { stateCommand } from '../../engine/kv/kv-command.ts'
 import type { Command } from '../../protocol/commands.ts'
 import { errorCodeOf } from '../../protocol/kv-reply.ts'
 import { limits } from '../../protocol/limits.ts'
@@ -69,7 +68,7 @@ export function changeSchema(
   const args = [encodeSchemaChange({ namespaces: [], tables: [], ...change })]
   const record = call.record?.isStoredBySchemaChange ? call.record : null
   if (record !== null) args.push(encodeIdempotency(record.idempotency))
-  host.execute({ spec: internalCommands.changeSchema, database: 0, args }, call.options, (result) => {
+  host.group.execute({ spec: internalCommands.changeSchema, database: 0, args }, call.options, (result) => {
     const error = errorOf(result)
     if (error !== null) return done({ kind: 'error', error })
     const { reply } = result
@@ -107,7 +106,7 @@ export function submit(
   outcome: StatementOutcome,
   done: Done,
 ): void {
-  host.execute(command, options, (result) => {
+  host.group.execute(command, options, (result) => {
     const error = errorOf(result)
     if (error !== null) done({ kind: 'error', error })
     else done(result.reply[1] === ZERO + 1 ? outcome : { kind: 'again' })
@@ -126,10 +125,9 @@ export function confirm(
   done: Done,
 ): void {
   const planned = look(catalogue)
-  host.execute(stateCommand(0), options, (result) => {
-    const error = errorOf(result)
-    if (error !== null) return done({ kind: 'error', error })
-    done(look(host.engine.tables.catalogue) === planned ? outcome : { kind: 'again' })
+  host.group.readBarrier(options, (code) => {
+    if (code !== null) return done({ kind: 'error', error: { kind: 'cluster', code, detail: '' } })
+    done(look(host.group.state.tables.catalogue) === planned ? outcome : { kind: 'again' })
   })
 }
 
@@ -147,8 +145,8 @@ export function replaced(table: TableDefinition, after: TableDefinition | null):
   return { id: table.id, before: table.version, after, isEmptied: false, isEmpty: false }
 }
 
-export function checkStorage({ engine }: QueryHost, { options }: TableDefinition, at: number): void {
-  if (engine.tables.cold.storage(options.storage) !== null) return
+export function checkStorage({ group }: QueryHost, { options }: TableDefinition, at: number): void {
+  if (group.state.tables.cold.storage(options.storage) !== null) return
   throw new SqlFailure('UNKNOWN_STORAGE', [options.storage], at)
 }
 

@@ -31,7 +31,7 @@ export function addConstraintAtLevel9(
     const what = 'combining a new constraint with other actions on a table that has rows'
     return done(failed(new SqlFailure('NEEDS_ATOMIC_CHANGES', [what])))
   }
-  const find = (): Found | null => findSame(host.engine.tables.catalogue.tableById(table.id), added)
+  const find = (): Found | null => findSame(host.group.state.tables.catalogue.tableById(table.id), added)
   const isOver = (): boolean => {
     const found = find()
     return found === null || !isUnvalidated(found.constraint)

@@ -41,7 +41,7 @@ export function replaceTable(
     const change = { ...replaced(table, after), isEmpty: !hasRows }
     return changeSchema(host, call, { tables: [change] }, done, () => then(after.version))
   }
-  if (host.engine.engineLevel < ATOMIC_SCHEMA_LEVEL) {
+  if (host.group.state.engineLevel < ATOMIC_SCHEMA_LEVEL) {
     return addConstraintAtLevel9(host, call, table, after, done, then)
   }
   changeSchema(host, call, { tables: [replaced(table, { ...table, pending: after })] }, done, (id) =>
@@ -57,7 +57,7 @@ export function awaitJob(
   fail: (outcome: Failed) => void,
   then: () => void,
 ): void {
-  const currentJob = (): Job | null => host.engine.tables.cold.job(jobNumber(id))
+  const currentJob = (): Job | null => host.group.state.tables.cold.job(jobNumber(id))
   const isOver = (): boolean => currentJob()?.state !== 'running'
   poll(host, { options }, isOver, () => {
     const job = currentJob()
@@ -78,7 +78,7 @@ function failureOf({ message }: Job): SqlFailure {
 /** Waits for another statement's change of `table` to end, then has the statement planned again. */
 export function waitForTable(host: QueryHost, call: StatementCall, table: TableDefinition, done: Done): void {
   const isFree = (): boolean => {
-    const current = host.engine.tables.catalogue.tableById(table.id)
+    const current = host.group.state.tables.catalogue.tableById(table.id)
     return current === null || !isBeingChanged(current)
   }
   poll(host, call, isFree, () =>

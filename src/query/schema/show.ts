@@ -1,6 +1,5 @@
 /** DESCRIBE and SHOW: what there is, as rows. */
 
-import { stateCommand } from '../../engine/kv/kv-command.ts'
 import { must } from '../../lib/assert.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { QualifiedName } from '../../sql/parser/query-syntax.ts'
@@ -12,7 +11,7 @@ import type { Value } from '../../sql/types/value.ts'
 import type { QueryHost, StatementCall, StatementOutcome } from '../host.ts'
 import { systemRows } from '../system/rows.ts'
 import { answerOf, answerRows, type Columns, resultColumn } from '../system/small-answer.ts'
-import { type Done, errorOf, type SchemaRunner } from './runner.ts'
+import type { Done, SchemaRunner } from './runner.ts'
 import { shownSetting } from './session-settings.ts'
 
 const DESCRIBED: Columns = {
@@ -57,7 +56,7 @@ export const describe: SchemaRunner<'describe'> = (host, call, { table: name, is
   answer(host, call, done, () => {
     const table = tableNow(host, call, name)
     const versions =
-      isHistory && table.kind !== 'system' ? host.engine.tables.catalogue.versionsOf(table.id) : [table]
+      isHistory && table.kind !== 'system' ? host.group.state.tables.catalogue.versionsOf(table.id) : [table]
     return answerOf(call, DESCRIBED, versions.flatMap(describedColumns))
   })
 
@@ -66,7 +65,7 @@ export const show: SchemaRunner<'show'> = (host, call, { what, table: name, name
     if (name !== null) return showTable(host, call, what, tableNow(host, call, name))
     const list = LISTS.get(what)
     if (list === undefined) return answerOf(call, { [what]: 'text' }, [[shownSetting(host, call, what, at)]])
-    const { catalogue } = host.engine.tables
+    const { catalogue } = host.group.state.tables
     const table = must(catalogue.table('system', list), 'system table')
     const place = table.columns.findIndex((column) => column.name === 'namespace_id')
     const wanted = namespace === '' ? null : catalogue.namespace(namespace)
@@ -90,7 +89,7 @@ function showTable(
 ): StatementOutcome {
   if (what === 'columns') return answerOf(call, DESCRIBED, describedColumns(table))
   if (what === 'indexes') return answerOf(call, INDEXES, describedIndexes(table))
-  const { tables } = host.engine
+  const { tables } = host.group.state
   const archive = tables.cold.archiveOf(table.id)
   const files = archive?.files ?? 0
   const { name, namespace, version, id } = table
@@ -126,9 +125,8 @@ function describedIndexes(table: TableDefinition): Value[][] {
 
 /** Runs `make` on the newest schema. */
 export function answer(host: QueryHost, call: StatementCall, done: Done, make: () => StatementOutcome): void {
-  host.execute(stateCommand(0), call.options, (result) => {
-    const error = errorOf(result)
-    if (error !== null) return done({ kind: 'error', error })
+  host.group.readBarrier(call.options, (code) => {
+    if (code !== null) return done({ kind: 'error', error: { kind: 'cluster', code, detail: '' } })
     let outcome: StatementOutcome
     try {
       outcome = make()
@@ -144,5 +142,5 @@ export function answer(host: QueryHost, call: StatementCall, done: Done, make: (
 }
 
 function tableNow(host: QueryHost, { namespace }: StatementCall, name: QualifiedName): TableDefinition {
-  return findTable(host.engine.tables.catalogue, namespace, name)
+  return findTable(host.group.state.tables.catalogue, namespace, name)
 }

@@ -39,7 +39,7 @@ export const createTable: SchemaRunner<'create table'> = (host, call, statement,
   const known = catalogue.table(wanted, table.name)
   const kind = kindOfNew(statement, call.actor, wanted)
   // R7: members of the level before do not know such tables.
-  if (kind !== 'shared' && host.engine.engineLevel < ACCOUNTS_LEVEL)
+  if (kind !== 'shared' && host.group.state.engineLevel < ACCOUNTS_LEVEL)
     return done({ kind: 'error', error: { kind: 'cluster', code: 'UPGRADING', detail: '' } })
   const after = newTable(statement, kind, namespace, making(host, call, false), known?.id ?? 0)
   checkStorage(host, after, at)
@@ -79,7 +79,7 @@ export const dropTable: SchemaRunner<'drop table'> = (host, call, statement, don
   const drop = (): void =>
     dropTables(host, call, [...found], [], done, () => {
       const dropped = [...found].map(({ id, namespace, name }) => {
-        const job = host.engine.tables.cold.cleanupOf(id)
+        const job = host.group.state.tables.cold.cleanupOf(id)
         return `Table ${namespace}.${name} dropped successfully${job === '' ? '' : `. Cleanup job: ${job}`}`
       })
       done(told([...dropped, ...skipped].join('; ')))
@@ -106,7 +106,7 @@ export function dropTables(
   done: Done,
   then: () => void,
 ): void {
-  if (tables.length > LEVEL_9_DROPS_MAX && host.engine.engineLevel < ATOMIC_SCHEMA_LEVEL) {
+  if (tables.length > LEVEL_9_DROPS_MAX && host.group.state.engineLevel < ATOMIC_SCHEMA_LEVEL) {
     return done(
       failed(new SqlFailure('NEEDS_ATOMIC_CHANGES', [`dropping more than ${LEVEL_9_DROPS_MAX} tables`])),
     )

@@ -70,7 +70,7 @@ function groups(host: QueryHost): readonly SystemRow[] {
 }
 
 function* stats(host: QueryHost, catalogue: Catalogue): Generator<SystemRow> {
-  const { tables, revision, engineLevel } = host.engine
+  const { tables, revision, engineLevel } = host.group.state
   let [count, rows] = [0, 0]
   for (const { name } of catalogue.namespaces) {
     for (const { id } of catalogue.tablesOf(name)) {
@@ -107,14 +107,14 @@ const LIMITS: Readonly<Partial<Record<keyof typeof limits, string>>> = {
   sqlKeyBytes: 'bytes of a primary key, encoded',
 }
 
-function* settings({ engine }: QueryHost): Generator<SystemRow> {
+function* settings({ group }: QueryHost): Generator<SystemRow> {
   for (const [name, description] of Object.entries(LIMITS)) {
     yield { name, value: String(limits[name as keyof typeof limits]), description, category: 'limits' }
   }
   const notices = 'classes of keyspace notices, as CONFIG SET has them'
-  yield { name: NOTICES, value: engine.setting(NOTICES) ?? '', description: notices, category: 'keys' }
+  yield { name: NOTICES, value: group.state.setting(NOTICES) ?? '', description: notices, category: 'keys' }
   for (const [name, usual] of Object.entries(USUAL_LIMITS)) {
-    const value = engine.setting(name as LimitSetting) ?? String(usual)
+    const value = group.state.setting(name as LimitSetting) ?? String(usual)
     yield {
       name,
       value,

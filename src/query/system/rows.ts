@@ -31,7 +31,7 @@ export function* systemRows(
 ): Generator<readonly Value[]> {
   const known: Readonly<Record<string, SystemRows>> = sources[namespace as SystemNamespaceName]
   const rows = must(known[name], 'source of a system table')
-  for (const row of rows(host, host.engine.tables.catalogue, role, user)) {
+  for (const row of rows(host, host.group.state.tables.catalogue, role, user)) {
     yield columns.map((column) => row[column.name] ?? null)
   }
 }

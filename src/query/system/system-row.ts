@@ -17,6 +17,6 @@ export type SystemRows = (
 ) => Iterable<SystemRow>
 
 /** A TIMESTAMP, in microseconds, of what was at `logMs` of log time. */
-export function timestampOf({ engine }: QueryHost, logMs: number): number {
-  return engine.wallTime.pastToWall(logMs) * 1_000
+export function timestampOf({ group }: QueryHost, logMs: number): number {
+  return group.state.wallTime.pastToWall(logMs) * 1_000
 }

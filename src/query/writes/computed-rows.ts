@@ -42,7 +42,7 @@ export class ComputedFinder implements Finder {
       return done(failed(new SqlFailure('SEARCH_OVERTAKEN', [table?.name ?? ''])))
     }
     // The last `_seq` of a state that is no later than the one that is read.
-    const seq = host.engine.tables.lastSeq
+    const seq = host.group.state.tables.lastSeq
     const changes = this.#changes()
     const rows = new GatheredRows(this.#computed, this.#moment)
     const parsed = { ...this.#call.parsed, statement: select }
@@ -73,7 +73,7 @@ export class ComputedFinder implements Finder {
 
   #changes(): number {
     const { table } = this.#computed
-    return table === null ? 0 : this.#tools.host.engine.tables.changesOf(table.id)
+    return table === null ? 0 : this.#tools.host.group.state.tables.changesOf(table.id)
   }
 }
 

@@ -50,6 +50,6 @@ function linesOf(
     plan,
     values: evaluateAll(plan.values, { values: inputs.values, moment }),
     query,
-    rowsOf: (table) => host.engine.tables.rowsOf(table),
+    rowsOf: (table) => host.group.state.tables.rowsOf(table),
   })
 }

@@ -23,7 +23,10 @@ test('Q8: a statement computes no more at once than a change may', async () => {
 
 test('Q11: what functions of a row take counts for its slice', async () => {
   const { engine } = new SqlNode().executor
-  const moment = new OriginMoment({ engine, nowMs: () => 0 } as unknown as QueryHost, 'root')
+  const moment = new OriginMoment(
+    { group: { state: engine, logTimeMs: () => 0 } } as unknown as QueryHost,
+    'root',
+  )
   let weight = 0
   moment.beginSlice({
     goesOn: () => true,

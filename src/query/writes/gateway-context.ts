@@ -19,10 +19,10 @@ export class OriginMoment implements Moment {
 
   /** `ids`: prepared; null where none are made. */
   constructor(host: QueryHost, user: string, ids: NodeIds | null = null) {
-    const { engine, nowMs } = host
+    const { group } = host
     this.#host = host
     this.#ids = ids
-    this.nowMs = engine.wallTime.toWall(Math.floor(nowMs()))
+    this.nowMs = group.state.wallTime.toWall(Math.floor(group.logTimeMs()))
     this.user = user
   }
 

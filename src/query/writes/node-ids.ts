@@ -4,29 +4,29 @@
  */
 
 import type { ExecuteOptions } from '../../api/execute.ts'
+import type { Group } from '../../api/group.ts'
 import type { StatementError } from '../../api/sql.ts'
 import { programCommands } from '../../engine/write-plans/commands.ts'
 import { RESERVED_IDS } from '../../engine/write-plans/reserve-ids.ts'
 import { SeededRandom } from '../../lib/random.ts'
 import { uniqueBytes } from '../../lib/unique-bytes.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
-import type { QueryHost } from '../host.ts'
 
 export class NodeIds {
-  readonly #execute: QueryHost['execute']
+  readonly #group: Group
   #next = 0
   #end = 0
   #random = new SeededRandom(0)
 
-  constructor({ execute }: Pick<QueryHost, 'execute'>) {
-    this.#execute = execute
+  constructor(group: Group) {
+    this.#group = group
   }
 
   /** Makes sure that a query finds some. */
   prepare(options: ExecuteOptions, done: (error: StatementError | null) => void): void {
     if (this.#end - this.#next >= RESERVED_IDS / 2) return done(null)
     const command = { spec: programCommands.reserveIds, database: 0, args: [] }
-    this.#execute(command, options, ({ reply, error }) => {
+    this.#group.execute(command, options, ({ reply, error }) => {
       if (error !== null) return done({ kind: 'cluster', code: error, detail: '' })
       const [first, chance] = reply.toString('latin1').split('\r\n:').slice(1).map(Number.parseFloat) as [
         number,

@@ -82,14 +82,14 @@ export class Search implements Finder {
 
   /** Brings what was found up to date; also when too much had changed by the time when the program was applied. */
   follow(done: FinderDone): void {
-    const { tables } = this.#tools.host.engine
+    const { tables } = this.#tools.host.group.state
     this.#follow(tables.changesOf(this.#access.table.id) - this.#found.changes, done)
   }
 
   /** So many changes are new, about. */
   #follow(changes: number, done: FinderDone): void {
     const { table } = this.#access
-    const { tables } = this.#tools.host.engine
+    const { tables } = this.#tools.host.group.state
     if (changes < limits.sqlChangesSince / 2) {
       return done({ kind: 'found', inputs: { rows: [], keys: [...this.#keys].sort(), found: this.#found } })
     }

@@ -61,14 +61,14 @@ function reachesOwned(template: Template, catalogue: Catalogue): boolean {
 }
 
 export function sendPrograms(
-  { engine, execute }: QueryHost,
+  { group }: QueryHost,
   { actor, catalogue, options, record }: StatementCall,
   { programs, wantsRows, results, nowMs, isKept }: SentPrograms,
   done: (outcome: ProgramsOutcome) => void,
 ): void {
   // What it changes was found under rights that the account may not have any more. From here on its warrant tells.
   if (actorOf(options.principal)?.revision !== actor.revision) return done({ kind: 'plan' })
-  const rowsFor = wantsRows ? engine.returned.nextNumber() : 0
+  const rowsFor = wantsRows ? group.returnedRows.nextNumber() : 0
   const isOwners = programs.some(({ template }) => reachesOwned(template, catalogue))
   const owner = isOwners ? actor.owner : ''
   const args = [encodeHead({ isKept, rowsFor, nowMs, user: actor.user, owner, results })]
@@ -89,18 +89,22 @@ export function sendPrograms(
   }
   // What is rolled back can be done again.
   const once = isKept ? record : null
-  execute(once === null ? command : onceCommand(once.idempotency, command), options, ({ error, reply }) => {
-    if (reply.equals(NOT_KEPT)) return done({ kind: 'error', error: REPLY_LOST, statement: 0 })
-    if (error !== null) {
-      return done({ kind: 'error', error: { kind: 'cluster', code: error, detail: '' }, statement: 0 })
-    }
-    const returned = wantsRows ? engine.returned.take(rowsFor) : null
-    if (once === null) return done(outcomeOf(reply, returned))
-    once.isChecked = true
-    const inner = decodeOnceReply(reply)
-    if (inner.isReplay) done({ kind: 'replayed', outcome: once.replay(inner.reply) })
-    else done(outcomeOf(inner.reply, returned))
-  })
+  group.execute(
+    once === null ? command : onceCommand(once.idempotency, command),
+    options,
+    ({ error, reply }) => {
+      if (reply.equals(NOT_KEPT)) return done({ kind: 'error', error: REPLY_LOST, statement: 0 })
+      if (error !== null) {
+        return done({ kind: 'error', error: { kind: 'cluster', code: error, detail: '' }, statement: 0 })
+      }
+      const returned = wantsRows ? group.returnedRows.take(rowsFor) : null
+      if (once === null) return done(outcomeOf(reply, returned))
+      once.isChecked = true
+      const inner = decodeOnceReply(reply)
+      if (inner.isReplay) done({ kind: 'replayed', outcome: once.replay(inner.reply) })
+      else done(outcomeOf(inner.reply, returned))
+    },
+  )
 }
 
 function outcomeOf(reply: Buffer, returned: Returned | null): ProgramsOutcome {

@@ -19,8 +19,8 @@ import type { Output, Part, Step, Tools } from './part.ts'
 import { Returning } from './returning.ts'
 import { Search } from './search.ts'
 
-export function writePlans({ engine }: QueryHost): PlanCache<WritePlan> {
-  const rowsOf = (table: number): number => engine.tables.rowsOf(table)
+export function writePlans({ group }: QueryHost): PlanCache<WritePlan> {
+  const rowsOf = (table: number): number => group.state.tables.rowsOf(table)
   return new PlanCache(({ parsed: { statement }, catalogue, namespace }, inputs) =>
     planWrite(statement, { catalogue, namespace, inputs, rowsOf }),
   )

@@ -173,7 +173,7 @@ export class Writes {
     const first = steps[0] as Step
     if (messages === null && (first.output === null || (call.record === null && cannotFail(first))))
       return undefined
-    if (this.#tools.host.engine.engineLevel < RESULTS_LEVEL) return undefined
+    if (this.#tools.host.group.state.engineLevel < RESULTS_LEVEL) return undefined
     const queries = steps.map(
       ({ output }) => output && encodeResultQuery(output.plan, output.columns.length, output.frame),
     )

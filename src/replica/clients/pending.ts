@@ -4,6 +4,7 @@
  */
 
 import type { Consistency, ExecuteDone, Session } from '../../api/execute.ts'
+import type { OwnCommand } from '../../api/group.ts'
 import type { AclRules } from '../../engine/accounts/acl/rules.ts'
 import { assert } from '../../lib/assert.ts'
 import { type Command, encodeCommand } from '../../protocol/commands.ts'
@@ -16,6 +17,10 @@ export interface OrderedSession extends Session {
   newestWrite: PendingWrite | null
   /** Reads that are not answered, oldest first. */
   readonly reads: PendingRead[]
+}
+
+export function newSession(id: number): OrderedSession {
+  return { id, closed: false, lastWrite: 0, newestWrite: null, reads: [] }
 }
 
 export interface PendingWrite {
@@ -70,12 +75,6 @@ export function beginRead(given: Omit<PendingRead, 'after' | 'nowMs'>): PendingR
   }
   session.reads.push(read)
   return read
-}
-
-/** A command of the node's own (expiry, space state): part of no session of a client, in no order with one. */
-export interface OwnCommand {
-  readonly code: number
-  readonly args: readonly Buffer[]
 }
 
 export function ownWrite(

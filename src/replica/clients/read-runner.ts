@@ -13,8 +13,8 @@ import { errorCode } from '../../lib/coded-error.ts'
 import { errorCodeReply } from '../../protocol/reply.ts'
 import type { Callback } from '../../storage/disk.ts'
 import { MISS, type Pin, type PinnedState, type Row, type Store } from '../../storage/store/types.ts'
+import { answerMs } from '../../transport/timing.ts'
 import type { SlicedQueue } from '../time-slice.ts'
-import { answerMs } from '../timing.ts'
 import { answerRead, type PendingRead, refuseRead, sweepReads } from './pending.ts'
 
 /** A tick that has not come for this long is asked for again, later when the leader is far away. */

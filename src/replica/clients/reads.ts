@@ -6,8 +6,8 @@
  */
 import { assert } from '../../lib/assert.ts'
 import { limits } from '../../protocol/limits.ts'
+import { answerMs } from '../../transport/timing.ts'
 import type { ReadRequest, ReadResponse } from '../frames.ts'
-import { answerMs } from '../timing.ts'
 import { type PendingRead, refuseRead, waitsForWrite } from './pending.ts'
 
 /** Rounds on their way at once: reads that come meanwhile gather for the next one. */

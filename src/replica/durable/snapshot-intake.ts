@@ -17,7 +17,7 @@ import type { ReplicaOptions } from '../replica-options.ts'
 import type { SnapshotRequest } from './snapshot-frames.ts'
 import { type ReceivedSnapshot, SnapshotReceiver } from './snapshot-receiver.ts'
 
-export interface SnapshotIntakeOptions extends ReplicaOptions {
+export interface SnapshotIntakeParts {
   readonly core: RaftCore
   readonly configuration: Configuration
   readonly clients: ClientSide
@@ -30,14 +30,20 @@ export interface SnapshotIntakeOptions extends ReplicaOptions {
 
 export class SnapshotIntake {
   readonly receiver: SnapshotReceiver
-  readonly #options: SnapshotIntakeOptions
+  readonly #options: ReplicaOptions
+  readonly #parts: SnapshotIntakeParts
   #isInstalling = false
 
-  constructor(options: SnapshotIntakeOptions) {
+  constructor(options: ReplicaOptions, parts: SnapshotIntakeParts) {
     this.#options = options
-    const { core, logger } = options
+    this.#parts = parts
+    const { store, transport, clock, logger } = options
+    const { core, request } = parts
     this.receiver = new SnapshotReceiver({
-      ...options,
+      store,
+      transport,
+      clock,
+      request,
       leader: () => core.leader,
       complete: (snapshot) => this.#received(snapshot),
       abandoned: () => core.snapshotAbandoned(),
@@ -51,7 +57,7 @@ export class SnapshotIntake {
   }
 
   #received(snapshot: ReceivedSnapshot): void {
-    const { applier, core, onFatal } = this.#options
+    const { applier, core } = this.#parts
     if (snapshot.index <= applier.index) {
       this.receiver.finished(true)
       return core.snapshotAbandoned()
@@ -60,14 +66,14 @@ export class SnapshotIntake {
     assert(!this.#isInstalling, () => `Snapshot ${snapshot.index} comes while another is installed`)
     this.#isInstalling = true
     steps(this.#steps(snapshot), (error) => {
-      if (error !== null) return onFatal(error)
+      if (error !== null) return this.#options.onFatal(error)
       this.#isInstalling = false
     })
   }
 
   #steps(snapshot: ReceivedSnapshot): Step[] {
-    const { group, log, store, engine, effects, clock, logger } = this.#options
-    const { core, configuration, clients, applier, entries, onChange, schedule } = this.#options
+    const { group, log, store, engine, effects, clock, logger, onChange } = this.#options
+    const { core, configuration, clients, applier, entries, schedule } = this.#parts
     const { index, term, manifest } = snapshot
     const groupLog = log.group(group)
     // A stopped node leaves the rest to its next start, as a crash does.
@@ -101,7 +107,8 @@ export class SnapshotIntake {
   }
 
   #record(snapshot: ReceivedSnapshot, next: Callback): void {
-    const { core, log, group } = this.#options
+    const { log, group } = this.#options
+    const { core } = this.#parts
     const commitIndex = Math.max(core.commitIndex, snapshot.index)
     log.group(group).install(snapshot, { ...core.hardState, commitIndex }, () => next(null))
     log.flush()

@@ -8,8 +8,8 @@ import type { Clock } from '../../lib/clock.ts'
 import type { PeerId } from '../../protocol/members.ts'
 import type { SnapshotFile, Store } from '../../storage/store/types.ts'
 import { ChunkPace } from '../../transport/chunk-pace.ts'
+import { answerMs } from '../../transport/timing.ts'
 import type { Transport } from '../../transport/types.ts'
-import { answerMs } from '../timing.ts'
 import type { SnapshotReply, SnapshotRequest } from './snapshot-frames.ts'
 
 /** Without progress for this long, longer when the sender is far away, the last request is made again. */

@@ -2,12 +2,13 @@
  * What a node does about disk space (R6): it tells its leader how much room it has, reclaims while space is short, and
  * as the leader has growth refused everywhere while fewer than a majority of voters have room.
  */
+
+import type { OwnCommand } from '../../api/group.ts'
 import type { Engine } from '../../engine/types.ts'
 import type { Logger } from '../../lib/logger.ts'
 import type { PeerId } from '../../protocol/members.ts'
 import type { Disk } from '../../storage/disk.ts'
 import type { Store } from '../../storage/store/types.ts'
-import type { OwnCommand } from '../clients/pending.ts'
 import type { Replica } from '../replica.ts'
 import { SPACE_STATES, type SpaceState, SpaceWatch } from './space.ts'
 

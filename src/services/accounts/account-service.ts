@@ -13,24 +13,23 @@ import {
   nameProblem,
   throughVerifier,
 } from '../../api/accounts.ts'
-import { type EffectsListener, type ExecuteDone, type ExecuteOptions, ROOT } from '../../api/execute.ts'
+import { type EffectsListener, type ExecuteOptions, ROOT } from '../../api/execute.ts'
+import type { Group } from '../../api/group.ts'
 import { ACCOUNTS, type Account, accountKey, decodeAccount, nameAt } from '../../engine/accounts/account.ts'
 import { type AuditNote, encodeNote } from '../../engine/accounts/audit.ts'
 import { accountChange, tokenKeyChange } from '../../engine/accounts/commands.ts'
 import { decodeTokenKeys, KEY_SIGNS_MS, TOKEN_KEYS, type TokenKey } from '../../engine/accounts/token-keys.ts'
 import { internalCommands } from '../../engine/commands/command-table.ts'
 import type { Effects } from '../../engine/effects/effects.ts'
-import { stateCommand } from '../../engine/kv/kv-command.ts'
 import { decodeRows, keysToRead } from '../../engine/tables/read-rows.ts'
 import type { ByteString } from '../../lib/bytes.ts'
 import { errorCode } from '../../lib/coded-error.ts'
 import type { Scheduler } from '../../lib/scheduler.ts'
-import type { Command, CommandSpec } from '../../protocol/commands.ts'
+import type { CommandSpec } from '../../protocol/commands.ts'
 import type { ErrorCode } from '../../protocol/errors.ts'
 import { errorCodeOf } from '../../protocol/kv-reply.ts'
 import { limits } from '../../protocol/limits.ts'
 import { isErrorReply } from '../../protocol/reply.ts'
-import type { Store } from '../../storage/store/types.ts'
 import { KnownAccounts } from './account-cache.ts'
 import { Passwords, type PasswordsOptions } from './passwords.ts'
 
@@ -45,12 +44,7 @@ const CHANGED = ':1\r\n'
 
 export interface AccountDeskOptions extends PasswordsOptions {
   readonly scheduler: Scheduler
-  readonly store: Pick<Store, 'pin'>
-  /** R12: log time as this node knows it, in ms. */
-  readonly nowMs: () => number
-  readonly execute: (command: Command, options: ExecuteOptions, done: ExecuteDone) => void
-  /** Calls `done` at the end of an entry, where the store can be pinned; with false when that does not come in time. */
-  readonly atBoundary: (deadlineMs: number, done: (inTime: boolean) => void) => void
+  readonly group: Group
 }
 
 export class AccountDesk implements Accounts, EffectsListener {
@@ -131,26 +125,21 @@ export class AccountDesk implements Accounts, EffectsListener {
     options: ExecuteOptions,
     done: (error: ErrorCode | null) => void,
   ): void {
-    const { execute, atBoundary, store } = this.#options
-    execute(stateCommand(0), asRoot(options), ({ error }) => {
-      if (error !== null) return done(error)
-      atBoundary(options.deadlineMs, (inTime) => {
-        if (!inTime) return done('BEHIND')
-        const pinned = store.pin()
-        const range = { ...ACCOUNTS, reverse: false }
-        pinned.scan(
-          range,
-          ({ key, value }) => {
-            const account = decodeAccount(nameAt(key), value)
-            return account.droppedMs > 0 || visit(account)
-          },
-          (failure) => {
-            pinned.release()
-            if (failure === null) done(null)
-            else done(errorCode(failure) === 'CORRUPT' ? 'CORRUPT' : 'BEHIND')
-          },
-        )
-      })
+    this.#options.group.snapshot(asRoot(options), (pinned) => {
+      if (typeof pinned === 'string') return done(pinned)
+      const range = { ...ACCOUNTS, reverse: false }
+      pinned.scan(
+        range,
+        ({ key, value }) => {
+          const account = decodeAccount(nameAt(key), value)
+          return account.droppedMs > 0 || visit(account)
+        },
+        (failure) => {
+          pinned.release()
+          if (failure === null) done(null)
+          else done(errorCode(failure) === 'CORRUPT' ? 'CORRUPT' : 'BEHIND')
+        },
+      )
     })
   }
 
@@ -178,7 +167,7 @@ export class AccountDesk implements Accounts, EffectsListener {
     const [newest] = known ?? []
     const isSigning = id === null
     const signs = (key: TokenKey | undefined): boolean =>
-      key !== undefined && key.madeMs + KEY_SIGNS_MS > this.#options.nowMs()
+      key !== undefined && key.madeMs + KEY_SIGNS_MS > this.#options.group.logTimeMs()
     if (known !== null && (isSigning ? signs(newest) : id <= (newest?.id ?? 0))) return done(known, null)
     this.#readRow(TOKEN_KEYS, options, (row, error) => {
       if (error !== null) return done([], error)
@@ -260,13 +249,13 @@ export class AccountDesk implements Accounts, EffectsListener {
     }
     const seen = throughVerifier(account, verifier)
     if (seen.now === null) return { kind: 'wrong' }
-    const isOld = now.lastLoginMs + LOGIN_MS < this.#options.nowMs()
+    const isOld = now.lastLoginMs + LOGIN_MS < this.#options.group.logTimeMs()
     if (now.failures > 0 || isOld) this.#count(account.name, '1', options)
     return { kind: 'right', account: seen, verifier }
   }
 
   #isLocked(account: Account | null): boolean {
-    return account !== null && account.lockedUntilMs > this.#options.nowMs()
+    return account !== null && account.lockedUntilMs > this.#options.group.logTimeMs()
   }
 
   /** Nobody waits for it: a guesser learns nothing from how long it takes. */
@@ -320,7 +309,7 @@ export class AccountDesk implements Accounts, EffectsListener {
     done: (row: Buffer | null, error: ErrorCode | null) => void,
   ): void {
     const command = { spec: readRows, database: 0, args: keysToRead([key]) }
-    this.#options.execute(command, asRoot(options), ({ reply, error }) => {
+    this.#options.group.execute(command, asRoot(options), ({ reply, error }) => {
       // R7: where a member does not know tables yet, there are no accounts.
       if (error !== null) return done(null, error === 'UPGRADING' ? null : error)
       done(decodeRows(reply)?.[0]?.value ?? null, null)
@@ -333,7 +322,7 @@ export class AccountDesk implements Accounts, EffectsListener {
     options: ExecuteOptions,
     done: (reply: Buffer, error: ErrorCode | null) => void,
   ): void {
-    this.#options.execute({ spec, database: 0, args }, options, ({ reply, error }) => {
+    this.#options.group.execute({ spec, database: 0, args }, options, ({ reply, error }) => {
       const isRefused = error === null && isErrorReply(reply)
       done(reply, isRefused ? (errorCodeOf(reply.toString('utf8', 1)) ?? 'INTERNAL') : error)
     })

@@ -1,12 +1,7 @@
 /** How the clients that wait at a node reach its state and the cluster. */
 
-import {
-  type ExecuteDone,
-  type ExecuteOptions,
-  type Executor,
-  ROOT,
-  type Session,
-} from '../../api/execute.ts'
+import type { ExecuteOptions, Session } from '../../api/execute.ts'
+import type { Group, OwnCommand } from '../../api/group.ts'
 import { decodeStates } from '../../engine/blocking/look.ts'
 import { putBackArguments } from '../../engine/blocking/put-back.ts'
 import { internalCommands } from '../../engine/commands/command-table.ts'
@@ -14,52 +9,41 @@ import { transactionCommand } from '../../engine/transactions/transaction-comman
 import { fromByteString } from '../../lib/bytes.ts'
 import type { Clock } from '../../lib/clock.ts'
 import { errors } from '../../protocol/errors.ts'
-import { limits } from '../../protocol/limits.ts'
-import type { OrderedSession, OwnCommand } from '../../replica/clients/pending.ts'
 import type { WaitingHost } from './blocked-clients.ts'
 
-/** A read of nothing: its answer says that this node has applied all that was committed when it was asked. */
+/** An empty read. Unlike Group.readBarrier(), it does not wait for the log to reach the expiry times of keys. */
 const BARRIER = transactionCommand([], [])
 /** C16: what came for somebody who is gone is given back again and again, until it is there. */
 const AGAIN_MS = 100
 
-export interface WaitingNode {
-  readonly clock: Clock
-  readonly execute: Executor['execute']
-  readonly openSession: () => Session
-  /** The physical database behind a logical one now. */
-  readonly physicalDatabase: (database: number) => number
-  /** A command of the node's own, whose outcome is awaited once it has left. */
-  readonly submit: (command: OwnCommand, done: ExecuteDone) => void
-}
-
-export function waitingHost(node: WaitingNode): WaitingHost {
-  const { clock, execute, submit } = node
-  let own: Session | null = null
+export function waitingHost(group: Group, clock: Clock): WaitingHost {
   const options = (session: Session | null): ExecuteOptions => {
-    own ??= node.openSession()
-    const deadlineMs = clock.monotonicMs() + limits.holdMs
-    return { session: session ?? own, consistency: 'linearizable', deadlineMs, principal: ROOT }
+    const own = group.ownReadOptions('linearizable')
+    return session === null ? own : { ...own, session }
   }
   const submitUntilDone = (command: OwnCommand, done: () => void): void =>
-    submit(command, ({ error }) => {
-      if (error === null || error === 'SHUTTING_DOWN' || errors[error].effect !== 'none') return done()
-      clock.setTimer(AGAIN_MS, () => submitUntilDone(command, done))
-    })
+    group.submit(
+      command,
+      ({ error }) => {
+        if (error === null || error === 'SHUTTING_DOWN' || errors[error].effect !== 'none') return done()
+        clock.setTimer(AGAIN_MS, () => submitUntilDone(command, done))
+      },
+      true,
+    )
   return {
     clock,
     give: ({ command, session, principal }, done) =>
-      execute(command, { ...options(session), principal, awaitsOutcome: true }, done),
+      group.execute(command, { ...options(session), principal, awaitsOutcome: true }, done),
     look: (database, keys, done) => {
       const command = { spec: internalCommands.look, database, args: keys.map(fromByteString) }
-      execute(command, { ...options(null), consistency: 'stale' }, ({ reply, error }) =>
+      group.execute(command, group.ownReadOptions('stale'), ({ reply, error }) =>
         done(error === null ? decodeStates(reply) : error === 'UPGRADING' ? reply : null),
       )
     },
-    confirm: (session, done) => execute(BARRIER, options(session), ({ error }) => done(error === null)),
-    isAhead: (session) => (session as OrderedSession).newestWrite !== null,
+    confirm: (session, done) => group.execute(BARRIER, options(session), ({ error }) => done(error === null)),
+    isAhead: (session) => group.hasPendingWrite(session),
     putBack: ({ command, wish }, reply, expiryOf, done) => {
-      const physicalDatabase = node.physicalDatabase(command.database)
+      const physicalDatabase = group.state.physicalDatabase(command.database)
       const left = putBackArguments(physicalDatabase, wish.takenFrom, reply, expiryOf)
       const next = (): void => {
         const args = left.shift()

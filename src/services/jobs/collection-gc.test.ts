@@ -2,9 +2,10 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { ExecuteDone } from '../../api/execute.ts'
-import type { OwnCommand } from '../../replica/clients/pending.ts'
+import type { OwnCommand } from '../../api/group.ts'
 import { EngineClient } from '../../testing/engine/engine-client.ts'
-import { Remover } from './collection-gc.ts'
+import { runLeaderJobs } from '../../testing/leader-jobs.ts'
+import { collectionGc } from './collection-gc.ts'
 
 test('C11: what is left of deleted collections goes in slices, also after refusals and changes of leader', () => {
   const client = new EngineClient()
@@ -18,9 +19,8 @@ test('C11: what is left of deleted collections goes in slices, also after refusa
   const proposed: { command: OwnCommand; done: ExecuteDone }[] = []
   const state = { leads: false }
   const remover = () =>
-    new Remover({
-      store: { fetchRange: (from, to, limit, done) => done(null, client.store.range(from, to, limit)) },
-      leads: () => state.leads,
+    runLeaderJobs([collectionGc], client.store, {
+      leaderTimeMs: () => (state.leads ? 0 : null),
       submit: (command, done) => proposed.push({ command, done }),
     })
   let current = remover()
@@ -54,9 +54,8 @@ test('C11: many small collections go as fast as they are deleted', () => {
   const pairs = Array.from({ length: 100 }, (_, i) => [`field ${i}`, 'v'.repeat(50)]).flat()
   for (let i = 0; i < 300; i++) client.run('HSET', `k${i}`, ...pairs)
   for (let i = 0; i < 300; i++) client.run('DEL', `k${i}`)
-  const remover = new Remover({
-    store: { fetchRange: (from, to, limit, done) => done(null, client.store.range(from, to, limit)) },
-    leads: () => true,
+  const remover = runLeaderJobs([collectionGc], client.store, {
+    leaderTimeMs: () => 0,
     submit: (command, done) => done({ reply: client.write({ ...command, database: 0 }), error: null }),
   })
   let ticks = 0

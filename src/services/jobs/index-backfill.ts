@@ -1,20 +1,18 @@
 /**
- * Index backfill: the leader's job that validates existing rows for schema changes and removes the entries of dropped
+ * Index backfill: a leader job that validates existing rows for schema changes and removes the entries of dropped
  * indexes. It scans its own store and proposes the keys in batches, one table after another in rotation. When all
- * passes have succeeded or a row has failed one, it proposes the end of the change (Q18). A new leader starts the
- * passes again.
+ * scans have succeeded or a row has failed one, it proposes the end of the change (Q18). A new leader starts the
+ * scans again.
  */
 
-import type { ExecuteDone } from '../../api/execute.ts'
+import type { AppliedState, JobPass, JobSteps, LeaderJob, OwnCommand } from '../../api/group.ts'
 import { internalCommands } from '../../engine/commands/command-table.ts'
 import { encodeStep } from '../../engine/tables/parquet/job-steps.ts'
-import type { Engine } from '../../engine/types.ts'
 import { encodeFill, type TableWork, workOf } from '../../engine/write-plans/fill.ts'
 import { must } from '../../lib/assert.ts'
 import type { ByteString } from '../../lib/bytes.ts'
 import { errorCodeOf } from '../../protocol/kv-reply.ts'
 import { isErrorReply, OK_REPLY } from '../../protocol/reply.ts'
-import type { OwnCommand } from '../../replica/clients/pending.ts'
 import {
   indexAt,
   kindAt,
@@ -28,130 +26,111 @@ import {
 import { type Catalogue, isOwned, type TableDefinition } from '../../sql/schema/definition.ts'
 import { encodeSchemaChange } from '../../sql/schema/schema-change.ts'
 import { readOutcome } from '../../sql/write-plan/outcome.ts'
-import type { Row, Store } from '../../storage/store/types.ts'
 
-/** Rows that are proposed together at most, each some microseconds of every replica's time. */
-const SLICE_ROWS = 1_000
+/** Each row takes a few microseconds on every replica. */
+const BATCH_ROWS = 1_000
 /** A batch that was too large is halved; after each success it grows by this factor. */
 const BATCH_GROWTH = 1.25
-/** Before what failed is tried again. */
-const INTERVAL_MS = 200
+/** The pause after a command that had no effect. */
+const RETRY_MS = 200
 
-export interface TableFillerOptions {
-  readonly engine: Engine
-  readonly store: Pick<Store, 'fetchRange'>
-  readonly leads: () => boolean
-  readonly submit: (command: OwnCommand, done: ExecuteDone) => void
-}
-
-interface Job {
+interface Backfill {
   readonly table: TableDefinition
-  /** The passes that remain, the current one first. */
-  readonly passes: Pass[]
+  /** The scans that remain, the current one first. */
+  readonly scans: Scan[]
   batchRows: number
 }
 
-interface Pass {
+interface Scan {
   readonly work: TableWork
   /** What has not been processed yet. */
   range: PlaceRange
-  /** Where rows have owners, others lie between those that it is about. */
-  readonly isMeant: (place: ByteString) => boolean
-  /** What the command calls a row. */
-  readonly nameOf: (place: ByteString) => ByteString
+  /** In a table with owners, the range also contains keys that the scan must skip. */
+  readonly includes: (key: ByteString) => boolean
+  /** How the command identifies the row with this storage key. */
+  readonly nameOf: (key: ByteString) => ByteString
 }
 
-export class TableFiller {
-  readonly #options: TableFillerOptions
-  #isBusy = false
-  #nowMs = 0
-  #nextMs = 0
+export class IndexBackfill implements LeaderJob {
+  readonly name = 'index_backfill'
+  /** A statement is waiting for this job, and an idle pass only compares two references. */
+  readonly intervalMs = 0
+  readonly #tables: AppliedState['tables']
   /** By table id, in the order of their next batches. */
-  readonly #jobs = new Map<number, Job>()
-  /** The schema that the jobs were derived from. */
+  readonly #backfills = new Map<number, Backfill>()
+  /** The schema that the backfills were derived from. */
   #catalogue: Catalogue | null = null
 
-  constructor(options: TableFillerOptions) {
-    this.#options = options
+  constructor({ tables }: Pick<AppliedState, 'tables'>) {
+    this.#tables = tables
   }
 
-  /** Called every 10 ms while something is under way. */
-  tick(nowMs: number): void {
-    this.#nowMs = nowMs
-    if (!this.#isBusy && nowMs >= this.#nextMs) this.#next()
-  }
-
-  #next(): void {
-    this.#isBusy = false
-    if (!this.#options.leads()) return
-    this.#updateJobs()
-    if (this.#jobs.size === 0) return
-    const job = this.#jobs.values().next().value as Job
-    this.#jobs.delete(job.table.id)
-    this.#jobs.set(job.table.id, job)
-    this.#isBusy = true
-    const pass = job.passes[0] as Pass
-    const take = (error: Error | null, rows: readonly Row[]): void => {
-      if (error !== null) return this.#pause()
-      if (rows.length > 0) return this.#propose(job, pass, rows)
-      if (job.passes.length === 1) return this.#end(job.table, pass.work, '')
-      job.passes.shift()
-      this.#next()
+  *run(pass: JobPass): JobSteps {
+    for (let backfill = this.#rotate(); backfill !== undefined; backfill = this.#rotate()) {
+      const scan = must(backfill.scans[0], 'scan of a backfill')
+      const rows = yield* pass.read(scan.range, backfill.batchRows, 1)
+      const keys = rows.map(({ key }) => key)
+      if (keys.length > 0) yield* this.#submitBatch(pass, backfill, scan, keys)
+      else if (backfill.scans.length > 1) backfill.scans.shift()
+      else yield* this.#end(pass, backfill.table, scan.work, '')
     }
-    this.#options.store.fetchRange(pass.range.from, pass.range.to, job.batchRows, take, 1)
   }
 
-  #updateJobs(): void {
-    const { catalogue } = this.#options.engine.tables
-    if (catalogue === this.#catalogue) return
+  /** The backfill that has waited longest. It moves to the end of the order. */
+  #rotate(): Backfill | undefined {
+    const { catalogue } = this.#tables
+    if (catalogue !== this.#catalogue) this.#update(catalogue)
+    const [backfill] = this.#backfills.values()
+    if (backfill === undefined) return undefined
+    this.#backfills.delete(backfill.table.id)
+    this.#backfills.set(backfill.table.id, backfill)
+    return backfill
+  }
+
+  #update(catalogue: Catalogue): void {
     this.#catalogue = catalogue
-    for (const [id, { table }] of this.#jobs) if (catalogue.tableById(id) !== table) this.#jobs.delete(id)
+    for (const [id, { table }] of this.#backfills) if (!this.#isCurrent(table)) this.#backfills.delete(id)
     for (const table of catalogue.tables) {
-      if (this.#jobs.has(table.id)) continue
-      const passes = workOf(table).map((work) => passOf(table, work))
-      if (passes.length > 0) this.#jobs.set(table.id, { table, passes, batchRows: SLICE_ROWS })
+      if (this.#backfills.has(table.id)) continue
+      const scans = workOf(table).map((work) => scanOf(table, work))
+      if (scans.length > 0) this.#backfills.set(table.id, { table, scans, batchRows: BATCH_ROWS })
     }
   }
 
-  #propose(job: Job, pass: Pass, rows: readonly Row[]): void {
-    const scanned = rows.map(({ key }) => key)
-    const keys = scanned.filter(pass.isMeant)
+  #isCurrent(table: TableDefinition): boolean {
+    return this.#tables.catalogue.tableById(table.id) === table
+  }
+
+  *#submitBatch(pass: JobPass, backfill: Backfill, scan: Scan, scanned: readonly ByteString[]): JobSteps {
+    const keys = scanned.filter(scan.includes)
     const continueAfter = (key: ByteString | undefined): void => {
-      pass.range = { from: `${must(key, 'last key of a batch')}\0`, to: pass.range.to }
-      job.batchRows = Math.min(SLICE_ROWS, Math.ceil(job.batchRows * BATCH_GROWTH))
-      this.#next()
+      scan.range = { from: `${must(key, 'last key of a batch')}\0`, to: scan.range.to }
+      backfill.batchRows = Math.min(BATCH_ROWS, Math.ceil(backfill.batchRows * BATCH_GROWTH))
     }
     if (keys.length === 0) return continueAfter(scanned.at(-1))
-    const args = encodeFill(job.table, pass.work, keys.map(pass.nameOf))
-    this.#options.submit({ code: internalCommands.fillIndexes.code, args }, ({ error, reply }) => {
-      if (error !== null) return this.#pause()
-      if (reply.equals(OK_REPLY)) return continueAfter(scanned.at(-1))
-      if (!isErrorReply(reply)) {
-        const last = keys[Number(reply.toString('latin1', 1)) - 1]
-        job.batchRows = scanned.indexOf(last as ByteString) + 1
-        return continueAfter(last)
-      }
-      const failure = failureOf(reply)
-      if (failure === null) return this.#pause()
-      if (!failure.isOfBatch || keys.length === 1) return this.#end(job.table, pass.work, failure.problem)
-      job.batchRows = rows.length >> 1
-      this.#next()
-    })
+    const args = encodeFill(backfill.table, scan.work, keys.map(scan.nameOf))
+    const reply = yield* pass.submit({ code: internalCommands.fillIndexes.code, args })
+    if (reply.equals(OK_REPLY)) return continueAfter(scanned.at(-1))
+    if (!isErrorReply(reply)) {
+      // The command stopped early and replied with the number of rows that it processed.
+      const last = keys[Number(reply.toString('latin1', 1)) - 1]
+      backfill.batchRows = scanned.indexOf(last as ByteString) + 1
+      return continueAfter(last)
+    }
+    const failure = failureOf(reply)
+    if (failure === null) yield* pass.sleep(RETRY_MS)
+    else if (failure.isOfBatch && keys.length > 1) backfill.batchRows = scanned.length >> 1
+    else yield* this.#end(pass, backfill.table, scan.work, failure.problem)
   }
 
-  /** Proposes the outcome of the passes: `problem` is '' if all rows have passed. */
-  #end(table: TableDefinition, work: TableWork, problem: string): void {
-    const { engine, submit } = this.#options
-    const isCurrent = (): boolean => engine.tables.catalogue.tableById(table.id) === table
-    if (!isCurrent()) return this.#next()
-    const job = engine.tables.cold.schemaJobOf(table.id)
-    const command = job === null ? endInDefinition(table, work, problem) : endOfJob(job.number, work, problem)
-    submit(command, () => (isCurrent() ? this.#pause() : this.#next()))
-  }
-
-  #pause(): void {
-    this.#isBusy = false
-    this.#nextMs = this.#nowMs + INTERVAL_MS
+  /** Proposes the outcome of the scans: `problem` is '' if all rows have passed. */
+  *#end(pass: JobPass, table: TableDefinition, work: TableWork, problem: string): JobSteps {
+    if (!this.#isCurrent(table)) return
+    const job = this.#tables.cold.schemaJobOf(table.id)
+    yield* pass.submit(
+      job === null ? endInDefinition(table, work, problem) : endOfJob(job.number, work, problem),
+    )
+    if (this.#isCurrent(table)) yield* pass.sleep(RETRY_MS)
   }
 }
 
@@ -165,18 +144,18 @@ function failureOf(reply: Buffer): { readonly problem: string; readonly isOfBatc
   return { problem: 'validating one row exceeds the cost limit of a command', isOfBatch: true }
 }
 
-function passOf(table: TableDefinition, work: TableWork): Pass {
+function scanOf(table: TableDefinition, work: TableWork): Scan {
   const index = work.kind === 'drop' ? must(table.indexes[work.place], 'dropped index').id : null
   if (isOwned(table)) {
-    const isMeant = (place: ByteString): boolean =>
+    const includes = (place: ByteString): boolean =>
       index === null ? kindAt(place) === kinds.row : indexAt(place) === index
-    return { work, range: tableRange(table.id), isMeant, nameOf: placeInTable }
+    return { work, range: tableRange(table.id), includes, nameOf: placeInTable }
   }
   const places = TablePlaces.of(table, '')
-  const isMeant = (): boolean => true
-  if (index === null) return { work, range: places.range(kinds.row), isMeant, nameOf: ownPart }
+  const includes = (): boolean => true
+  if (index === null) return { work, range: places.range(kinds.row), includes, nameOf: ownPart }
   const range = { from: places.index(index), to: places.index(index + 1) }
-  return { work, range, isMeant, nameOf: (place) => place.slice(range.from.length) }
+  return { work, range, includes, nameOf: (place) => place.slice(range.from.length) }
 }
 
 /** Commits or rolls back a pending change. The message of a failure starts with its SQLSTATE. */

@@ -12,7 +12,8 @@ import type { TableDefinition } from '../../sql/schema/definition.ts'
 import { encodeSchemaChange } from '../../sql/schema/schema-change.ts'
 import { moment, SqlEngine } from '../../testing/engine/sql-engine.ts'
 import { checkTable } from '../../testing/engine/table-invariants.ts'
-import { TableDuty } from './table-duty.ts'
+import { runLeaderJobs } from '../../testing/leader-jobs.ts'
+import { leaderJobs } from './leader-jobs.ts'
 
 const ROWS = 2_500
 const HOUR_MS = 60 * 60 * 1000
@@ -20,7 +21,7 @@ const HOUR_MS = 60 * 60 * 1000
 class Leader {
   readonly sql = new SqlEngine()
   #nowMs = 0
-  #duty = this.#newDuty()
+  #runner = this.#newRunner()
   /** Commands so far. */
   proposed = 0
   /** Leaders change unless this is set. */
@@ -31,22 +32,20 @@ class Leader {
     for (let i = 0; !isDone(); i++) {
       assert.ok(i < 10_000, 'It does not come to an end')
       this.#nowMs += 1_000
-      this.#duty.tick(this.#nowMs)
+      this.#runner.tick(this.#nowMs)
       between()
     }
   }
 
-  #newDuty(): TableDuty {
+  #newRunner(): ReturnType<typeof runLeaderJobs> {
     const { engine, store } = this.sql
-    return new TableDuty({
-      engine,
-      store: { fetchRange: (from, to, limit, done) => done(null, store.range(from, to, limit)) },
-      stampMs: () => this.sql.nowMs,
+    return runLeaderJobs(leaderJobs(engine), store, {
+      leaderTimeMs: () => this.sql.nowMs,
       submit: ({ code, args }, done) => {
         this.proposed++
         if (this.proposed % 7 === 0) return done({ reply: Buffer.alloc(0), error: 'NO_LEADER' })
         const reply = Buffer.from(this.sql.write(code, args), 'latin1')
-        if (this.proposed % 11 === 0 && !this.isStable) this.#duty = this.#newDuty()
+        if (this.proposed % 11 === 0 && !this.isStable) this.#runner = this.#newRunner()
         else done({ reply, error: null })
       },
     })

@@ -2,11 +2,11 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { ExecuteDone } from '../../api/execute.ts'
+import type { OwnCommand } from '../../api/group.ts'
 import { must } from '../../lib/assert.ts'
-import type { OwnCommand } from '../../replica/clients/pending.ts'
 import { EngineClient } from '../../testing/engine/engine-client.ts'
-import { dueKeys } from './due-rows.ts'
-import { Expirer } from './ttl-expiry.ts'
+import { runLeaderJobs } from '../../testing/leader-jobs.ts'
+import { ttlExpiryJobs } from './ttl-expiry.ts'
 
 const TICK_MS = 10
 
@@ -16,7 +16,7 @@ class Fixture {
   readonly #flights: { readonly atMs: number; readonly command: OwnCommand; readonly done: ExecuteDone }[] =
     []
   readonly #latencyMs: number
-  readonly #expirer: Expirer
+  readonly #expirer: ReturnType<typeof runLeaderJobs>
   isLeading = true
   isRefused = false
   proposed = 0
@@ -24,10 +24,8 @@ class Fixture {
   constructor(latencyMs = 0) {
     this.#latencyMs = latencyMs
     const { store, engine } = this.client
-    this.#expirer = new Expirer({
-      due: dueKeys(engine),
-      store: { fetchRange: (from, to, limit, done) => done(null, store.range(from, to, limit)) },
-      stampMs: () => (this.isLeading ? this.client.nowMs : null),
+    this.#expirer = runLeaderJobs(ttlExpiryJobs(engine), store, {
+      leaderTimeMs: () => (this.isLeading ? this.client.nowMs : null),
       submit: (command, done) => {
         this.proposed++
         this.#flights.push({ atMs: this.client.nowMs + latencyMs, command, done })

@@ -1,94 +1,109 @@
 /**
- * The leader's expiry loop (R12): looks for due rows of an index and proposes replicated commands, which delete only
- * what is still due and unchanged. Deletion is housekeeping: what is due is invisible without it.
+ * TTL expiry (R12): leader jobs that scan an index ordered by expiry time and propose commands that delete what is due.
+ * There is one job each for keys, hash fields, leases, and the expired rows and tombstones of USER and STREAM tables. A
+ * command deletes only what is still due and unchanged when it applies. Deletion only frees space, because reads
+ * already hide what has expired.
  *
- * It goes through the index in passes. Within one it goes on behind what it has proposed, so commands can follow each
- * other at any distance to the other nodes; each pass begins at the front, where it finds again what was refused, was
- * changed meanwhile or came late. The store leads it past what is deleted there (store/gaps.ts).
+ * A pass continues after the rows that it has proposed, so several commands can be in flight however far away the other
+ * nodes are. Each pass starts at the front of the index, where it finds again what was refused, was changed meanwhile
+ * or came late. The store skips the deleted rows there (storage/store/gaps.ts).
  */
+import type { AppliedState, JobPass, JobSteps, LeaderJob, OwnCommand, RowBounds } from '../../api/group.ts'
+import { internalCommands } from '../../engine/commands/command-table.ts'
+import { encodeDueFields } from '../../engine/keyspace/collections/field-expiry.ts'
+import { fieldExpiryUntil } from '../../engine/keyspace/collections/row-keys.ts'
+import { encodeDueKey, expiryRangeUntil, parseExpiryRow } from '../../engine/keyspace/expiry-index.ts'
+import { endedMost } from '../../engine/leases/commands.ts'
+import { leaseEndsUntil, leaseOfEnd } from '../../engine/leases/lease.ts'
+import { dueRange } from '../../engine/owners/due.ts'
+import { wasFull } from '../../engine/owners/sweep.ts'
+import type { Row } from '../../engine/state/store.ts'
+import { type ByteString, fromByteString } from '../../lib/bytes.ts'
+import { isOwned } from '../../sql/schema/definition.ts'
 
-import type { ExecuteDone } from '../../api/execute.ts'
-import { must } from '../../lib/assert.ts'
-import type { ByteString } from '../../lib/bytes.ts'
-import type { OwnCommand } from '../../replica/clients/pending.ts'
-import type { Row, Store } from '../../storage/store/types.ts'
-import type { DueRows } from './due-rows.ts'
-
-/** Between two passes. */
 const INTERVAL_MS = 100
-/** One command per tick, each some milliseconds of every replica's time: 40 000 keys a second, clients in between. */
-const COMMAND_KEYS = 400
-/** Of the keys of one command. */
-const COMMAND_BYTES = 256 * 1024
-/** Commands without an answer. */
-const PENDING_MAX = 16
-/** A pass that finds no end begins again: nothing behind it waits for ever. */
-const PASS_COMMANDS = 256
+/** One command per tick deletes 40 000 keys a second. Each takes a few milliseconds on every replica. */
+const BATCH_ROWS = 400
+const BATCH_KEY_BYTES = 256 * 1024
+const MAX_PENDING = 16
+/** A longer scan returns to the front, so that nothing before its cursor waits forever. */
+const MAX_BATCHES = 256
 
-export interface ExpirerOptions {
-  readonly due: DueRows
-  readonly store: Pick<Store, 'fetchRange'>
-  /** The leader's log clock, or null when this node does not lead. */
-  readonly stampMs: () => number | null
-  readonly submit: (command: OwnCommand, done: ExecuteDone) => void
+interface ExpiryIndex {
+  /** The rows that are due at `nowMs`; null if there can be none. */
+  range(nowMs: number): RowBounds | null
+  /** The command that deletes what these rows stand for. It is not proposed if it has no arguments. */
+  command(rows: readonly Row[]): OwnCommand
+  /** Whether the command with this reply reached its limit and left something that is due. */
+  hasMore?(reply: Buffer): boolean
 }
 
-export class Expirer {
-  readonly #options: ExpirerOptions
-  #isReading = false
-  /** Commands that are not answered. */
-  #pending = 0
-  /** Where the pass goes on; null = the next one begins. */
-  #place: ByteString | null = null
-  /** Commands of this pass. */
-  #proposed = 0
-  #nextMs = 0
+export function ttlExpiryJobs({ tables }: Pick<AppliedState, 'tables'>): LeaderJob[] {
+  const { expire, expireFields, sweep, endLeases } = internalCommands
+  return [
+    expiryJob('key_expiry', {
+      range: expiryRangeUntil,
+      command: (rows) => ({
+        code: expire.code,
+        args: rows.flatMap(({ key, value }) => parseExpiryRow(key, value) ?? []).map(encodeDueKey),
+      }),
+    }),
+    expiryJob('field_expiry', {
+      range: fieldExpiryUntil,
+      command: (rows) => ({ code: expireFields.code, args: encodeDueFields(rows) }),
+    }),
+    expiryJob('owner_row_expiry', {
+      range: (nowMs) => (tables.catalogue.tables.some(isOwned) ? dueRange(nowMs) : null),
+      command: (rows) => ({ code: sweep.code, args: rows.map(({ key }) => fromByteString(key)) }),
+      hasMore: wasFull,
+    }),
+    expiryJob('lease_expiry', {
+      range: leaseEndsUntil,
+      command: (rows) => ({
+        code: endLeases.code,
+        args: rows.map(({ key }) => Buffer.from(String(leaseOfEnd(key)))),
+      }),
+      hasMore: endedMost,
+    }),
+  ]
+}
 
-  constructor(options: ExpirerOptions) {
-    this.#options = options
-  }
-
-  /** Called every 10 ms while something is under way. */
-  tick(nowMs: number): void {
-    if (this.#isReading || nowMs < this.#nextMs) return
-    const { due, store } = this.#options
-    const stampMs = this.#options.stampMs()
-    if (stampMs === null) return this.#endPass(nowMs)
-    // What is under way would be found again.
-    if (this.#pending >= (this.#place === null ? 1 : PENDING_MAX)) return
-    const { from, to } = due.range(stampMs)
-    this.#isReading = true
-    store.fetchRange(this.#place ?? from, to, COMMAND_KEYS, (error, rows) => {
-      this.#isReading = false
-      const taken = error === null ? firstBytes(rows, COMMAND_BYTES) : []
-      if (taken.length > 0) this.#propose(taken, nowMs)
-      if (taken.length === rows.length && rows.length < COMMAND_KEYS) this.#endPass(nowMs)
-    })
-  }
-
-  #endPass(nowMs: number): void {
-    this.#place = null
-    this.#proposed = 0
-    this.#nextMs = nowMs + INTERVAL_MS
-  }
-
-  #propose(rows: readonly Row[], nowMs: number): void {
-    const { due, submit } = this.#options
-    this.#place = `${must(rows.at(-1), 'row that is due').key}\0`
-    if (++this.#proposed === PASS_COMMANDS) this.#endPass(nowMs)
-    const command = due.command(rows)
-    if (command === null) return
-    this.#pending++
-    submit(command, ({ error, reply }) => {
-      this.#pending--
-      if (error !== null) this.#endPass(nowMs)
-      // The next pass finds it at the front, as soon as all is answered.
-      else if (due.hasMore?.(reply) === true) this.#endPass(nowMs - INTERVAL_MS)
-    })
+function expiryJob(name: string, index: ExpiryIndex): LeaderJob {
+  return {
+    name,
+    intervalMs: INTERVAL_MS,
+    *run(pass) {
+      while (yield* scan(pass, index));
+    },
   }
 }
 
-/** The first rows whose keys have `bytes` together; one at least. */
+/** Scans the index from the front. Returns true if a command has left something that is due. */
+function* scan(pass: JobPass, index: ExpiryIndex): JobSteps<boolean> {
+  let hasMore = false
+  let cursor: ByteString | null = null
+  for (let batches = 0; batches < MAX_BATCHES && !hasMore; batches++) {
+    const due = index.range(pass.nowMs())
+    if (due === null) break
+    const rows: Row[] = yield* pass.read({ from: cursor ?? due.from, to: due.to }, BATCH_ROWS)
+    const batch = firstBytes(rows, BATCH_KEY_BYTES)
+    const last = batch.at(-1)
+    if (last === undefined) break
+    cursor = `${last.key}\0`
+    const command = index.command(batch)
+    if (command.args.length > 0) {
+      pass.propose(command, (reply) => {
+        hasMore ||= index.hasMore?.(reply) === true
+      })
+    }
+    if (batch.length === rows.length && rows.length < BATCH_ROWS) break
+    yield* pass.sleep(0, MAX_PENDING - 1)
+  }
+  if (cursor !== null) yield* pass.sleep(0)
+  return hasMore
+}
+
+/** The first rows whose keys fit into `bytes`, and at least one. */
 function firstBytes(rows: readonly Row[], bytes: number): readonly Row[] {
   let sum = 0
   const end = rows.findIndex((row, i) => {

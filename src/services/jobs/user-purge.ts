@@ -1,53 +1,21 @@
 /**
- * The leader's loop that erases what dropped users leave: one command behind the other while somebody's time has come
- * (engine/accounts/erasure.ts).
+ * User purge: a leader job that deletes the rows of dropped users once they can no longer be restored. Each command
+ * deletes one batch (engine/accounts/erasure.ts).
  */
-
-import type { ExecuteDone } from '../../api/execute.ts'
+import type { LeaderJob } from '../../api/group.ts'
 import { erasuresDue } from '../../engine/accounts/erasure.ts'
 import { internalCommands } from '../../engine/commands/command-table.ts'
 import { fromByteString } from '../../lib/bytes.ts'
-import type { OwnCommand } from '../../replica/clients/pending.ts'
-import type { Store } from '../../storage/store/types.ts'
 
-/** Between two looks while nobody's has. */
-const INTERVAL_MS = 1_000
-
-export interface EraserOptions {
-  readonly store: Pick<Store, 'fetchRange'>
-  /** The leader's log clock, or null when this node does not lead. */
-  readonly stampMs: () => number | null
-  readonly submit: (command: OwnCommand, done: ExecuteDone) => void
-}
-
-export class Eraser {
-  readonly #options: EraserOptions
-  #isBusy = false
-  #nextMs = 0
-
-  constructor(options: EraserOptions) {
-    this.#options = options
-  }
-
-  /** Called every 10 ms while something is under way. */
-  tick(nowMs: number): void {
-    if (this.#isBusy || nowMs < this.#nextMs) return
-    const stampMs = this.#options.stampMs()
-    if (stampMs === null) return
-    const { from, to } = erasuresDue(stampMs)
-    this.#isBusy = true
-    this.#options.store.fetchRange(from, to, 1, (error, [entry]) => {
-      if (error !== null || entry === undefined) return this.#rest(nowMs)
-      const command = { code: internalCommands.eraseOwner.code, args: [fromByteString(entry.key)] }
-      this.#options.submit(command, (result) => {
-        if (result.error === null) this.#isBusy = false
-        else this.#rest(nowMs)
-      })
-    })
-  }
-
-  #rest(nowMs: number): void {
-    this.#isBusy = false
-    this.#nextMs = nowMs + INTERVAL_MS
-  }
+export const userPurge: LeaderJob = {
+  name: 'user_purge',
+  intervalMs: 1_000,
+  *run(pass) {
+    for (;;) {
+      const [due] = yield* pass.read(erasuresDue(pass.nowMs()), 1)
+      if (due === undefined) return
+      pass.propose({ code: internalCommands.eraseOwner.code, args: [fromByteString(due.key)] })
+      yield* pass.sleep(0)
+    }
+  },
 }

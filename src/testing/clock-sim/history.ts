@@ -289,7 +289,7 @@ class ClockHistory {
   /** The leader's log time and its offset from wall time. */
   #logTime(): { atMs: number; logMs: number; offsetMs: number } {
     const { node } = this.cluster.leader
-    const { replica } = must(node?.host ?? null, 'host')
+    const replica = must(node?.group.replica, 'replica')
     const { offsetMs } = must(node, 'node').engine.wallTime
     return { atMs: this.#nowMs, logMs: replica.time.nowMs(), offsetMs }
   }

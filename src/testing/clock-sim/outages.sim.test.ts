@@ -22,7 +22,7 @@ function outage(cluster: SmallCluster, days: number, started: readonly Machine[]
   cluster.pass(days * DAY)
   for (const machine of started) machine.start()
   cluster.until('they are ready', () =>
-    started.every(({ node }) => node?.host != null && node.status().ready),
+    started.every(({ node }) => node?.group.replica != null && node.status().ready),
   )
   cluster.pass(2_000)
 }

@@ -16,32 +16,32 @@ import type {
   Result,
   Session,
 } from '../../api/execute.ts'
+import { type Backups, type RandomPlace, ROOT, rulesOf } from '../../api/execute.ts'
+import type { Group } from '../../api/group.ts'
 import type { SnapshotDone, SnapshotOptions } from '../../api/listing.ts'
 import type { Watch, WatchOptions } from '../../api/watch.ts'
-import type { Backups } from '../../backup/source.ts'
 import type { SettingName } from '../../engine/cluster/settings.ts'
 import { commandTable } from '../../engine/commands/command-table.ts'
 import { KvEngine } from '../../engine/engine.ts'
+import { stateCommand } from '../../engine/kv/kv-command.ts'
 import { ENGINE_LEVEL } from '../../engine/level.ts'
 import type { Clock } from '../../lib/clock.ts'
 import { codedError } from '../../lib/coded-error.ts'
 import { Histogram } from '../../lib/histogram.ts'
 import { SeededRandom } from '../../lib/random.ts'
 import { Scheduler } from '../../lib/scheduler.ts'
+import { GroupServices } from '../../node/group-services.ts'
 import { type Command, type CommandSpec, decodeCommand } from '../../protocol/commands.ts'
 import { limits } from '../../protocol/limits.ts'
-import type { QueryHost } from '../../query/host.ts'
-import { LiveHub } from '../../query/live/live-hub.ts'
-import { SqlDesk } from '../../query/query-service.ts'
-import { encodeWrite, rulesOf, tellingChanges } from '../../replica/authorization-stamps.ts'
-import { type RandomPlace, randomPlace } from '../../replica/clients/random-key.ts'
+import type { LiveHub } from '../../query/live/live-hub.ts'
+import type { SqlDesk } from '../../query/query-service.ts'
+import { encodeWrite, tellingChanges } from '../../replica/authorization-stamps.ts'
 import { EffectsHub } from '../../replica/effects-hub.ts'
-import { AccountDesk } from '../../services/accounts/account-service.ts'
-import { WaitingRoom } from '../../services/blocking/blocked-clients.ts'
-import { waitingHost } from '../../services/blocking/host.ts'
-import { Listings, type ListingsOptions } from '../../services/listings.ts'
-import { WatchHistory } from '../../services/watches/watch-history.ts'
-import { WatchHub } from '../../services/watches/watch-hub.ts'
+import type { AccountDesk } from '../../services/accounts/account-service.ts'
+import type { WaitingRoom } from '../../services/blocking/blocked-clients.ts'
+import type { Listings } from '../../services/listings.ts'
+import { randomPlace } from '../../services/random-key.ts'
+import type { WatchHub } from '../../services/watches/watch-hub.ts'
 import type { BackupSource } from '../../storage/backup/types.ts'
 import { quickPasswords } from '../sim/password-work.ts'
 import { MapStore } from '../storage/map-store.ts'
@@ -105,58 +105,56 @@ export class FakeExecutor implements Executor {
       defer: setImmediate,
     }
     this.scheduler = new Scheduler(clock)
-    this.watches = new WatchHub({
-      scheduler: this.scheduler,
-      history: new WatchHistory(options.watchHistoryBytes ?? limits.watchHistoryBytes),
-      engine: this.engine,
-    })
-    this.effects.listen(this.watches)
-    const reading: ListingsOptions = {
-      scheduler: this.scheduler,
-      engine: this.engine,
-      store: this.store,
-      nowMs: () => this.engine.stampMs,
-      execute: (command, executeOptions, done) => this.execute(command, executeOptions, done),
-      atBoundary: (_deadlineMs, done) => done(true),
-    }
-    this.listings = new Listings(reading)
-    this.accounts = new AccountDesk({
-      ...reading,
+    const services = new GroupServices(this.#group(), {
       clock,
+      blockingClock: realClock,
+      scheduler: this.scheduler,
       random: new SeededRandom(1),
-      work: quickPasswords(clock),
-    })
-    this.effects.listen(this.accounts)
-    const querying: QueryHost = {
-      ...reading,
-      store: this.store,
-      clock,
-      accounts: this.accounts,
+      passwordWork: quickPasswords(clock),
+      watchHistoryBytes: options.watchHistoryBytes ?? limits.watchHistoryBytes,
       status: () => this.status(),
       files: () => null,
-      onBug: (error: Error): void => {
+      onBug: (error) => {
         throw error
       },
-      live: () => this.live.list(),
-    }
-    this.sql = new SqlDesk(querying)
-    this.live = new LiveHub(querying)
-    this.effects.listen(this.live)
-    this.waiting = new WaitingRoom({
-      ...waitingHost({
-        clock: realClock,
-        execute: reading.execute,
-        openSession: () => ({ id: 0, closed: false, lastWrite: 0 }),
-        physicalDatabase: (database) => this.engine.physicalDatabase(database),
-        submit: ({ code, args }, done) => {
-          this.effects.setAuthor(null)
-          const reply = this.engine.executeWrite({ code, database: 0, args }, 1, ++this.#sequence)
-          done({ reply, error: null })
-        },
-      }),
-      isAhead: () => false,
     })
-    this.effects.listen(this.waiting)
+    this.watches = services.watches
+    this.listings = services.listings
+    this.accounts = services.accounts
+    this.sql = services.sql
+    this.live = services.live
+    this.waiting = services.waiting
+  }
+
+  /** A group that is always between two entries, and runs no leader jobs. */
+  #group(): Group {
+    const { engine, store } = this
+    return {
+      id: 0,
+      state: engine,
+      cluster: { members: [], voters: [1], leader: 1, appliedIndex: 0 },
+      returnedRows: engine.returned,
+      logTimeMs: () => engine.stampMs,
+      leaderTimeMs: () => engine.stampMs,
+      execute: (command, options, done) => this.execute(command, options, done),
+      submit: ({ code, args }, done) => {
+        this.effects.setAuthor(null)
+        done({ reply: engine.executeWrite({ code, database: 0, args }, 1, ++this.#sequence), error: null })
+      },
+      ownReadOptions: (consistency) => {
+        const session = { id: 0, closed: false, lastWrite: 0 }
+        return { session, consistency, deadlineMs: Number.POSITIVE_INFINITY, principal: ROOT }
+      },
+      hasPendingWrite: () => false,
+      readBarrier: (options, done) => this.execute(stateCommand(0), options, ({ error }) => done(error)),
+      snapshot: (options, done, barrier = stateCommand(0)) =>
+        this.execute(barrier, options, ({ error }) => done(error ?? store.pin())),
+      readRange: ({ from, to }, limit, done) => done(null, store.range(from, to, limit)),
+      checkpoint: (done) => done(null),
+      listen: (listener) => this.listen(listener),
+      wantRows: (tables) => engine.wantRows(tables),
+      addLeaderJob: () => {},
+    }
   }
 
   /** The clock skew that measurements() reports. */
@@ -277,6 +275,7 @@ export class FakeExecutor implements Executor {
       peers: [],
       clockSkewMs: this.clockSkewMs,
       uncountedOutageMs: 0,
+      jobs: [{ name: 'key_expiry', rowsRead: 0, commands: 0, failures: 0 }],
       watches,
       backups,
     }

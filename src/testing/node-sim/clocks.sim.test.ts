@@ -209,11 +209,11 @@ const LOOKS: Readonly<Record<string, (cluster: SmallCluster, machine: Machine) =
 
 describe('R12: what was gone is not seen again', () => {
   for (const [name, isGone] of Object.entries(LOOKS)) {
-    test(`R12: by anybody, once ${name} said so and the leader died`, () => {
+    test(`R12: by anybody, once ${name} said so and the leader died`, (t) => {
       const cluster = new SmallCluster()
       const { leader, follower } = cluster
       // Disable the expiry job: a read alone must make the expiry final.
-      must(leader.node?.host, 'host').expirer.tick = () => {}
+      t.mock.method(must(leader.node, 'leader').group, 'readRange', () => {})
       cluster.run(leader, ['set', 'k', 'v', 'PX', '1000'])
       assert.ok(!isGone(cluster, follower))
       cluster.until('it to end', () => isGone(cluster, follower))

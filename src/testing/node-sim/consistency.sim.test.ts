@@ -118,7 +118,10 @@ test('a watch survives its node: another one tells the rest, without a gap', () 
   cluster.until('the rest is seen', () => seen.length === 4)
   assert.deepEqual(seen, ['1 a', '2 b', '3 c', '4 a'])
   leader.start()
-  cluster.until('it is back', () => leader.node?.host != null && leader.node.position().revision === 4)
+  cluster.until(
+    'it is back',
+    () => leader.node?.group.replica != null && leader.node.position().revision === 4,
+  )
   seen.length = 0
   follow(leader, 1)
   cluster.until('the restarted node tells it again', () => seen.length === 3)

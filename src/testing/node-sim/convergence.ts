@@ -313,10 +313,8 @@ export class Convergence {
 
   #sameIndex(): boolean {
     const indexes = this.#members().map((machine) => {
-      const replica = machine.node?.host?.replica
-      return replica === undefined || replica.applier.index < replica.core.commitIndex
-        ? -1
-        : replica.applier.index
+      const replica = machine.node?.group.replica
+      return replica == null || replica.applier.index < replica.core.commitIndex ? -1 : replica.applier.index
     })
     return indexes.every((index) => index > 0 && index === indexes[0])
   }
@@ -327,8 +325,8 @@ export class Convergence {
     const members = this.#members()
     for (const machine of members) {
       const { node } = machine
-      if (node === null || node.host === null) return null
-      const { applier } = node.host.replica
+      if (node === null || node.group.replica === null) return null
+      const { applier } = node.group.replica
       const { name } = machine
       machine.sim.process.schedule(0, 'read all records', () => {
         node.storage.store.fetchRange('', null, ROWS, (error, rows) => {
@@ -346,5 +344,5 @@ export class Convergence {
 
 function isReady(machine: Machine): boolean {
   const { node } = machine
-  return node !== null && node.host !== null && node.status().ready
+  return node !== null && node.group.replica !== null && node.status().ready
 }

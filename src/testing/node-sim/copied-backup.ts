@@ -17,10 +17,10 @@ export class CopiedBackup {
     const node = must(machine.node, 'node')
     const { engine, storage } = node
     const { store } = storage
-    const { configuration } = must(node.host, 'replica').replica
+    const { configuration } = must(node.group.replica, 'replica')
     let sealed = -1
     cluster.ask<boolean>(machine, (_node, answer) => {
-      sealed = must(node.host, 'replica').replica.applier.index
+      sealed = must(node.group.replica, 'replica').applier.index
       if (store.manifestIndex < sealed) store.seal(saveAppliedState({ engine, configuration }))
       answer(true)
     })

@@ -152,7 +152,7 @@ function costsOf(load: Load, plant: Plant = () => () => {}): Costs {
   const { leader } = cluster
   const machine = cluster[load.at]
   assert.match(cluster.run(machine, ['set', 'key', VALUE]), /OK/)
-  const { proposer } = must(leader.node?.host ?? null, 'leader').replica.leaderSide
+  const { proposer } = must(leader.node?.group.replica, 'replica').leaderSide
   const syncs = (): number =>
     cluster.machines.reduce((sum, { node }) => sum + must(node, 'node').storage.log.status().syncs, 0)
   const [entriesBefore, syncsBefore] = [proposer.entriesCut, syncs()]

@@ -148,7 +148,7 @@ test('a change that needs damaged data stops its node from applying, and nobody 
   sim.until('it has tables', () => tables(follower).length > 0)
   damage(follower)
   for (let i = 0; i < KEYS; i++) assert.match(sim.run(leader, ['append', `key${i}`, 'x']), /^:/)
-  sim.until('it is stuck', () => must(follower.node?.host, 'host').replica.applier.isStuck)
+  sim.until('it is stuck', () => must(follower.node?.group.replica, 'replica').applier.isStuck)
   assert.match(sim.run(follower, ['get', 'key0']), /^-LOADING .*its stored data is damaged/)
   assert.match(sim.run(follower, ['set', 'other', '1']), /^-LOADING .*not applied/)
   assert.doesNotMatch(sim.run(follower, ['get', 'absent'], { consistency: 'stale' }), /LOADING/)

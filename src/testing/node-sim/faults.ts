@@ -115,7 +115,7 @@ export class Faults {
   /** Picks a running machine, with a bias towards the leader, because bugs show up there. */
   #hit(random: Random, action: (machine: Machine, random: Random) => void): boolean {
     const running = this.#cluster.machines.filter((machine) => machine.sim.running)
-    const leader = running.find((machine) => machine.node?.host?.replica.core.role === 'leader')
+    const leader = running.find((machine) => machine.node?.group.replica?.core.role === 'leader')
     const any = running[random.below(Math.max(1, running.length))]
     const machine = random.float() < 0.4 ? (leader ?? any) : any
     if (machine === undefined) return false
@@ -178,7 +178,7 @@ export class Faults {
     const { network, machines } = this.#cluster
     if (machines.length < 2) return false
     const names = machines.map((machine) => machine.name)
-    const leader = machines.find((machine) => machine.node?.host?.replica.core.role === 'leader')?.name
+    const leader = machines.find((machine) => machine.node?.group.replica?.core.role === 'leader')?.name
     const victim =
       random.float() < 0.5 && leader !== undefined ? leader : (names[random.below(names.length)] ?? '')
     const others = names.filter((name) => name !== victim)

@@ -5,6 +5,7 @@
  */
 
 import { crc32 } from '../../lib/crc32.ts'
+import { DEFAULT_GROUP } from '../../node/default-group.ts'
 import type { Node } from '../../node/node.ts'
 import { limits } from '../../protocol/limits.ts'
 import type { Copies } from './copies.ts'
@@ -32,7 +33,6 @@ interface Committed {
 /** Events between two checks of logs and queues. The cheap checks run after every event. */
 const EVENTS_PER_LOOK = 32
 const READ_BYTES = 1024 * 1024
-const GROUP = 0
 
 export class Invariants {
   readonly #machines: readonly Machine[]
@@ -68,10 +68,10 @@ export class Invariants {
     const look = this.#events++ % EVENTS_PER_LOOK === 0
     for (const machine of this.#machines) {
       const { node } = machine
-      if (node === null || node.host === null) continue
+      if (node === null || node.group.replica === null) continue
       const seen = this.#seenOf(machine.name, node)
       this.#checkCore(machine.name, seen)
-      this.#copies.look(machine.sim.process, node.host.replica, node.storage.log.group(GROUP))
+      this.#copies.look(machine.sim.process, node.group.replica, node.storage.log.group(DEFAULT_GROUP))
       if (look) this.#look(machine.name, seen)
     }
   }
@@ -86,8 +86,8 @@ export class Invariants {
   }
 
   #checkCore(name: string, seen: Seen): void {
-    const replica = seen.node.host?.replica
-    if (replica === undefined) return
+    const replica = seen.node.group.replica
+    if (replica == null) return
     const { core, applier } = replica
     if (core.role !== seen.role || core.term !== seen.term) this.#newRole(name, seen, core.role, core.term)
     const { commitIndex } = core
@@ -113,7 +113,7 @@ export class Invariants {
     if (engineLevel === seen.engineLevel) return
     check(engineLevel > seen.engineLevel, () => `${name}: engine level fell from ${seen.engineLevel}`)
     seen.engineLevel = engineLevel
-    for (const member of seen.node.host?.replica.configuration.members ?? []) {
+    for (const member of seen.node.group.replica?.configuration.members ?? []) {
       const machine = this.#machines.find((other) => other.name === member.name)
       const newest = machine?.newestProgram ?? 0
       check(
@@ -142,7 +142,7 @@ export class Invariants {
     let index = this.#highestCommitted
     while ((this.#committed.get(index)?.term ?? 0) > seen.term) index--
     const committed = this.#committed.get(index)
-    const log = seen.node.storage.log.group(GROUP)
+    const log = seen.node.storage.log.group(DEFAULT_GROUP)
     if (committed === undefined || index < log.firstIndex()) return
     const term = log.term(index)
     const what = (): string =>
@@ -152,8 +152,8 @@ export class Invariants {
 
   #look(name: string, seen: Seen): void {
     this.#compareEntries(name, seen)
-    const replica = seen.node.host?.replica
-    if (replica === undefined) return
+    const replica = seen.node.group.replica
+    if (replica == null) return
     const { origin, gate } = replica.clients
     check(
       origin.pendingBytes <= limits.originBytes,
@@ -169,7 +169,7 @@ export class Invariants {
   /** State machine safety (Raft 5.4.3): what one node applied at an index, every other does too. */
   #compareEntries(name: string, seen: Seen): void {
     if (seen.comparedIndex >= seen.appliedIndex) return
-    const log = seen.node.storage.log.group(GROUP)
+    const log = seen.node.storage.log.group(DEFAULT_GROUP)
     const low = Math.max(seen.comparedIndex + 1, log.firstIndex())
     const high = Math.min(seen.appliedIndex, log.lastIndex())
     if (low > high) return

@@ -83,7 +83,7 @@ test('R7: the level is kept over the loss of every process, and an older program
   )
   for (const machine of cluster.machines) machine.start()
   cluster.until('all are ready', () =>
-    cluster.machines.every(({ node }) => node?.host != null && node.status().ready),
+    cluster.machines.every(({ node }) => node?.group.replica != null && node.status().ready),
   )
   assert.deepEqual(levels(cluster), ALL)
 })

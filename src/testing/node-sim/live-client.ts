@@ -213,8 +213,8 @@ export class LiveClient {
   #expire(): void {
     const node = this.#node
     const table = node?.engine.tables.catalogue.table('default', 'live') ?? null
-    if (node === null || node.host === null || table === null) return
-    const nowMs = node.host.replica.time.staleMs()
+    if (node === null || node.group.replica === null || table === null) return
+    const nowMs = node.group.replica.time.staleMs()
     this.#expiredSeq = Math.max(this.#expiredSeq, node.engine.tables.expiredSeq(table, nowMs))
   }
 }

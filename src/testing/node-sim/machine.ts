@@ -155,7 +155,7 @@ export class Machine {
 
   /** The node is running, open and bootstrapped. */
   get isUp(): boolean {
-    return this.node?.host != null
+    return this.node?.group.replica != null
   }
 
   get isPaused(): boolean {

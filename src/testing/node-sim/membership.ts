@@ -145,8 +145,8 @@ export class MembershipChanges {
 
   #isDone(change: Change): boolean {
     for (const { node } of this.#options.machines) {
-      const replica = node?.host?.replica
-      if (replica === undefined || !replica.leading) continue
+      const replica = node?.group.replica
+      if (replica == null || !replica.leading) continue
       const { members, confState } = replica.configuration
       const settled = confState.votersOutgoing.length === 0
       if (settled && change.isDone(members, confState.voters)) return true

@@ -91,7 +91,7 @@ export class NewCluster {
 
   #start(): void {
     for (const machine of this.machines) machine.start()
-    const isReady = this.machines.every(({ node }) => node?.host != null && node.status().ready)
+    const isReady = this.machines.every(({ node }) => node?.group.replica != null && node.status().ready)
     if (isReady) this.#judge([...this.machines])
     else this.#world.schedule(LOOK_MS, 'start new nodes', () => this.#start())
   }
@@ -132,7 +132,7 @@ export class NewCluster {
     machine.sim.process.schedule(0, 'read all records', () =>
       node.storage.store.fetchRange('', null, ROWS, (error, rows) => {
         check(error === null, () => `${name} cannot read its records: ${error?.message}`)
-        const { index } = must(node.host, 'replica').replica.applier
+        const { index } = must(node.group.replica, 'replica').applier
         // The restore or recovery itself writes this row.
         const { key: beginning } = beginningRow(0)
         const difference =

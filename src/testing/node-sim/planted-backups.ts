@@ -2,7 +2,7 @@
 
 import { KvEngine } from '../../engine/engine.ts'
 import { EntryReplay } from '../../node/restore/replay.ts'
-import { ReplicaHost } from '../../replica/supervisor.ts'
+import { Replica } from '../../replica/replica.ts'
 import { idOfBackup } from '../../storage/backup/names.ts'
 import type { BackupTarget } from '../../storage/backup/types.ts'
 import { decodeIdentity, encodeIdentity, finished } from '../../storage/data-folder.ts'
@@ -14,12 +14,11 @@ export const backupMistakes = {
   /** A backup holds the newest SSTables but not the memtable. */
   memtableLeftOut: () =>
     patch(
-      ReplicaHost.prototype,
-      'persist',
-      (persist) =>
-        function (this: ReplicaHost, done) {
-          if (this.replica.isPersisted(1)) done(true)
-          else persist.call(this, done)
+      Replica.prototype,
+      'isPersisted',
+      (isPersisted) =>
+        function (this: Replica) {
+          return isPersisted.call(this, 1)
         },
     ),
   /** Retention considers only the newest backup, so it removes SSTables that others need. */

@@ -1,15 +1,15 @@
 /** Injected bugs of blocked clients (see planted.ts). */
-import { ReplicaHost } from '../../replica/supervisor.ts'
+import { Dispatcher } from '../../replica/dispatcher.ts'
 import { patch } from '../patch.ts'
 
 export const waitingMistakes = {
   /** C14: two pops are executed for one client, which gets only one reply. */
   waitersServedTwice: () =>
     patch(
-      ReplicaHost.prototype,
+      Dispatcher.prototype,
       'execute',
       (execute) =>
-        function (this: ReplicaHost, command, options, done) {
+        function (this: Dispatcher, command, options, done) {
           execute.call(this, command, options, done)
           const isPop = options.awaitsOutcome === true && command.spec.kind === 'write'
           if (isPop) execute.call(this, command, options, () => {})
@@ -18,10 +18,10 @@ export const waitingMistakes = {
   /** C14: a pop times out like any other command, so its reply may arrive after the client has given up. */
   popsGivenUp: () =>
     patch(
-      ReplicaHost.prototype,
+      Dispatcher.prototype,
       'execute',
       (execute) =>
-        function (this: ReplicaHost, command, options, done) {
+        function (this: Dispatcher, command, options, done) {
           const { awaitsOutcome = false, deadlineMs } = options
           const given = awaitsOutcome
             ? { ...options, awaitsOutcome: false, deadlineMs: deadlineMs - 4_800 }

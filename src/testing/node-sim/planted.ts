@@ -15,8 +15,8 @@ import { crc32 } from '../../lib/crc32.ts'
 import { errors } from '../../protocol/errors.ts'
 import { NULL_REPLY } from '../../protocol/reply.ts'
 import { Origin } from '../../replica/clients/write-forwarder.ts'
+import { Dispatcher } from '../../replica/dispatcher.ts'
 import { Reign } from '../../replica/leader/leader-state.ts'
-import { ReplicaHost } from '../../replica/supervisor.ts'
 import { CarriedTime } from '../../replica/time/carried-time.ts'
 import { LogTime } from '../../replica/time/log-time.ts'
 import { WatchHistory } from '../../services/watches/watch-history.ts'
@@ -193,10 +193,10 @@ const MISTAKES = {
   /** R3: reads are served from local state, without a ReadIndex round. */
   readWithoutRound: () =>
     patch(
-      ReplicaHost.prototype,
+      Dispatcher.prototype,
       'execute',
       (execute) =>
-        function (this: ReplicaHost, command, options, done) {
+        function (this: Dispatcher, command, options, done) {
           execute.call(this, command, { ...options, consistency: 'stale' }, done)
         },
     ),

@@ -5,6 +5,7 @@
  */
 
 import { must } from '../../lib/assert.ts'
+import { DEFAULT_GROUP } from '../../node/default-group.ts'
 import type { Survey } from '../../node/restore/survey.ts'
 import { recoverFolder } from '../../node/restore/unsafe-recovery.ts'
 import type { Callback } from '../../storage/disk.ts'
@@ -15,8 +16,6 @@ import type { Invariants } from './invariants.ts'
 import { DATA_FOLDER, type Machine, SMALL_COLLECTIONS } from './machine.ts'
 import { NewCluster, type NewClusterOptions } from './new-cluster.ts'
 import { check } from './violation.ts'
-
-const GROUP = 0
 
 /** The state of a member at the time when all others are assumed lost. */
 export class Survivor {
@@ -30,9 +29,9 @@ export class Survivor {
 
   /** Copies the state of a running node. */
   constructor({ name, node, sim }: Machine) {
-    const { storage, host } = must(node, 'node')
-    const { core, applier } = must(host, 'replica').replica
-    const log = storage.log.group(GROUP)
+    const { storage, group } = must(node, 'node')
+    const { core, applier } = must(group.replica, 'replica')
+    const log = storage.log.group(DEFAULT_GROUP)
     const { folders } = sim.disk
     this.name = name
     this.clusterId = must(node, 'node').status().clusterId

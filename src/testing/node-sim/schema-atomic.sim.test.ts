@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'
 import { ATOMIC_SCHEMA_LEVEL, ENGINE_LEVEL } from '../../engine/level.ts'
 import { must } from '../../lib/assert.ts'
-import { TableFiller } from '../../services/jobs/index-backfill.ts'
+import { IndexBackfill } from '../../services/jobs/index-backfill.ts'
 import { isBeingChanged } from '../../sql/schema/pending-change.ts'
 import type { Machine } from './machine.ts'
 import { SmallCluster, type SmallClusterOptions } from './small-cluster.ts'
@@ -41,7 +41,7 @@ function setUp(options: SmallClusterOptions = {}) {
   }
   /** Begins a change that stays pending until `resume` is called. */
   const beginPaused = (t: TestContext, machine: Machine, text: string) => {
-    const { mock } = t.mock.method(TableFiller.prototype, 'tick', () => {})
+    const { mock } = t.mock.method(IndexBackfill.prototype, 'run', function* () {})
     const answer = send(machine, text)
     cluster.until('the change is pending', () => cluster.machines.every(isChanging))
     return { answer, resume: () => mock.restore() }

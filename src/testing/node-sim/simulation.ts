@@ -330,11 +330,11 @@ function trace({ world, machines }: Simulation): string[] {
 function describe(machine: Machine): string {
   const { name, node, sim, removed, wiped, isPaused } = machine
   const state = { running: sim.running, isPaused, removed, wiped }
-  const host = node?.host ?? null
-  if (node === null || host === null)
+  const replica = node?.group.replica ?? null
+  if (node === null || replica === null)
     return `${name} ${JSON.stringify({ ...state, status: node?.status().reasons })}`
   const { log } = node.storage
-  const { origin, gate } = host.replica.clients
+  const { origin, gate } = replica.clients
   const clients = {
     session: origin.session,
     unresolved: origin.unresolvedCount,
@@ -343,8 +343,8 @@ function describe(machine: Machine): string {
   }
   const status = {
     ...state,
-    core: host.replica.core.status(),
-    applier: host.replica.applier.index,
+    core: replica.core.status(),
+    applier: replica.applier.index,
     clients,
     log: log.status(),
   }

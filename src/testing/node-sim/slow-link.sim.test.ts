@@ -28,7 +28,7 @@ function withOneBehind(bytesPerMs: number): { cluster: SmallCluster; behind: Mac
 }
 
 function receiverOf(machine: Machine) {
-  return machine.node?.host?.replica.intake.receiver
+  return machine.node?.group.replica?.intake.receiver
 }
 
 function untilInstalled(cluster: SmallCluster, behind: Machine, timeoutMs: number): number {

@@ -74,7 +74,7 @@ export class SmallCluster {
     this.until('all are ready', () => {
       if (this.world.nowMs < lookMs) return false
       lookMs = this.world.nowMs + LOOK_MS
-      return this.machines.every(({ node }) => node?.host != null && node.status().ready)
+      return this.machines.every(({ node }) => node?.group.replica != null && node.status().ready)
     })
   }
 

@@ -1,7 +1,9 @@
 /** The table of all metrics, in the order in which they are served and documented. */
+
 import { backupFamilies } from './backup-families.ts'
 import { doorFamilies } from './door-families.ts'
 import type { Family } from './family.ts'
+import { jobFamilies } from './job-families.ts'
 import { raftFamilies } from './raft-families.ts'
 import { redisFamilies } from './redis-families.ts'
 import { runtimeFamilies } from './runtime-families.ts'
@@ -15,6 +17,7 @@ export interface FamilyGroup {
 export const familyGroups: readonly FamilyGroup[] = [
   { title: 'Raft and replication', families: raftFamilies },
   { title: 'Log, store, disk, keyspace', families: storageFamilies },
+  { title: 'Leader jobs', families: jobFamilies },
   { title: 'Backups', families: backupFamilies },
   { title: 'Front doors', families: doorFamilies },
   { title: 'Process', families: runtimeFamilies },

@@ -308,7 +308,7 @@ describe('files of a USER table', () => {
     const { folders } = leader.sim.disk
     folders.makeFolder(`${STORAGE}${TABLE}/bob`)
     folders.create(`${STORAGE}${TABLE}/bob/batch-0.parquet`)
-    must(leader.node?.host ?? null, 'host').files.owners.lookAgain(`${TABLE}/bob`)
+    must(leader.node?.files, 'files').owners.lookAgain(`${TABLE}/bob`)
     cluster.until('it to go', () => !folders.isFolder(`${STORAGE}${TABLE}/bob`))
     assert.deepEqual(pathsOf(leader), ['readme'])
   })

@@ -89,14 +89,17 @@ export class OwnersFlush {
   }
 
   #next(): void {
-    const { atBoundary, store, tables, fileLimits } = this.#host
-    atBoundary((inTime) => {
-      // The leader's loop takes the job again.
-      if (!inTime) return this.#done()
+    const { group, tables, fileLimits } = this.#host
+    group.snapshot(group.ownReadOptions('stale'), (pin) => {
+      // The flusher takes the job again.
+      if (typeof pin === 'string') return this.#done()
       const job = this.#job
       const table = tables.catalogue.tableById(job?.tableId ?? 0)
       const archive = tables.cold.archiveOf(job?.tableId ?? 0)
-      if (job === null || table === null || archive === null) return this.#done()
+      if (job === null || table === null || archive === null) {
+        pin.release()
+        return this.#done()
+      }
       const moment = { table, archive, file: job.file, seq: tables.lastSeq }
       if (this.#target === null) {
         this.#target = { seq: moment.seq, changes: tables.changesOf(table.id) }
@@ -104,7 +107,6 @@ export class OwnersFlush {
         this.#lists = archive.changes === OUTDATED ? ['folder', list] : [list]
       }
       const { seq: targetSeq } = this.#target
-      const pin = store.pin()
       const [list = 'unwritten'] = this.#lists
       const most = fileLimits.owners
       findOwners({ pin, archive, list, from: this.#place, most }, (error, found) => {

@@ -168,7 +168,7 @@ export class OwnersKeeper {
 
   /** One owner's trouble is not that of the others. */
   #settleOwner(folder: string, folders: Folders, owner: string, done: Callback): void {
-    const { store, tables } = this.#options
+    const { group, tables } = this.#options
     const { tableId, failed } = folders
     const path = ownerFolder(folder, owner)
     const former = tables.cold.archive(folder)
@@ -184,10 +184,10 @@ export class OwnersKeeper {
     const records = new OwnerRecords(tableId)
     const part = ownerPart(owner)
     const place = records.folder(part)
-    store.fetchRange(place, `${place}\0`, 1, (error, [record]) => {
+    group.readRange({ from: place, to: `${place}\0` }, 1, (error, [record]) => {
       if (error !== null) return done(error)
       const { from, to } = records.files(part)
-      store.fetchRange(from, to, FILES_MAX, (failure, rows) => {
+      group.readRange({ from, to }, FILES_MAX, (failure, rows) => {
         if (failure !== null) return done(failure)
         const archive = tables.cold.archive(folder)
         const table = tables.catalogue.tableById(tableId)
@@ -210,7 +210,7 @@ export class OwnersKeeper {
 
   /** First those of all owners who have files, then those that are nobody's any more. */
   #settleAll(folder: string, folders: Folders, done: Callback): void {
-    const { root, store, tables } = this.#options
+    const { root, group, tables } = this.#options
     const { cold, catalogue } = tables
     const { tableId } = folders
     const archive = cold.archive(folder)
@@ -221,7 +221,7 @@ export class OwnersKeeper {
     const left = new Set<string>()
     const { from, to } = new OwnerRecords(tableId).range('folder')
     const next = (place: ByteString): void =>
-      store.fetchRange(place, to, STRETCH, (error, records) => {
+      group.readRange({ from: place, to }, STRETCH, (error, records) => {
         if (error !== null) return done(error)
         const last = records.at(-1)
         if (last === undefined) return clear()

@@ -30,7 +30,7 @@ const COLUMNS: readonly ResultColumn[] = (
 }))
 
 export const checkStorage: SchemaRunner<'check storage'> = (host, call, { storage: name, at }, done) => {
-  const storage = host.engine.tables.cold.storage(name)
+  const storage = host.group.state.tables.cold.storage(name)
   if (storage === null) throw new SqlFailure('STORAGE_NOT_FOUND', [name], at)
   const { root } = filesOf(host)
   const { clock } = host

@@ -8,7 +8,7 @@ import type { StatementSyntax } from '../../../sql/parser/syntax.ts'
 import type { TableDefinition } from '../../../sql/schema/definition.ts'
 import type { StatementCall } from '../../host.ts'
 import { errorOf, type SchemaRunner, submit, told } from '../../schema/runner.ts'
-import { flushCommand } from '../table-files.ts'
+import { flushCommand } from '../flusher.ts'
 
 type FlushSyntax = Extract<StatementSyntax, { readonly kind: 'flush' }>
 
@@ -16,10 +16,10 @@ export const flush: SchemaRunner<'flush'> = (host, call, statement, done) => {
   const { table, namespace, isOld } = statement
   const tables = tablesOf(call, statement)
   const { args } = flushCommand(tables.map(({ id }) => id))
-  host.execute({ spec: internalCommands.beginFlushes, database: 0, args }, call.options, (result) => {
+  host.group.execute({ spec: internalCommands.beginFlushes, database: 0, args }, call.options, (result) => {
     const error = errorOf(result)
     if (error !== null) return done({ kind: 'error', error })
-    const { catalogue } = host.engine.tables
+    const { catalogue } = host.group.state.tables
     if (tables.some(({ id }) => catalogue.tableById(id) === null)) return done({ kind: 'again' })
     const jobs = numbersOf(result.reply).filter((number) => number > 0)
     const ids = jobs.map((number) => jobId({ kind: 'flush', number }))
@@ -56,7 +56,7 @@ function tablesOf(call: StatementCall, { table, namespace, at }: FlushSyntax): r
 
 /** KILL JOB 'id': what it wrote so far and did not enter is removed. */
 export const killJob: SchemaRunner<'kill job'> = (host, call, { job: id, at }, done) => {
-  const job = host.engine.tables.cold.job(jobNumber(id))
+  const job = host.group.state.tables.cold.job(jobNumber(id))
   if (job === null || jobId(job) !== id) throw new SqlFailure('JOB_NOT_FOUND', [id], at)
   if (!isUnfinished(job)) throw new SqlFailure('JOB_OVER', [id, job.state], at)
   if (job.kind === 'cleanup') throw new SqlFailure('CLEANUP_STAYS', [id], at)

@@ -25,7 +25,7 @@ export function createStorage(
   done: Done,
 ): void {
   const { name, ifNotExists, options, at } = statement
-  const { cold } = host.engine.tables
+  const { cold } = host.group.state.tables
   const created = told(`Storage '${name.text}' created successfully`)
   if (cold.storage(name.text) !== null) {
     if (ifNotExists) return confirm(host, call, () => cold.storage(name.text), created, done)
@@ -62,7 +62,7 @@ export function alterStorage(
   { name, options }: StorageSyntax,
   done: Done,
 ): void {
-  const before = host.engine.tables.cold.storage(name.text)
+  const before = host.group.state.tables.cold.storage(name.text)
   if (before === null) throw new SqlFailure('STORAGE_NOT_FOUND', [name.text], name.at)
   const moved = options.find((option) => isFolder(option.name))
   if (moved !== undefined) {
@@ -74,16 +74,17 @@ export function alterStorage(
 }
 
 export const dropStorage: SchemaRunner<'drop storage'> = (host, call, { name, ifExists }, done) => {
-  const storage = host.engine.tables.cold.storage(name.text)
+  const storage = host.group.state.tables.cold.storage(name.text)
   if (storage === null) {
     const missing = told(`Storage '${name.text}' does not exist`)
-    if (ifExists) return confirm(host, call, () => host.engine.tables.cold.storage(name.text), missing, done)
+    if (ifExists)
+      return confirm(host, call, () => host.group.state.tables.cold.storage(name.text), missing, done)
     throw new SqlFailure('STORAGE_NOT_FOUND', [name.text], name.at)
   }
   if (storage.name === LOCAL_STORAGE) {
     throw new SqlFailure('INVALID_STORAGE', [storage.name, 'it is always there'], name.at)
   }
-  const tables = tablesIn(host.engine.tables.catalogue, storage.name)
+  const tables = tablesIn(host.group.state.tables.catalogue, storage.name)
   if (tables > 0) throw new SqlFailure('STORAGE_IN_USE', [storage.name, `${tables}`], name.at)
   const dropped = told(`Storage '${name.text}' dropped successfully`)
   change(host, call, { storage, isRemoved: true, replacedMs: storage.updatedMs }, dropped, done)

@@ -1,13 +1,8 @@
 /** Somewhere among the keys of a database, for RANDOMKEY: from what this node has in memory, so it costs no read. */
-import { recordRange, userKeyOf } from '../../engine/keyspace/keys.ts'
-import type { Engine } from '../../engine/types.ts'
-import type { Store } from '../../storage/store/types.ts'
-
-/** About `rows` rows from `key` on are one choice. */
-export interface RandomPlace {
-  readonly key: Buffer
-  readonly rows: number
-}
+import type { RandomPlace } from '../api/execute.ts'
+import { recordRange, userKeyOf } from '../engine/keyspace/keys.ts'
+import type { Engine } from '../engine/types.ts'
+import type { Store } from '../storage/store/types.ts'
 
 /** `fraction`, in [0, 1), chooses: every stored row is about as likely to be the place. */
 export function randomPlace(

@@ -1,0 +1,138 @@
+/**
+ * Group: one Raft group as the layers above the replica see it. Services, queries and backups are given the group that
+ * they work on and know nothing else about it, so none of them depends on how many groups a node has.
+ *
+ * A group exists from the start of the process. Until the cluster is bootstrapped its state is empty and commands wait.
+ */
+
+import type { Row } from '../engine/state/store.ts'
+import type { TablesView } from '../engine/tables/tables.ts'
+import type { Engine } from '../engine/types.ts'
+import type { ReturnedRows } from '../engine/write-plans/returned-rows.ts'
+import type { ByteString } from '../lib/bytes.ts'
+import type { Command } from '../protocol/commands.ts'
+import type { ErrorCode } from '../protocol/errors.ts'
+import type { Member, PeerId } from '../protocol/members.ts'
+import type { Callback } from '../storage/disk.ts'
+import type { PinnedState, Store, StoreSnapshot } from '../storage/store/types.ts'
+import type { Consistency, EffectsListener, ExecuteDone, ExecuteOptions, Session } from './execute.ts'
+
+export interface Group {
+  readonly id: number
+  readonly state: AppliedState
+  readonly cluster: ClusterView
+  /** The rows that write plans of this node's clients have returned. */
+  readonly returnedRows: ReturnedRows
+
+  /** Log time as this node knows it, in ms (R12). */
+  logTimeMs(): number
+  /** The leader's log clock; null unless this node leads and has applied the first entry of its term. */
+  leaderTimeMs(): number | null
+
+  /** Executes a client's command: a write goes through the log, a read is as consistent as `options` say. */
+  execute(command: Command, options: ExecuteOptions, done: ExecuteDone): void
+  /** Executes a write of the node itself, which belongs to no session. `awaitsOutcome` is as in ExecuteOptions. */
+  submit(command: OwnCommand, done: ExecuteDone, awaitsOutcome?: boolean): void
+  /** Options for a read of the node itself: as root, in a session of its own, with the default deadline. */
+  ownReadOptions(consistency: Consistency): ExecuteOptions
+  hasPendingWrite(session: Session): boolean
+
+  /** Waits until `state` is as recent as a read with these options requires; a linearizable one uses ReadIndex (R3). */
+  readBarrier(options: ExecuteOptions, done: (error: ErrorCode | null) => void): void
+  /**
+   * Pins the stored state after a read barrier. During `done`, `state` is at the same entry as the snapshot, which the
+   * caller must release. The call waits while one more snapshot could evict an older one, and fails with OVERLOADED at
+   * the deadline. `barrier` is a read to use in place of the default, for data that expires by rules of its own.
+   */
+  snapshot(
+    options: ExecuteOptions,
+    done: (snapshot: PinnedState | ErrorCode) => void,
+    barrier?: Command,
+  ): void
+  /** Reads up to `limit` rows of the applied state, with no barrier. Values may be cut to `valueBytes`. */
+  readRange(range: RowBounds, limit: number, done: Callback<Row[]>, valueBytes?: number): void
+  /** Writes everything applied so far to SSTables and retains them; null if the disk does not take them in time. */
+  checkpoint(done: (checkpoint: Checkpoint | null) => void): void
+
+  /** Reports the effects of every applied command, in log order. The returned function removes the listener. */
+  listen(listener: EffectsListener): () => void
+  /** Sets the ids of the tables whose changed rows the effects include. */
+  wantRows(tables: ReadonlySet<number>): void
+  addLeaderJob(job: LeaderJob): void
+}
+
+/** The part of the replicated state that is kept in memory, as far as this node has applied the log. */
+export interface AppliedState
+  extends Pick<Engine, 'revision' | 'engineLevel' | 'stampMs' | 'wallTime' | 'setting' | 'physicalDatabase'> {
+  readonly tables: TablesView
+}
+
+/** The group's members and progress as this node knows them now. */
+export interface ClusterView {
+  readonly members: readonly Member[]
+  readonly voters: readonly PeerId[]
+  /** 0 while no leader is known. */
+  readonly leader: PeerId
+  readonly appliedIndex: number
+}
+
+/** An internal command that the node itself proposes. */
+export interface OwnCommand {
+  readonly code: number
+  readonly args: readonly Buffer[]
+}
+
+/** The storage keys from `from` up to, but not including, `to`. */
+export interface RowBounds {
+  readonly from: ByteString
+  readonly to: ByteString
+}
+
+/** A durable manifest and its SSTables, which stay on disk until the snapshot is released. */
+export interface Checkpoint {
+  readonly snapshot: StoreSnapshot
+  /** The result of Engine.save() at the manifest's entry. */
+  readonly engineState: Buffer
+  /** The checksum of that entry; null if the log no longer has it. */
+  readonly lastChecksum: number | null
+  readonly read: Store['readFile']
+}
+
+/**
+ * A background job that runs only on the leader: it reads the applied state and proposes commands. The state can change
+ * before a command applies, and the previous leader may have proposed the same one, so each command must check again at
+ * apply time that its work is still due.
+ */
+export interface LeaderJob {
+  /** The value of the `name` label in metrics. */
+  readonly name: string
+  /** The pause between the end of a pass and the start of the next. */
+  readonly intervalMs: number
+  /**
+   * One pass. It is abandoned wherever it waits if a read or a command fails or the node stops leading. Progress that
+   * must survive this has to be kept outside the generator.
+   */
+  run(pass: JobPass): JobSteps
+  /** Called when the node stops leading. */
+  stop?(): void
+}
+
+/** A generator that waits only by `yield*` on the methods of JobPass. */
+export type JobSteps<Result = void> = Generator<(resume: (value: unknown) => void) => void, Result, unknown>
+
+/** What a leader job can do during a pass. */
+export interface JobPass {
+  /** The leader's log clock, in ms (R12). */
+  nowMs(): number
+  /** Like Group.readRange(). */
+  read(range: RowBounds, limit: number, valueBytes?: number): JobSteps<Row[]>
+  /** Proposes a command and waits for its reply. */
+  submit(command: OwnCommand): JobSteps<Buffer>
+  /** Proposes a command without waiting. The next pass starts only when all commands have been answered. */
+  propose(command: OwnCommand, onReply?: (reply: Buffer) => void): void
+  /**
+   * Waits for the first later tick at which `ms` have passed and at most `maxPending` commands (default: none) are
+   * unanswered. A job paces itself with sleep(0) between batches, which leaves time for clients.
+   */
+  sleep(ms: number, maxPending?: number): JobSteps
+}

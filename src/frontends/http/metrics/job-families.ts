@@ -1,0 +1,19 @@
+/** Metrics of the leader jobs. They count only while this node leads. */
+import type { JobMetrics } from '../../../api/execute.ts'
+import { counters, type Family } from './family.ts'
+
+export const jobFamilies: readonly Family[] = [
+  perJob('kvorum_leader_job_rows_read_total', 'Stored rows that the background job has read.', 'rowsRead'),
+  perJob('kvorum_leader_job_commands_total', 'Commands that the background job has proposed.', 'commands'),
+  perJob(
+    'kvorum_leader_job_failures_total',
+    'Reads and commands of the background job that failed. The job tries again.',
+    'failures',
+  ),
+]
+
+function perJob(name: string, help: string, field: Exclude<keyof JobMetrics, 'name'>): Family {
+  return counters(name, help, ['name'], ({ measured }) =>
+    measured.jobs.map((job) => [[job.name], job[field]]),
+  )
+}

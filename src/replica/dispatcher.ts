@@ -1,0 +1,127 @@
+/**
+ * Dispatcher: admits a command and sends it on its path. Writes go to the write forwarder, linearizable reads to the
+ * ReadIndex gate, and stale reads straight to the applied state.
+ */
+import type { ExecuteDone, ExecuteOptions } from '../api/execute.ts'
+import { rulesOf } from '../api/execute.ts'
+import type { OwnCommand } from '../api/group.ts'
+import { levelOf } from '../engine/commands/command-level.ts'
+import { assert } from '../lib/assert.ts'
+import type { Command } from '../protocol/commands.ts'
+import { errorCodeReply } from '../protocol/reply.ts'
+import { encodeWrite, tellingChanges } from './authorization-stamps.ts'
+import {
+  beginRead,
+  type OrderedSession,
+  ownWrite,
+  type PendingRead,
+  type PendingWrite,
+  refuseRead,
+  waitsForWrite,
+} from './clients/pending.ts'
+import { isNoRepeat, refusalForSpace } from './guards/refused-growth.ts'
+import type { Replica } from './replica.ts'
+import type { GroupOptions } from './replica-options.ts'
+import type { Supervisor } from './supervisor.ts'
+
+export class Dispatcher {
+  readonly #supervisor: Supervisor
+  readonly #replica: Replica
+  readonly #options: Pick<GroupOptions, 'clock' | 'engine' | 'engineLevelMax'>
+
+  constructor(supervisor: Supervisor, options: GroupOptions) {
+    this.#supervisor = supervisor
+    this.#replica = supervisor.replica
+    this.#options = options
+  }
+
+  execute(command: Command, options: ExecuteOptions, done: ExecuteDone): void {
+    const deadlineMs = this.#deadline(options.deadlineMs)
+    const session = options.session as OrderedSession
+    if (this.#isAhead(command)) return done({ reply: errorCodeReply('UPGRADING'), error: 'UPGRADING' })
+    if (this.#replica.applier.isStuck && options.consistency !== 'stale') return this.#refuseAsStuck(done)
+    if (command.spec.kind === 'read') return this.#read(command, session, options, deadlineMs, done)
+    const refusal = refusalForSpace(command, this.#supervisor.space.state, this.#options.engine.growthRefused)
+    if (refusal !== null) {
+      const { result, repeat } = refusal
+      if (repeat === null) return done(result)
+      const answer: ExecuteDone = (first) => done(isNoRepeat(first.reply) ? result : first)
+      return this.#read(repeat, session, { ...options, consistency: 'linearizable' }, deadlineMs, answer)
+    }
+    const previous = session.newestWrite
+    assert(previous?.done !== null, 'The newest write of a client was answered, and others wait behind it')
+    const write: PendingWrite = {
+      session,
+      encoded: encodeWrite(command, options, this.#options.engine.engineLevel),
+      deadlineMs,
+      awaitsOutcome: options.awaitsOutcome === true,
+      done: tellingChanges(options.principal, done),
+      sequence: 0,
+      readsBefore: session.reads.length === 0 ? null : session.reads.slice(),
+      readsAfter: null,
+      previous,
+    }
+    session.newestWrite = write
+    this.#submitWrite(write)
+  }
+
+  /** A command of the node's own; `awaitsOutcome` as in ExecuteOptions. */
+  submit(command: OwnCommand, done: ExecuteDone, awaitsOutcome: boolean): void {
+    this.#submitWrite(ownWrite(command, this.#deadline(Number.POSITIVE_INFINITY), done, awaitsOutcome))
+  }
+
+  #read(
+    command: Command,
+    session: OrderedSession,
+    options: ExecuteOptions,
+    deadlineMs: number,
+    done: ExecuteDone,
+  ): void {
+    const { consistency, principal } = options
+    const rules = rulesOf(principal)
+    const read = beginRead({ session, command, consistency, rules, deadlineMs, done })
+    if (consistency === 'stale') return this.#readStale(read, options.minRevision ?? 0)
+    if (consistency === 'leader' && this.#replica.leading) return this.#readHere(read)
+    this.#replica.readsAhead.onRead(command)
+    this.#replica.clients.gate.submit(read)
+    this.#supervisor.wake()
+  }
+
+  #readStale(read: PendingRead, minRevision: number): void {
+    const { clients } = this.#replica
+    const { engine } = this.#options
+    if (engine.revision >= minRevision) return clients.runner.serveStale(read)
+    const isReached = (): boolean => engine.revision >= minRevision
+    clients.waiters.wait(isReached, read.deadlineMs, (inTime) => {
+      if (inTime) clients.runner.serveStale(read)
+      else refuseRead(read, 'BEHIND')
+    })
+  }
+
+  /** On the leader: its applied state, unconfirmed; behind the writes ahead of it on its connection. */
+  #readHere(read: PendingRead): void {
+    read.nowMs = this.#replica.time.nowMs()
+    if (!waitsForWrite(read)) this.#replica.clients.runner.serve(read)
+  }
+
+  #submitWrite(write: PendingWrite): void {
+    this.#replica.clients.origin.submit(write)
+    this.#supervisor.wake()
+  }
+
+  /** In the client side's time; at most the hold limit from now on (R15). */
+  #deadline(deadlineMs: number): number {
+    return this.#replica.clients.deadline(this.#options.clock.monotonicMs(), deadlineMs)
+  }
+
+  /** R7: some member might not know the command. Once all know what this program does there is nothing to look at. */
+  #isAhead(command: Command): boolean {
+    const { engine, engineLevelMax } = this.#options
+    return engine.engineLevel < engineLevelMax && levelOf(command) > engine.engineLevel
+  }
+
+  #refuseAsStuck(done: ExecuteDone): void {
+    const reply = errorCodeReply('NOT_READY', 'its stored data is damaged; stale reads are served')
+    done({ reply, error: 'NOT_READY' })
+  }
+}

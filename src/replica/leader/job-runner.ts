@@ -1,0 +1,157 @@
+/**
+ * Leader job runner: drives the background jobs of one group while this node leads it. Each job has at most one pass
+ * in progress. The runner owns what all jobs have in common: the leadership check, pauses, retries and metrics.
+ */
+import type { JobMetrics } from '../../api/execute.ts'
+import type { Group, JobPass, JobSteps, LeaderJob, OwnCommand, RowBounds } from '../../api/group.ts'
+import type { Row } from '../../engine/state/store.ts'
+
+/** The pause after a pass that failed. */
+const RETRY_MS = 200
+
+export type JobGroup = Pick<Group, 'leaderTimeMs' | 'readRange' | 'submit'>
+
+export class LeaderJobRunner {
+  readonly #group: JobGroup
+  readonly #jobs: RunningJob[] = []
+  #wasLeader = false
+
+  constructor(group: JobGroup) {
+    this.#group = group
+  }
+
+  add(job: LeaderJob): void {
+    this.#jobs.push(new RunningJob(job, this.#group))
+  }
+
+  get metrics(): readonly JobMetrics[] {
+    return this.#jobs.map(({ metrics }) => metrics)
+  }
+
+  /** Called every 10 ms while a command is pending, and at least every 50 ms. `nowMs` is monotonic time. */
+  tick(nowMs: number): void {
+    const isLeader = this.#group.leaderTimeMs() !== null
+    if (isLeader) for (const job of this.#jobs) job.tick(nowMs)
+    else if (this.#wasLeader) for (const job of this.#jobs) job.stop()
+    this.#wasLeader = isLeader
+  }
+}
+
+class RunningJob implements JobPass {
+  readonly metrics: { -readonly [Field in keyof JobMetrics]: JobMetrics[Field] }
+  readonly #job: LeaderJob
+  readonly #group: JobGroup
+  /** The pass in progress. */
+  #steps: JobSteps | null = null
+  /** What the next tick after #wakeMs does; null while the pass waits for a read or a reply. */
+  #wake: (() => void) | null = () => this.#beginPass()
+  #wakeMs = 0
+  #maxPending = 0
+  /** Unanswered commands, including those of an abandoned pass: a new pass would find their work again. */
+  #pending = 0
+  #tickMs = 0
+  #leaderMs = 0
+
+  constructor(job: LeaderJob, group: JobGroup) {
+    this.#job = job
+    this.#group = group
+    this.metrics = { name: job.name, rowsRead: 0, commands: 0, failures: 0 }
+  }
+
+  tick(nowMs: number): void {
+    this.#tickMs = nowMs
+    const wake = this.#wake
+    if (wake === null || nowMs < this.#wakeMs || this.#pending > this.#maxPending) return
+    this.#wake = null
+    wake()
+  }
+
+  stop(): void {
+    if (this.#steps !== null) this.#endPass(0)
+    this.#job.stop?.()
+  }
+
+  nowMs(): number {
+    return this.#leaderMs
+  }
+
+  *read(range: RowBounds, limit: number, valueBytes?: number): JobSteps<Row[]> {
+    const steps = this.#steps
+    const rows = yield* waitFor<Row[]>((resume) =>
+      this.#group.readRange(
+        range,
+        limit,
+        (error, found) => (error === null ? resume(found) : this.#fail(steps)),
+        valueBytes,
+      ),
+    )
+    this.metrics.rowsRead += rows.length
+    return rows
+  }
+
+  submit(command: OwnCommand): JobSteps<Buffer> {
+    return waitFor((resume) => this.propose(command, resume))
+  }
+
+  propose(command: OwnCommand, onReply?: (reply: Buffer) => void): void {
+    const steps = this.#steps
+    this.metrics.commands++
+    this.#pending++
+    this.#group.submit(command, ({ error, reply }) => {
+      this.#pending--
+      if (error !== null) this.#fail(steps)
+      else if (steps === this.#steps) onReply?.(reply)
+    })
+  }
+
+  sleep(ms: number, maxPending = 0): JobSteps {
+    return waitFor((resume) => this.#wakeAfter(ms, maxPending, resume))
+  }
+
+  #beginPass(): void {
+    this.#steps = this.#job.run(this)
+    this.#advance(this.#steps, undefined)
+  }
+
+  /** Runs a pass until it has to wait. Waits that end at once continue the loop, so the stack does not grow. */
+  #advance(steps: JobSteps, first: unknown): void {
+    let value = first
+    for (let isReady = true; isReady && steps === this.#steps; ) {
+      const leaderMs = this.#group.leaderTimeMs()
+      if (leaderMs === null) return this.#endPass(0)
+      this.#leaderMs = leaderMs
+      const step = steps.next(value)
+      // A command that was refused at once has ended the pass already.
+      if (steps !== this.#steps) return
+      if (step.done === true) return this.#endPass(this.#job.intervalMs)
+      let isWaiting = false
+      isReady = false
+      step.value((result) => {
+        if (isWaiting) return this.#advance(steps, result)
+        value = result
+        isReady = true
+      })
+      isWaiting = true
+    }
+  }
+
+  #fail(steps: JobSteps | null): void {
+    this.metrics.failures++
+    if (steps !== null && steps === this.#steps) this.#endPass(RETRY_MS)
+  }
+
+  #endPass(pauseMs: number): void {
+    this.#steps = null
+    this.#wakeAfter(pauseMs, 0, () => this.#beginPass())
+  }
+
+  #wakeAfter(ms: number, maxPending: number, wake: () => void): void {
+    this.#wake = wake
+    this.#wakeMs = this.#tickMs + ms
+    this.#maxPending = maxPending
+  }
+}
+
+function* waitFor<Value = void>(begin: (resume: (value: Value) => void) => void): JobSteps<Value> {
+  return (yield begin) as Value
+}

@@ -1,0 +1,340 @@
+/**
+ * RaftGroup: one Raft group on this node, and the only entrance to replica/. It implements Group for the layers above,
+ * and offers node/ the rest: start and stop, frames from other nodes, administration and status.
+ */
+
+import type {
+  AdminRequest,
+  Consistency,
+  EffectsListener,
+  ExecuteDone,
+  ExecuteOptions,
+  GroupMetrics,
+  NodeStatus,
+  Position,
+  Session,
+} from '../api/execute.ts'
+import { ROOT } from '../api/execute.ts'
+import type {
+  AppliedState,
+  Checkpoint,
+  ClusterView,
+  Group,
+  LeaderJob,
+  OwnCommand,
+  RowBounds,
+} from '../api/group.ts'
+import { stateCommand } from '../engine/kv/kv-command.ts'
+import type { Row } from '../engine/state/store.ts'
+import { isTooNew } from '../engine/too-new.ts'
+import type { ReturnedRows } from '../engine/write-plans/returned-rows.ts'
+import { must } from '../lib/assert.ts'
+import type { Command } from '../protocol/commands.ts'
+import { entryChecksum } from '../protocol/entry.ts'
+import type { ErrorCode } from '../protocol/errors.ts'
+import { limits } from '../protocol/limits.ts'
+import type { PeerId } from '../protocol/members.ts'
+import type { Callback } from '../storage/disk.ts'
+import type { PinnedState } from '../storage/store/types.ts'
+import { FrameType, type Lane, type PeerInfo } from '../transport/types.ts'
+import { EarlyCommands } from './clients/early-commands.ts'
+import { newSession, type OrderedSession } from './clients/pending.ts'
+import { Dispatcher } from './dispatcher.ts'
+import { decodeMeta } from './durable/meta.ts'
+import { EffectsHub } from './effects-hub.ts'
+import { LeaderJobRunner } from './leader/job-runner.ts'
+import { AdminDesk } from './members/admin-service.ts'
+import { refusalOf } from './members/admission.ts'
+import type { Replica } from './replica.ts'
+import type { GroupOptions, GroupStart } from './replica-options.ts'
+import { formingStatus, type NodeIdentity, nodeStatus, positionOf } from './status.ts'
+import { Supervisor } from './supervisor.ts'
+
+/** How long a checkpoint waits for its flush before the disk counts as stuck. */
+const CHECKPOINT_MS = 60_000
+/** How often a waiting snapshot checks for room. */
+const PIN_ROOM_MS = 20
+
+export class RaftGroup implements Group {
+  readonly id: number
+  readonly state: AppliedState
+  readonly returnedRows: ReturnedRows
+  readonly #options: GroupOptions
+  readonly #effects: EffectsHub
+  readonly #early: EarlyCommands
+  readonly #admin: AdminDesk
+  readonly #jobs = new LeaderJobRunner(this)
+  /** Both are null until start(). */
+  #supervisor: Supervisor | null = null
+  #dispatcher: Dispatcher | null = null
+  #isStopped = false
+
+  /** `whyNotReady` gives the reason with which commands are refused before start() and after stop(). */
+  constructor(options: GroupOptions, whyNotReady: () => string | undefined) {
+    const { group, self, clock, engine, transport, timing } = options
+    this.id = group
+    this.state = engine
+    this.returnedRows = engine.returned
+    this.#options = options
+    this.#effects = new EffectsHub(engine)
+    this.#early = new EarlyCommands(clock, timing.holdMs, whyNotReady)
+    this.#admin = new AdminDesk({
+      clock,
+      self: self.peerId,
+      leader: () => this.cluster.leader,
+      send: (to, payload) => transport.send(to, 'control', FrameType.admin, group, [payload]),
+      reply: (to, payload) => transport.send(to, 'control', FrameType.adminReply, group, [payload]),
+      perform: (request, done) => this.#supervisor?.membership.request(request, done),
+    })
+  }
+
+  /** Null until start(). Only for tests and the simulation's checkers. */
+  get replica(): Replica | null {
+    return this.#supervisor?.replica ?? null
+  }
+
+  get cluster(): ClusterView {
+    const { replica } = this
+    if (replica === null) return { members: [], voters: [], leader: 0, appliedIndex: 0 }
+    const { members, confState } = replica.configuration
+    return {
+      members,
+      voters: confState.voters,
+      leader: replica.core.leader,
+      appliedIndex: replica.applier.index,
+    }
+  }
+
+  logTimeMs(): number {
+    return this.replica?.time.staleMs() ?? 0
+  }
+
+  leaderTimeMs(): number | null {
+    const { replica } = this
+    return replica?.leading === true ? replica.time.nowMs() : null
+  }
+
+  execute(command: Command, options: ExecuteOptions, done: ExecuteDone): void {
+    if (this.#dispatcher === null || this.#isStopped) this.#early.take(command, options, done)
+    else this.#dispatcher.execute(command, options, done)
+  }
+
+  submit(command: OwnCommand, done: ExecuteDone, awaitsOutcome = false): void {
+    must(this.#dispatcher, 'started group').submit(command, done, awaitsOutcome)
+  }
+
+  openSession(id: number): Session {
+    return newSession(id)
+  }
+
+  ownReadOptions(consistency: Consistency): ExecuteOptions {
+    const deadlineMs = this.#options.clock.monotonicMs() + limits.holdMs
+    return { session: newSession(0), consistency, deadlineMs, principal: ROOT }
+  }
+
+  hasPendingWrite(session: Session): boolean {
+    return (session as OrderedSession).newestWrite !== null
+  }
+
+  readBarrier(options: ExecuteOptions, done: (error: ErrorCode | null) => void): void {
+    this.execute(stateCommand(0), options, ({ error }) => done(error))
+  }
+
+  snapshot(
+    options: ExecuteOptions,
+    done: (snapshot: PinnedState | ErrorCode) => void,
+    barrier = stateCommand(0),
+  ): void {
+    const { clock, store } = this.#options
+    const pinWhenRoom = (): void => {
+      const { applier, clients } = this.#started.replica
+      const deadlineMs = clients.deadline(clock.monotonicMs(), options.deadlineMs)
+      clients.waiters.wait(
+        () => applier.atBoundary,
+        deadlineMs,
+        (inTime) => {
+          if (!inTime) done('BEHIND')
+          else if (store.hasPinRoom) done(store.pin())
+          else if (options.session.closed || clock.monotonicMs() >= options.deadlineMs) done('OVERLOADED')
+          else clock.setTimer(PIN_ROOM_MS, () => (this.#isStopped ? done('SHUTTING_DOWN') : pinWhenRoom()))
+        },
+      )
+    }
+    this.execute(barrier, options, ({ error }) => (error === null ? pinWhenRoom() : done(error)))
+  }
+
+  readRange({ from, to }: RowBounds, limit: number, done: Callback<Row[]>, valueBytes?: number): void {
+    this.#options.store.fetchRange(from, to, limit, done, valueBytes)
+  }
+
+  checkpoint(done: (checkpoint: Checkpoint | null) => void): void {
+    const { clock, log, store } = this.#options
+    const { replica } = this.#started
+    const { applier, clients } = replica
+    // The caller may have read the effects of an entry that is only partly applied.
+    const index = applier.atBoundary ? applier.index : applier.index + 1
+    const deadlineMs = clients.ranMs(clock.monotonicMs()) + CHECKPOINT_MS
+    clients.waiters.wait(
+      () => replica.isPersisted(index),
+      deadlineMs,
+      (isDurable) => {
+        if (!isDurable) return done(null)
+        const snapshot = store.snapshot()
+        const engineState = decodeMeta(store.manifestMeta).engine
+        log.group(this.id).read(snapshot.index, snapshot.index + 1, 1, (_error, [entry]) => {
+          const lastChecksum = entry === undefined ? null : entryChecksum(entry)
+          done({ snapshot, engineState, lastChecksum, read: store.readFile.bind(store) })
+        })
+      },
+    )
+  }
+
+  listen(listener: EffectsListener): () => void {
+    return this.#effects.listen(listener)
+  }
+
+  wantRows(tables: ReadonlySet<number>): void {
+    this.#options.engine.wantRows(tables)
+  }
+
+  addLeaderJob(job: LeaderJob): void {
+    this.#jobs.add(job)
+  }
+
+  /**
+   * Loads the applied state and joins the Raft group. `onStarted` runs before the commands that have been waiting. If
+   * only a later version can read the data directory (R7), onFatal is called instead.
+   */
+  start(start: GroupStart, onStarted: () => void): void {
+    try {
+      this.#supervisor = new Supervisor({
+        ...this.#options,
+        ...start,
+        effects: this.#effects,
+        submit: (command, done) => this.submit(command, done),
+        tellLeader: (move, done) => this.#admin.request(move, done),
+        onTick: (nowMs) => {
+          this.#jobs.tick(nowMs)
+          start.onTick(nowMs)
+        },
+      })
+    } catch (error) {
+      if (!isTooNew(error)) throw error
+      return this.#options.onFatal(error)
+    }
+    this.#dispatcher = new Dispatcher(this.#supervisor, this.#options)
+    this.#supervisor.start()
+    this.#effects.reset()
+    onStarted()
+    this.#early.release((command, options, done) => this.execute(command, options, done))
+  }
+
+  get isStarted(): boolean {
+    return this.#supervisor !== null
+  }
+
+  get #started(): Supervisor {
+    return must(this.#supervisor, 'started group')
+  }
+
+  /** R17: transfers leadership if another node can take it within `waitMs`, and never campaigns again. */
+  leave(waitMs: number, done: () => void): void {
+    if (this.#supervisor === null) done()
+    else this.#supervisor.leave(waitMs, done)
+  }
+
+  /** Answers every pending command, and refuses all later ones. */
+  stop(): void {
+    this.#isStopped = true
+    this.#early.close()
+    this.#supervisor?.stop()
+  }
+
+  onFrame(from: PeerInfo, type: FrameType, payload: Buffer): void {
+    if (type === FrameType.admin) this.#admin.onRequest(from.peerId, payload)
+    else if (type === FrameType.adminReply) this.#admin.onReply(payload)
+    else this.replica?.onFrame(from, type, payload)
+  }
+
+  onPeer(): void {
+    this.#supervisor?.peerSeen()
+  }
+
+  onReconnected(peer: PeerId, lane: Lane): void {
+    this.replica?.onReconnected(peer, lane)
+  }
+
+  onControlLost(peer: PeerId): void {
+    this.replica?.onControlLost(peer)
+    this.#admin.connectionLost(peer)
+  }
+
+  /** Why a connection from this peer is refused, or null. */
+  admit(peer: PeerInfo): string | null {
+    const { replica } = this
+    return replica === null ? null : refusalOf(peer, replica.configuration, this.state.engineLevel)
+  }
+
+  admin(request: AdminRequest, done: (error: string | null) => void): void {
+    if (this.isStarted) this.#admin.request(request, done)
+    else done('this node is not a member of a cluster yet')
+  }
+
+  /** The members and former members as of the last commit; null if this node knows of no commit yet. */
+  committedMembers(): Pick<Replica['configuration'], 'members' | 'former'> | null {
+    const { core, configuration } = this.#started.replica
+    return this.#options.store.manifestIndex === 0 && core.commitIndex === 0 ? null : configuration
+  }
+
+  /**
+   * WAIT: the number of other members that certainly have the log up to `index`. A follower knows only that every
+   * acknowledged write is on a majority.
+   */
+  replicasHolding(index: number): number {
+    if (this.replica === null) return 0
+    const { core, configuration } = this.replica
+    const majority = Math.floor(configuration.confState.voters.length / 2)
+    if (core.role !== 'leader') return majority
+    const holding = core.status().progress.filter((progress) => progress.match >= index).length
+    return Math.max(holding, majority)
+  }
+
+  /** `waitingFor` says what bootstrap still needs. */
+  status(identity: NodeIdentity, waitingFor: () => readonly string[]): NodeStatus {
+    if (this.#supervisor === null) return formingStatus(identity, waitingFor())
+    const { replica, space, leaving } = this.#supervisor
+    const { group, engine, log, store, damage, transport, timing, clock } = this.#options
+    const nowMs = clock.monotonicMs()
+    return nodeStatus({
+      group,
+      identity,
+      replica,
+      engine,
+      log,
+      store,
+      damage,
+      space,
+      transport,
+      timing,
+      nowMs,
+      leaving,
+    })
+  }
+
+  position(): Position {
+    return positionOf(this.#options.self.name, this.#options.engine, this.replica)
+  }
+
+  metrics(): GroupMetrics {
+    const { replica } = this
+    const jobs = this.#jobs.metrics
+    if (replica === null) return { stages: {}, clockSkewMs: 0, uncountedOutageMs: 0, jobs }
+    const { synced, committed, applied, replied } = replica.stages
+    return {
+      stages: { queued: replica.leaderSide.proposer.queued, synced, committed, applied, replied },
+      clockSkewMs: replica.time.skewMs() ?? 0,
+      uncountedOutageMs: replica.time.uncountedOutageMs(),
+      jobs,
+    }
+  }
+}
