@@ -99,7 +99,7 @@ export function passLines(bytes: Buffer, from: number, hasArrays: boolean): numb
   return at
 }
 
-/** White space, and what C takes for it. */
+/** ASCII white space, or NUL. */
 export function isSpace(byte: number): boolean {
   return byte === SPACE || (byte >= 0x09 && byte <= 0x0d) || byte === 0
 }

@@ -41,7 +41,7 @@ export class ReplyBudget {
     if (counted !== unsent.held) this.count(unsent, counted)
   }
 
-  /** `bytes` of this client are counted from now on. */
+  /** Charges `bytes` to this client. If the budget is exceeded, the client with the most is dropped. */
   count(unsent: Unsent, bytes: number): void {
     this.#share.hold(unsent, bytes)
     if (this.#share.room < 0) this.#largest()?.giveUp()

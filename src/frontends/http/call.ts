@@ -27,7 +27,7 @@ const MANY_VALUES = 16
 export const NO_ROOM = 'too many large answers wait for their clients at this node'
 const BUSY = 'too much is in execution at this node'
 
-/** How fresh the state must be that a command reads. */
+/** The consistency requirements of a read. */
 export type Reading = Pick<ExecuteOptions, 'consistency' | 'minRevision'>
 const LINEARIZABLE: Reading = { consistency: 'linearizable' }
 

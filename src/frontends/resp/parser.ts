@@ -68,7 +68,7 @@ export class RespParser<T> {
   /** Size of all arguments and of the largest one, in bytes. */
   bytes = 0
   largest = 0
-  /** The text for the client after Parsed.error, e.g. 'Protocol error: invalid bulk length'. */
+  /** The text for the client after ParseResult.error, e.g. 'Protocol error: invalid bulk length'. */
   error = ''
   /** The error is an HTTP line. Neither it nor the unread complete lines just before it are returned. */
   hasHttp = false
@@ -216,7 +216,7 @@ export class RespParser<T> {
     return this.#takeBulk(this.#chunk, start, start + length)
   }
 
-  /** The bulk string is bytes [start, end) of `chunk`, which holds two more. */
+  /** Takes the bulk string at bytes [start, end) of `chunk`, which also holds the two bytes of its CRLF. */
   #takeBulk(chunk: Buffer, start: number, end: number): Parsed {
     if (chunk[end] !== CR || chunk[end + 1] !== LF) return this.#fail('a bulk string must end with CRLF')
     this.#bulk = -1

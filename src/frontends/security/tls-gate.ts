@@ -1,6 +1,6 @@
 /**
- * TLS acceptor: runs the handshake on a new connection before anything is served. A plaintext client is served if the
- * port allows that, and otherwise gets an error that asks for TLS.
+ * TLS negotiation: runs the handshake on a new connection before anything is served. A plaintext client is served if
+ * the port allows that, and otherwise gets an error that asks for TLS.
  */
 import type { Socket } from 'node:net'
 import { setPatientTimer } from '../../lib/patient-timer.ts'

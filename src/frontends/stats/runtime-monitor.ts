@@ -67,7 +67,7 @@ export async function countOpenFiles(): Promise<number | null> {
   }
 }
 
-/** The soft limit of open file descriptors; NaN where the system does not tell. */
+/** The soft limit on open file descriptors, or NaN if the system does not report it. */
 export function openFilesLimit(): number {
   try {
     const line = /^Max open files\s+(\S+)/m.exec(readFileSync('/proc/self/limits', 'utf8'))

@@ -14,7 +14,7 @@ import { bulkBytes, errorText, type Language, type TextClient, type TextRequest 
 import { sendSnapshot } from './snapshot.ts'
 import { shownVerb, splitWords, trim, verbOf } from './words.ts'
 
-/** SET key value, and one more word shows that there are too many. */
+/** SET has three words. A fourth shows that there are too many. */
 const WORDS_MAX = 4
 /** The suffix that that system's nodes appended when replicating. Some applications sent it too. */
 const METADATA = /\|msg-id:[^|\s]*\|ts:\d+$/

@@ -22,12 +22,12 @@ const CONSISTENCIES: readonly Consistency[] = ['linearizable', 'leader', 'stale'
 /** Leaves room for the attempt number that PATCH appends. */
 export const IDEMPOTENCY_KEY_BYTES = limits.idempotencyKeyBytes - 15
 
-/** ?db */
+/** Parses ?db. */
 export function databaseOf({ query }: Pick<Call, 'query'>): number {
   return query.integer('db', 0, DATABASE_COUNT - 1, 0)
 }
 
-/** ?consistency and X-Kvorum-Min-Revision */
+/** Parses ?consistency and X-Kvorum-Min-Revision. */
 export function readingOf(call: Call): Reading {
   const consistency = call.query.choice('consistency', CONSISTENCIES, 'linearizable')
   const text = call.header('x-kvorum-min-revision')

@@ -12,7 +12,7 @@ export type SubscriptionKind = 'channel' | 'pattern' | 'shard'
 /** The approximate cost of a subscription besides its name. */
 const OVERHEAD_BYTES = 64
 
-/** What one client subscribed to. */
+/** The subscriptions of one client. */
 export class ClientSubscriptions {
   readonly channel = new Set<ByteString>()
   readonly pattern = new Set<ByteString>()
