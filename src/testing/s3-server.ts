@@ -1,7 +1,4 @@
-/**
- * A real S3-compatible store for tests, on loopback with files of its own: scripts/install-test-packages.mjs installs
- * it.
- */
+/** S3-compatible server for tests, on loopback with its own files. scripts/install-test-packages.mjs installs it. */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { existsSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -13,22 +10,22 @@ import { until } from './processes/wait.ts'
 const PROGRAM = fileURLToPath(new URL('../../.tmp/minio/bin/minio', import.meta.url))
 const USER = 'kvorum'
 const PASSWORD = 'kvorum-secret'
-/** It asks nobody for updates. */
+/** Disables update checks. */
 const QUIET = { MINIO_UPDATE: 'off', MINIO_BROWSER: 'off' }
 
-/** For a shell: serves the buckets in a folder until it is ended. */
+/** A shell command that serves the buckets in a directory until it is killed. */
 export function bucketScript(folder: string, address: string): string {
   const variables = { ...QUIET, MINIO_ROOT_USER: USER, MINIO_ROOT_PASSWORD: PASSWORD }
   const words = Object.entries(variables).map(([name, value]) => `${name}=${value}`)
   return `env ${words.join(' ')} '${PROGRAM}' server ${folder} --address ${address} --quiet`
 }
 
-/** What tools find in their environment. */
+/** The environment variables that S3 clients need. */
 export function bucketVariables(endpoint: string): Record<string, string> {
   return { AWS_ACCESS_KEY_ID: USER, AWS_SECRET_ACCESS_KEY: PASSWORD, AWS_ENDPOINT_URL_S3: endpoint }
 }
 
-/** For node:test, why tests with the store are skipped; in CI they are not, and fail without it. */
+/** The skip reason for node:test if the server is missing. In CI the tests fail instead. */
 export function skipWithoutS3(): string | false {
   if (existsSync(PROGRAM) || process.env.CI !== undefined) return false
   return 'no S3 server here: `node scripts/install-test-packages.mjs` installs it'
@@ -46,7 +43,7 @@ export class S3Server {
     this.endpoint = `http://127.0.0.1:${port}`
   }
 
-  /** With these buckets. */
+  /** Starts a server with these buckets. */
   static async open(...buckets: readonly string[]): Promise<S3Server> {
     const folder = mkdtempSync(join(tmpdir(), 'kvorum-s3-'))
     for (const bucket of buckets) mkdirSync(join(folder, bucket))
@@ -72,7 +69,7 @@ export class S3Server {
     if (state === 'ended') throw new Error('the S3 server ended while it was starting')
   }
 
-  /** kill -9. */
+  /** Sends SIGKILL. */
   async kill(): Promise<void> {
     const child = this.#child
     this.#child = null

@@ -1,6 +1,7 @@
 /**
- * What a released engine made of programs of SQL: the very bytes that its logs hold, with the outcomes and the state. A
- * later one must do the same at that level, and reads them for as long as such logs are replayed.
+ * SQL write plan fixtures: the exact bytes that a released engine logged, with the results and the state. A later
+ * engine must behave identically at that cluster version, and must read these bytes for as long as such logs are
+ * replayed.
  */
 import { must } from '../../lib/assert.ts'
 import { SeededRandom } from '../../lib/random.ts'
@@ -12,22 +13,22 @@ import { digestOf } from './replies.ts'
 interface SentCommand {
   readonly code: number
   readonly args: readonly string[]
-  /** Of its entry; from engine level 7 on. */
+  /** The timestamp of its log entry. Present from cluster version 7 on. */
   readonly stampMs?: number
 }
 
 export interface SqlSession {
-  /** All bytes in latin1. */
+  /** All bytes are encoded as latin1. */
   readonly commands: readonly SentCommand[]
   readonly replies: readonly string[]
-  /** Of the engine's saved state and all rows, after every DIGEST_EACH commands and at the end. */
+  /** Digests of the engine's saved state and all rows, after every DIGEST_EACH commands and at the end. */
   readonly digests: readonly string[]
 }
 
 const RANDOM_STATEMENTS = 400
 const DIGEST_EACH = 50
 
-/** Every default that apply computes, a CHECK, and types whose values have forms of their own. */
+/** Covers every default that apply computes, a CHECK, and the types that have their own encodings. */
 const DEFAULTS = `CREATE TABLE kinds (
   id BIGINT PRIMARY KEY DEFAULT SNOWFLAKE_ID(), at TIMESTAMP DEFAULT NOW(), u UUID DEFAULT UUID_V7(),
   l TEXT DEFAULT ULID(), who TEXT DEFAULT CURRENT_USER(), d DOUBLE, n DECIMAL(20, 4) CHECK (n IS NULL OR n > -100),
@@ -44,7 +45,7 @@ const STATEMENTS = [
   'DELETE FROM kinds WHERE d = 1; INSERT INTO kinds (d) VALUES (7)',
 ]
 
-/** Plays a session of its own; the engines may be of another build. */
+/** Records a new session. The engines may come from another build. */
 export function playSql(begin: () => SqlEngine): SqlSession {
   const sql = begin()
   const table = sql.create(MODEL_TABLE)

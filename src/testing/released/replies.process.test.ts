@@ -1,4 +1,7 @@
-/** Nodes of two versions execute the same log: at a released level this engine does what the released one did. */
+/**
+ * Tests that this engine behaves like the released one at each released cluster version, because nodes of two versions
+ * execute the same log.
+ */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { commandTable } from '../../engine/commands/command-table.ts'

@@ -1,7 +1,8 @@
 /**
- * What a released engine answers to commands, and what its state is then: a later one must do the same at that level,
- * because both execute the same log during an upgrade. Besides random commands there is each command with each word
- * that is an option of some command somewhere: one that takes a new option at an old level is found.
+ * Reply fixtures: a released engine's replies to commands, and its resulting state. A later engine must behave
+ * identically at that cluster version, because both execute the same log during an upgrade. Besides random commands,
+ * every command is tried with every word that is an option of any command, which catches a new option that is accepted
+ * at an old cluster version.
  */
 import { createHash } from 'node:crypto'
 import { commandTable, internalCommands } from '../../engine/commands/command-table.ts'
@@ -21,7 +22,7 @@ export interface Session {
   readonly commands: readonly (readonly Word[])[]
   /** In latin1, one per command. */
   readonly replies: readonly string[]
-  /** Of the engine's saved state and all rows, after every DIGEST_EACH commands. */
+  /** Digests of the engine's saved state and all rows, after every DIGEST_EACH commands. */
   readonly digests: readonly string[]
 }
 
@@ -30,7 +31,7 @@ const DIGEST_EACH = 100
 const INTERNAL_CODES = new Map<Word | undefined, number>(
   Object.values(internalCommands).map(({ name, code }) => [name, code]),
 )
-/** Options of Redis' and its relatives' commands on keys and strings, those that Kvorum does not have included. */
+/** Options of the key and string commands of Redis and its forks, including those that Kvorum does not support. */
 const OPTIONS = `
   NX XX GT LT GET EX PX EXAT PXAT KEEPTTL PERSIST IFEQ IFNE IFGT IFLT IFDEQ IFDNE IFVALUE REPLACE DB ABSTTL
   IDLETIME FREQ ASYNC SYNC BYTE BIT LEN IDX MINMATCHLEN WITHMATCHLEN SAMPLES LIMIT COUNT MATCH TYPE STORE
@@ -40,7 +41,7 @@ const OPTIONS = `
   .trim()
   .split(/\s+/)
 
-/** Plays a session of its own; `client` may be of another build. */
+/** Records a new session. `client` may come from another build. */
 export function play(client: EngineClient, level: number): Session {
   const orders = level >= ORDERS_LEVEL ? orderSession(level).map((words) => words.map(textOf)) : []
   const leases = level >= LEASES_LEVEL ? leaseSession() : []
@@ -54,7 +55,7 @@ export function run(
 ): Pick<Session, 'replies' | 'digests'> {
   const digests: string[] = []
   const replies = commands.map((words, i) => {
-    // A time of its own for each: lifetimes end on the way.
+    // Each command gets its own timestamp, so TTLs expire during the session.
     client.nowMs += 7
     const reply = runOne(client, words)
     if (i % DIGEST_EACH === DIGEST_EACH - 1) digests.push(digestOf(client))
@@ -63,7 +64,7 @@ export function run(
   return { replies, digests }
 }
 
-/** Also a write that only nodes send, by its name. */
+/** Runs a command by name, including the internal writes that only nodes send. */
 function runOne(client: EngineClient, words: readonly Word[]): string {
   const code = INTERNAL_CODES.get(words[0])
   if (code === undefined) return client.run(...words)
@@ -97,7 +98,7 @@ function optionCommands(level: number): Word[][] {
 
 function randomCommands(level: number): Word[][] {
   const sources: { command(): Word[] }[] = [new CommandScript(level), new StringScript(level)]
-  // Those of released levels are files by now.
+  // The commands of released cluster versions are already fixed in their files.
   if (level >= ACCOUNTS_LEVEL) sources.push(new HashScript(level), new SetScript(level))
   const scripts = new ScriptScript(level)
   return Array.from({ length: RANDOM_COMMANDS }, (_, i) => {
@@ -106,7 +107,7 @@ function randomCommands(level: number): Word[][] {
   })
 }
 
-/** As JSON can hold it: run() takes text as latin1. */
+/** Converts a word for JSON. run() reads text as latin1. */
 function textOf(word: Word): Word {
   return Buffer.isBuffer(word) ? toByteString(word) : word
 }

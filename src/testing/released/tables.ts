@@ -1,6 +1,6 @@
 /**
- * Tables with columns of every type: what data folders and backups hold beside keys from engine level 6 on. From
- * level 7 on there are users, too, with tables in which each has rows of his own.
+ * SQL table fixtures with columns of every type, for the data directories and backups from cluster version 6 on. From
+ * version 7 on they also include users, and tables in which each user has separate rows.
  */
 import { ACCOUNTS_LEVEL, SQL_LEVEL } from '../../engine/level.ts'
 import { rowsOf, runSql } from '../clients/sql-request.ts'
@@ -23,7 +23,7 @@ const CREATE = `CREATE NAMESPACE shop WITH (compatibility = 'postgresql');
   INSERT INTO shop.pairs VALUES (1, 'x', 1), (1, 'y', 2), (2, 'x', 3);
   INSERT INTO shop.log VALUES ('same', 1), ('same', 1), ('other', NULL)`
 
-/** Versions of rows are part of them: subscribers go on from there. */
+/** The queries include row versions, because subscribers resume from them. */
 const SEEN = [
   'SELECT *, _seq FROM shop.kinds ORDER BY id',
   "SELECT id FROM shop.kinds WHERE t = 'ä ''\"'",
@@ -38,7 +38,7 @@ export async function fillTables(node: NodeProcess, level = SQL_LEVEL): Promise<
   if (level >= ACCOUNTS_LEVEL) await fillUsers(node)
 }
 
-/** By question: what that node has itself. */
+/** The results of the queries on this node's local state, keyed by query. */
 export async function tablesOf(
   node: NodeProcess,
   level = SQL_LEVEL,

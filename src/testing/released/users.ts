@@ -1,6 +1,6 @@
 /**
- * Users with roles, passwords and rules, and the rows that each has of his own: what data folders and backups hold from
- * engine level 7 on. Whoever reads them logs in as these users do.
+ * User fixtures: users with roles, passwords and ACL rules, and each user's own rows, for the data directories and
+ * backups from cluster version 7 on. The checks log in as these users.
  */
 import assert from 'node:assert/strict'
 import { replyText } from '../../client/reply.ts'
@@ -40,7 +40,7 @@ const SEEN_BY_ROOT = [
 ]
 const SEEN_BY_USERS = [NOTES, 'SELECT *, _seq FROM shop.events ORDER BY _seq']
 
-/** After the tables (tables.ts). */
+/** Must run after the tables of tables.ts are created. */
 export async function fillUsers(node: NodeProcess): Promise<void> {
   await runSql(node, CREATE)
   const connection = await node.connect()
@@ -64,7 +64,7 @@ export async function fillUsers(node: NodeProcess): Promise<void> {
   connection.close()
 }
 
-/** Files of what there is; what changes behind them is in none yet. */
+/** Exports the current rows to Parquet files. Later changes are in no file yet. */
 async function flush(node: NodeProcess): Promise<void> {
   for (const table of ['pairs', 'notes']) await runSql(node, `FLUSH TABLE shop.${table}`)
   await until('the end of the flushes', async (saw) => {
@@ -74,7 +74,7 @@ async function flush(node: NodeProcess): Promise<void> {
   })
 }
 
-/** By question. */
+/** Returns the results, keyed by query. */
 export async function usersOf(node: NodeProcess): Promise<Readonly<Record<string, unknown>>> {
   const seen: Record<string, unknown> = {}
   for (const sql of SEEN_BY_ROOT) seen[sql] = await rowsOf(node, sql)
@@ -88,8 +88,8 @@ export async function usersOf(node: NodeProcess): Promise<Readonly<Record<string
 }
 
 /**
- * What no other cluster knows, a restored one included: whoever was here before comes back with her token and is told
- * what was deleted since; files that were written still count.
+ * Checks state that no other cluster has, not even a restored one: a user can return with an earlier token and is
+ * notified of rows deleted since then, and the exported files are still valid.
  */
 export async function comeBack(node: NodeProcess): Promise<void> {
   const connection = await node.connect()
@@ -99,7 +99,7 @@ export async function comeBack(node: NodeProcess): Promise<void> {
   const headers = { authorization: `Bearer ${token}` }
   const { status, text, json } = await httpRequest(httpPort, `${AUTH}/refresh`, { method: 'POST', headers })
   assert.equal(status, 200, text)
-  // All three rows were there by then.
+  // All three rows existed at this sequence number.
   const [[place] = []] = await rowsOf(node, 'SELECT _seq + 2 FROM shop.notes WHERE id = 1', { login: ANN })
   const client = await LinesClient.connect(httpPort)
   const query = new URLSearchParams({

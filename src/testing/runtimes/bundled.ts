@@ -1,7 +1,7 @@
-/** A module with all that it imports, as a bundler makes it for a page. */
+/** Browser bundling: a module with all of its imports, as a bundler would produce it for a page. */
 import { rolldown } from 'rolldown'
 
-/** `input`: the path of a compiled module. What only Node.js has is an error. */
+/** `input` is the path of a compiled module. Any use of a Node.js-only module is an error. */
 export async function bundled(input: string): Promise<string> {
   const onLog = (_level: string, { message }: { message: string }): never => {
     throw new Error(message)

@@ -1,4 +1,4 @@
-/** journey.ts as a program of Node.js, Deno or Bun: its argument is the plan, and it must end by itself. */
+/** Entry point that runs journey.ts in Node.js, Deno or Bun. Its argument is the plan, and it must exit by itself. */
 import process from 'node:process'
 import { journey } from './journey.ts'
 

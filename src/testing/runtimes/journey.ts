@@ -1,7 +1,7 @@
 /**
- * What a program does with the client, in any runtime, while nodes die under it: it counts, writes keys and rows,
- * follows both, and takes a lock that all runtimes want. It throws as soon as something is lost, doubled or out of
- * order. It uses nothing of Node.js, and is told to end by the key `stop`.
+ * Client workload for any runtime, run while nodes fail. It increments a counter, writes keys and rows, watches both,
+ * and takes a lock that all runtimes compete for. It throws as soon as anything is lost, duplicated or out of order. It
+ * uses no Node.js API, and stops when the key `stop` is set.
  */
 import { type Client, connect, sql } from '../../client/web.ts'
 
@@ -11,7 +11,7 @@ export interface Plan {
   readonly password: string
 }
 
-/** No test waits for these: they only must not run out on a busy machine. */
+/** No test waits for this timeout. It only has to be long enough for a busy machine. */
 const PATIENCE_MS = 100_000
 
 function expect(what: string, got: unknown, wanted: unknown): void {
@@ -19,7 +19,7 @@ function expect(what: string, got: unknown, wanted: unknown): void {
   if (a !== b) throw new Error(`${what}: got ${a}, wanted ${b}`)
 }
 
-/** Resolves with how many rounds it has made. */
+/** Resolves to the number of rounds completed. */
 export async function journey({ name, addresses, password }: Plan): Promise<number> {
   const client = await connect(addresses, { password, timeoutMs: PATIENCE_MS })
   try {
@@ -29,7 +29,7 @@ export async function journey({ name, addresses, password }: Plan): Promise<numb
     const [rounds, told] = await Promise.all([work(client, name), followed])
     expect('changes that were told', told, [rounds, rounds])
     expect('the lease', [lease.signal.aborted, await client.get(`alive/${name}`)], [false, true])
-    // Left open: a program must end all the same, once its client is closed.
+    // Left open on purpose: the application must still exit once its client is closed.
     await client.live('SELECT round FROM default.rounds', { lastRows: 0 }).next()
     return rounds
   } finally {
@@ -48,7 +48,7 @@ async function work(client: Client, name: string): Promise<number> {
   }
 }
 
-/** Two holders at a time would lose a turn, and one out of order would find a higher token. */
+/** Two concurrent holders would lose an increment, and a stale holder would find a higher token. */
 async function fenced(client: Client): Promise<void> {
   const lock = await client.lock('shared', { ttlMs: PATIENCE_MS })
   const { turns = 0, token = 0 } = (await client.get<{ turns: number; token: number }>('fence')) ?? {}

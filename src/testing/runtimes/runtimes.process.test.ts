@@ -1,6 +1,4 @@
-/**
- * The client in Node.js, Deno, Bun and Chromium, all at once, while each node in turn is killed or frozen under them.
- */
+/** Tests of the client in Node.js, Deno, Bun and Chromium at once, while each node in turn is killed or frozen. */
 import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'
 import { existsSync } from 'node:fs'
@@ -37,7 +35,7 @@ const lacksRuntimes = [DENO, BUN].every(existsSync) || process.env.CI ? null : '
 
 for (const [entry, most] of Object.entries(SIZES)) {
   test(`a page that imports ${entry} gets less than ${most} bytes of it, and nothing of Node.js`, async (t) => {
-    // Inside the package, so that it is found by its name.
+    // The directory is inside the package, so that the package resolves by name.
     const folder = await mkdtemp(here('../../../.tmp/page-'))
     t.after(() => rm(folder, { recursive: true }))
     await writeFile(join(folder, 'page.js'), `export * from '${entry}'\n`)
@@ -83,7 +81,7 @@ async function counts(client: Client): Promise<number[]> {
   return texts.map(Number)
 }
 
-/** Clients begin at the first node and go on to the next: each fault hits the one that they use. */
+/** Clients start at the first node and fail over to the next, so each fault hits the node that they use. */
 async function makeTrouble(cluster: TestCluster, client: Client, signal: AbortSignal): Promise<void> {
   const allGoOn = async (): Promise<void> => {
     const before = await counts(client)

@@ -1,4 +1,4 @@
-/** Keys of every type, lifetimes, and tables with columns of every type: what a backup must bring back as it was. */
+/** Backup test data that a restore must reproduce: keys of every type, TTLs, and tables with columns of every type. */
 import assert from 'node:assert/strict'
 import type { Connection } from '../../client/connection.ts'
 import { replyText } from '../../client/reply.ts'
@@ -9,7 +9,7 @@ import { fillTables, tablesOf } from '../released/tables.ts'
 
 const LIFETIME_MS = 2_000
 
-/** By question. */
+/** Results keyed by query. */
 export type Everything = Readonly<Record<string, unknown>>
 
 export async function fillAll(node: NodeProcess): Promise<void> {
@@ -17,12 +17,12 @@ export async function fillAll(node: NodeProcess): Promise<void> {
   await fillTables(node)
 }
 
-/** What that node has itself, read through its doors. */
+/** Reads this node's local state through the client protocols. */
 export async function readAll(node: NodeProcess): Promise<Everything> {
   return { ...(await contentsOf(node)), ...(await tablesOf(node)) }
 }
 
-/** What a key is when it was written anew: its value, and when it ends. By 'database key'. */
+/** What survives when a key is rewritten: its value and expiry time. Keyed by 'database key'. */
 export type PlainKeys = ReadonlyMap<string, { readonly value: unknown; readonly endMs: number }>
 
 export async function plainKeys(node: NodeProcess): Promise<PlainKeys> {
@@ -42,7 +42,7 @@ export async function plainKeys(node: NodeProcess): Promise<PlainKeys> {
   return keys
 }
 
-/** Members and fields have no order. */
+/** Members and fields are unordered, so they are sorted. */
 async function readValue(connection: Connection, key: string): Promise<unknown> {
   const type = await connection.command('TYPE', key)
   const name = type.kind === 'status' ? type.text : ''
@@ -52,7 +52,7 @@ async function readValue(connection: Connection, key: string): Promise<unknown> 
   return value.kind === 'set' ? value.items.map(replyText).sort() : value
 }
 
-/** Lifetimes are counted anew, by clocks that are told to a second. */
+/** Expiry times are recomputed from clocks that are only accurate to a second. */
 export function holdsPlainKeys(found: PlainKeys, wanted: PlainKeys): void {
   assert.deepEqual([...found.keys()], [...wanted.keys()])
   for (const [key, { value, endMs }] of wanted) {
@@ -61,7 +61,7 @@ export function holdsPlainKeys(found: PlainKeys, wanted: PlainKeys): void {
   }
 }
 
-/** Key by key and row by row. */
+/** Compares key by key and row by row. */
 export async function holdsAll(node: NodeProcess, wanted: Everything): Promise<void> {
   const found = await readAll(node)
   for (const [what, value] of Object.entries(wanted))

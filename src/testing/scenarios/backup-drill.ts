@@ -1,7 +1,7 @@
 /**
- * The way from a running cluster through its end to a new one, as a person goes it (backup-steps.ts). A step can be
- * broken by a kill at a moment that a seed draws, and is done again then. What comes back is compared, key by key and
- * row by row, with what there was at the revision of the backup.
+ * Disaster recovery drill: from a running cluster through its destruction to a new one, following an operator's steps
+ * (backup-steps.ts). A step can be interrupted by a kill at a seeded random time, and is then repeated. The restored
+ * data is compared, key by key and row by row, with the state at the backup's revision.
  */
 import assert from 'node:assert/strict'
 import { rm } from 'node:fs/promises'
@@ -18,35 +18,35 @@ import { type Everything, fillAll, holdsAll, readAll } from './backup-contents.t
 import { Ledger, type Turns } from './backup-ledger.ts'
 import type { Part, Step } from './backup-steps.ts'
 
-/** The contents leave it and the next ones empty. */
+/** The test data leaves this database and the following ones empty. */
 const FIRST_DATABASE = 3
-/** Turns of each writer behind the newest backup. */
+/** Rounds that each writer completes after the newest backup. */
 const TURNS = 2
 const ATTEMPTS = 20
 const RETRY_MS = 100
 
-/** Throws when a node of that name should hold other turns of the writers. */
+/** Throws if the named node should hold different rounds of the writers. */
 type Judge = (turns: Turns, name: string) => void
 
 export class Drill {
   readonly cluster: TestCluster
-  /** Of the backups. */
+  /** The backup destination. */
   readonly place: string
   ledger: Ledger
   #everything: Everything
   readonly #founders: readonly NodeProcess[]
-  /** How long each step takes when nobody disturbs it. */
+  /** How long each step takes when it is not interrupted. */
   readonly #usualMs = new Map<Step, number>()
   #returns = 0
-  /** The newest backup that a command made, and its revision. */
+  /** The newest backup that a command took, and its revision. */
   file = ''
   #revision = 0
-  /** The node that it is read from. */
+  /** The node that the backup is read from. */
   source: NodeProcess | null = null
-  /** Of the node that a restore makes. */
+  /** The name of the node that a restore creates. */
   name = ''
   restored: NodeProcess | null = null
-  /** The newest one beside it. */
+  /** The node most recently added to it. */
   joining: NodeProcess | null = null
 
   private constructor(cluster: TestCluster, place: string, ledger: Ledger, everything: Everything) {
@@ -57,7 +57,7 @@ export class Drill {
     this.#founders = [...cluster.nodes]
   }
 
-  /** Fills the cluster; writers go on through all nodes. */
+  /** Fills the cluster and starts writers that keep writing through all nodes. */
   static async open(
     cluster: TestCluster,
     writers: number,
@@ -76,7 +76,7 @@ export class Drill {
     this.name = node
   }
 
-  /** Where the present return restores to. */
+  /** The directory that the current recovery restores into. */
   get folder(): string {
     return join(this.cluster.folder, `restored-${this.#returns}`)
   }
@@ -88,7 +88,7 @@ export class Drill {
     )
   }
 
-  /** Of a former member that the new cluster does not have yet. */
+  /** The name of a former member that the new cluster does not have yet. */
   missingName(): string {
     const names = this.cluster.running.map((node) => node.name)
     return must(
@@ -97,7 +97,7 @@ export class Drill {
     )
   }
 
-  /** `moments` draws when victims die; without it nobody does. */
+  /** `random` picks the times at which victims are killed. Without it, nothing is killed. */
   async run(parts: readonly Part[], moments: Random | null = null): Promise<void> {
     for (const part of parts) {
       if (moments !== null && part.victim !== undefined) await this.#break(part, moments)
@@ -107,7 +107,7 @@ export class Drill {
     }
   }
 
-  /** All nodes that run hold what there was at the revision of the newest backup, or what `judge` finds right. */
+  /** Checks that all running nodes hold the state at the newest backup's revision, or what `oracle` accepts. */
   compare(judge?: Judge): Promise<void> {
     return this.compareAt(this.cluster.running, judge)
   }
@@ -119,18 +119,18 @@ export class Drill {
     }
   }
 
-  /** What holds from now on, but for what writers write. */
+  /** Records the node's contents as the expected state, apart from what the writers write. */
   async remember(node: NodeProcess): Promise<void> {
     this.#everything = await readAll(node)
   }
 
-  /** Every byte of all backups is as it was written. */
+  /** Checks that every byte of all backups is intact. */
   async verify(): Promise<void> {
     const { status, stdout, stderr } = await runKvorum(['backup', 'verify', this.place])
     assert.equal(status, 0, `${stdout}${stderr}`)
   }
 
-  /** All processes, while clients write, and all folders. */
+  /** Kills all processes while clients are writing, and removes all data directories. */
   async destroy(): Promise<void> {
     if (this.#returns === 0) await this.ledger.goesOn(TURNS)
     const nodes = this.cluster.nodes.splice(0)

@@ -1,7 +1,8 @@
 /**
- * Writers whose every state follows from how often they wrote: whatever a backup holds must be of one moment, and all
- * of it. Each writes in turn a transaction over keys of all types, a key over HTTP, whose answer tells its revision,
- * and a transaction over rows of two tables. So it is known exactly what a state of a revision must hold.
+ * Ledger workload, which checks that a backup is a complete snapshot of a single point in time. Each writer's state
+ * follows from its number of rounds. In a round it writes a transaction over keys of all types, a key over HTTP (the
+ * response carries the revision), and a transaction over rows of two tables. The exact contents at any revision are
+ * therefore known.
  */
 import assert from 'node:assert/strict'
 import { type Argument, type Connection, ConnectionError } from '../../client/connection.ts'
@@ -11,7 +12,7 @@ import { askSql, rowsOf, runSql } from '../clients/sql-request.ts'
 import type { NodeProcess } from '../processes/node-process.ts'
 import { pause, until } from '../processes/wait.ts'
 
-/** So many of its last turns are seen in strings and fields; in rows and members, more. */
+/** How many of a writer's last rounds remain visible in strings and fields. Members and rows keep more. */
 const KEPT = 8
 const KEPT_MEMBERS = 20
 const KEPT_ROWS = 30
@@ -19,13 +20,13 @@ const PADDING = 400
 /** The year 2100. */
 const FAR_MS = 4_102_444_800_000
 const RETRY_MS = 20
-/** Rows of one writer. */
+/** The size of one writer's row id range. */
 const ROWS = 10_000_000
-/** What may be sent again: every write sets what it says, however often. */
+/** Errors after which a write is retried. All writes are idempotent. */
 const AGAIN = /^(UNKNOWN|MASTERDOWN|LOADING|TRYAGAIN) /
 const BUSY = new Set([429, 503, 504])
 
-/** Where the writers of one ledger write, and nobody else. */
+/** The database and namespace that belong to one ledger alone. */
 interface Place {
   readonly database: number
   readonly namespace: string
@@ -42,9 +43,9 @@ class LedgerWriter {
   readonly #nodes: readonly NodeProcess[]
   readonly #place: Place
   readonly #id: number
-  /** Of the n-th key over HTTP, at n - 1. */
+  /** The revision of the n-th HTTP write, at index n - 1. */
   readonly revisions: number[] = []
-  /** The turn that is under way. */
+  /** The round in progress. */
   turn = 1
   #isStopped = false
   #at: number
@@ -57,7 +58,7 @@ class LedgerWriter {
     this.#id = id
     this.#at = id
     this.#done = this.#run()
-    // Told by stop().
+    // stop() reports the failure.
     this.#done.catch(() => {})
   }
 
@@ -76,7 +77,7 @@ class LedgerWriter {
     this.#connection?.close()
   }
 
-  /** Through one node after the other, until one has done it. */
+  /** Tries one node after another until the write succeeds. */
   async #insist(write: (node: NodeProcess) => Promise<boolean>): Promise<void> {
     while (!this.#isStopped) {
       const node = this.#nodes[this.#at % this.#nodes.length] as NodeProcess
@@ -150,7 +151,7 @@ function isPassing(reply: Reply): boolean {
   return reply.kind === 'error' && AGAIN.test(reply.text)
 }
 
-/** A node that is killed ends connections, and the write is sent to another one. */
+/** A killed node breaks connections, and the write is then sent to another node. */
 function brokenOnly(error: Error & { readonly code?: string }): false {
   if (error instanceof assert.AssertionError) throw error
   const isBroken =
@@ -159,7 +160,7 @@ function brokenOnly(error: Error & { readonly code?: string }): false {
   return false
 }
 
-/** By writer: how many of its turns a state has, told by the keys over HTTP. */
+/** The number of rounds of each writer in a state, according to the keys written over HTTP. */
 export type Turns = readonly number[]
 
 export class Ledger {
@@ -171,7 +172,9 @@ export class Ledger {
     this.#writers = writers
   }
 
-  /** Makes the tables; the writers write through all nodes until stop(). The database is theirs alone. */
+  /**
+   * Creates the tables and starts writers that use all nodes until stop(). They must have the database to themselves.
+   */
   static async start(nodes: readonly NodeProcess[], database: number, count: number): Promise<Ledger> {
     const place = { database, namespace: `ledger${database}` }
     const heads = Array.from({ length: count }, (_, id) => `(${id}, 0)`)
@@ -183,22 +186,22 @@ export class Ledger {
     )
   }
 
-  /** Throws what a writer was told that it should not have been. */
+  /** Throws if a writer received an unexpected error. */
   async stop(): Promise<void> {
     await Promise.all(this.#writers.map((writer) => writer.stop()))
   }
 
-  /** Turns that were acknowledged by now. */
+  /** The rounds acknowledged so far. */
   get acknowledged(): Turns {
     return this.#writers.map(({ revisions }) => revisions.length)
   }
 
-  /** Turns that were begun by now. */
+  /** The rounds started so far. */
   get begun(): Turns {
     return this.#writers.map(({ turn }) => turn)
   }
 
-  /** Waits until each writer has done `count` turns more. */
+  /** Waits until each writer has completed `count` more rounds. */
   async goesOn(count: number): Promise<void> {
     const wanted = this.acknowledged.map((turns) => turns + count)
     await until(`${count} more turns of each writer`, async (saw) => {
@@ -207,12 +210,12 @@ export class Ledger {
     })
   }
 
-  /** What the state of that revision holds; the revision is one that the cluster had while they wrote. */
+  /** The rounds contained in the state at `revision`, which the cluster must have had while the writers ran. */
   at(revision: number): Turns {
     return this.#writers.map(({ revisions }) => revisions.filter((one) => one <= revision).length)
   }
 
-  /** What a node has applied itself, with or without others. */
+  /** The rounds that a node has applied locally, with or without a quorum. */
   async appliedBy({ options }: NodeProcess): Promise<Turns> {
     const answers = this.#writers.map((_, id) =>
       httpRequest(options.httpPort, `${pathOf(this.#place, id)}&consistency=stale`),
@@ -220,7 +223,7 @@ export class Ledger {
     return (await Promise.all(answers)).map(({ status, text }) => (status === 404 ? 0 : Number(text)))
   }
 
-  /** Reads all that a node has. Throws unless it is the state behind some turns of each writer, and gives those. */
+  /** Reads a node's data and returns each writer's rounds. Throws if the data is not exactly the result of those. */
   async read(node: NodeProcess): Promise<Turns> {
     const connection = await node.connect()
     try {
@@ -243,7 +246,7 @@ export class Ledger {
 
 interface Found {
   readonly turn: number
-  /** Of its keys. */
+  /** The number of its keys. */
   readonly count: number
 }
 

@@ -1,4 +1,4 @@
-/** Real nodes with one place for their backups, whose leader dies again and again. */
+/** Test of scheduled backups to one destination, on real nodes whose leader is killed repeatedly. */
 import assert from 'node:assert/strict'
 import { readdirSync } from 'node:fs'
 import { mkdtemp, rm } from 'node:fs/promises'
@@ -15,10 +15,10 @@ import { until } from '../processes/wait.ts'
 const EVERY_MS = 4_000
 const KEEP = 3
 const ROUNDS = 4
-/** Ids have whole seconds, and so does what is told of them here. */
+/** Backup ids have a resolution of one second, and so do the checks here. */
 const SECOND_MS = 1_000
 
-/** Making a backup, or removing old ones. */
+/** Whether the node is taking a backup or removing old ones. */
 async function isBusy(client: Connection): Promise<boolean> {
   return replyText(await client.command('INFO', 'persistence'))?.includes('rdb_bgsave_in_progress:1') === true
 }
@@ -31,19 +31,19 @@ test('a backup is made in every period and none twice, while the leader is kille
     'backup-keep': KEEP,
     'backup-log': 'true',
   }
-  /** Every one that was ever seen, oldest first. */
+  /** Every backup that was ever seen, oldest first. */
   const seen = new Set<string>()
   const look = (): string[] => {
     const ids = readdirSync(place).flatMap((name) => idOfBackup(name) ?? [])
     for (const id of ids) seen.add(id)
     return ids
   }
-  // Nodes that take long to start must not let any go unseen.
+  // Keep polling, so that no backup is missed while a node is slow to start.
   const looking = setInterval(look, 200)
   const begun = (): string[] => readdirSync(place).filter((name) => name.endsWith('.begun'))
   try {
     await withCluster({ flags: { ...SMALL_STORAGE, ...flags } }, async (cluster) => {
-      /** How long nobody could make any. */
+      /** The periods in which no node could take a backup. */
       const outages: number[] = []
       for (let round = 0; round < ROUNDS; round++) {
         const leader = await cluster.leader()
@@ -62,7 +62,7 @@ test('a backup is made in every period and none twice, while the leader is kille
         client.close()
         const killedMs = performance.now()
         await leader.kill()
-        // It came to removing old ones meanwhile, and might do so still for all that others know.
+        // It had begun to remove old backups, and for all the others know it might still be doing so.
         const heldUpMs = readdirSync(place).some(isCleaningMark) ? CLEANING_MS : 0
         await cluster.leader(cluster.others(leader), leader)
         outages.push(performance.now() - killedMs + heldUpMs)

@@ -1,6 +1,6 @@
 /**
- * What a person does between a running cluster and the next one, step by step, and who may die in the middle of each:
- * a further step, or a further death, is one more line in the lists at the end.
+ * Steps of the disaster recovery drill: what an operator does to get from a running cluster to a new one, and which
+ * process may be killed during each step. A new step or victim is one more line in the lists at the end.
  */
 import assert from 'node:assert/strict'
 import { must } from '../../lib/assert.ts'
@@ -10,34 +10,34 @@ import { type KvorumResult, peerAddress, startKvorum, urlOf } from '../processes
 import { NodeProcess } from '../processes/node-process.ts'
 import type { Drill } from './backup-drill.ts'
 
-/** Something that can be ended at once, and waits until it has. */
+/** Something that can be killed immediately. kill() resolves once it has exited. */
 export interface Killable {
   kill(): Promise<void>
 }
 
 export interface Attempt extends Killable {
-  /** False: it was broken, and is to be done again. Rejects when it failed without a reason. */
+  /** Resolves to false if it was interrupted and must be repeated. Rejects on an unexplained failure. */
   readonly done: Promise<boolean>
-  /** Somebody dies: whatever it ends with is no failure. */
+  /** A victim is being killed, so no outcome counts as a failure. */
   isDisturbed: boolean
 }
 
 export interface Step {
   readonly name: string
-  /** `isRepeated`: an earlier attempt was broken, maybe behind its last deed. */
+  /** `isRepeated` means that an earlier attempt was interrupted, possibly after it had finished its work. */
   readonly begin: (drill: Drill, isRepeated: boolean) => Promise<Attempt>
 }
 
-/** A step, and maybe who is killed in the middle of it. */
+/** A step, and optionally the victim that is killed during it. */
 export interface Part {
   readonly step: Step
   readonly victim?: (drill: Drill, attempt: Attempt) => Promise<Killable> | Killable
 }
 
-/** Of kvorum: no node, no leader or majority, no answer in time. */
+/** Exit statuses of kvorum for no node, no leader or quorum, and a timeout. */
 const PASSING = new Set([6, 7, 8])
 
-/** A command that is typed again when it was killed or asks for it; `isDone` knows other signs that it is done. */
+/** A command that is rerun if it was killed or asks for a retry. `isDone` may accept other signs of success. */
 function command(
   words: readonly string[],
   isDone: (result: KvorumResult) => boolean = ({ status }) => status === 0,
@@ -55,7 +55,7 @@ function command(
   return attempt
 }
 
-/** Others are named as well: when the first one dies they give the backup. */
+/** The other nodes are listed too, so that they serve the backup if the first one dies. */
 const backup: Step = {
   name: 'backup',
   async begin(drill) {
@@ -72,7 +72,7 @@ const backup: Step = {
   },
 }
 
-/** All processes and all folders. */
+/** Destroys all processes and all data directories. */
 const destroy: Step = {
   name: 'destroy everything',
   async begin(drill) {
@@ -93,10 +93,10 @@ function restoreWith(wordsOf: (drill: Drill) => readonly string[]): Step {
   }
 }
 
-/** The node has the name of the one that the backup was read from. */
+/** The restored node takes the name of the node that the backup was read from. */
 const restore = restoreWith(({ place }) => [place])
 
-/** With the flags that the node had: the unit file of an operator names members that are gone. */
+/** Uses the node's old flags, because an operator's unit file still names the members that are gone. */
 const firstStart: Step = {
   name: 'first start',
   async begin(drill) {
@@ -142,10 +142,10 @@ const theRestored = ({ restored }: Drill): Killable => must(restored, 'restored 
 
 export const BACKUP: readonly Part[] = [{ step: backup }]
 
-/** From one node to three. */
+/** Grows the cluster from one node to three. */
 export const JOIN: readonly Part[] = [{ step: addNode }, { step: addNode }]
 
-/** The end of a cluster, and the way back, undisturbed. */
+/** Destroys the cluster and recovers it, without interruptions. */
 export const RETURN: readonly Part[] = [
   { step: destroy },
   { step: restore },
@@ -153,7 +153,7 @@ export const RETURN: readonly Part[] = [
   { step: addNode },
 ]
 
-/** The same to one node, with the state of a moment behind the backup in `file`. */
+/** Recovers a single node to a point in time after the backup in `file`. */
 export function returnTo(moment: Date, file: string): readonly Part[] {
   return [
     { step: destroy },
@@ -168,7 +168,7 @@ export const BROKEN_BACKUP: readonly Part[] = [
   { step: backup, victim: itself },
 ]
 
-/** The same to three nodes. */
+/** Recovers three nodes, with a kill in every step. */
 export const BROKEN_RETURN: readonly Part[] = [
   { step: destroy },
   { step: restore, victim: itself },

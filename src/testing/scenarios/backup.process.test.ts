@@ -1,4 +1,4 @@
-/** Backups, and the way back when everything is destroyed. The long form: npm run faults -- backup. */
+/** Test of backup and disaster recovery. npm run faults -- backup runs the long version. */
 import { test } from 'node:test'
 import { backupDrill } from './backup.ts'
 

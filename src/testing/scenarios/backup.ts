@@ -1,6 +1,6 @@
 /**
- * Backups of a cluster under load, everything destroyed, and the way back: undisturbed, with somebody killed
- * in every step, and to a cluster on one machine.
+ * Backup scenario: backs up a cluster under load, destroys it and recovers it in three ways: undisturbed, with a kill
+ * in every step, and into a local cluster on one machine.
  */
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
@@ -14,14 +14,14 @@ import { Drill } from './backup-drill.ts'
 import { BACKUP, BROKEN_BACKUP, BROKEN_RETURN, RETURN } from './backup-steps.ts'
 
 export interface BackupOptions {
-  /** Each draws other moments for every kill. */
+  /** Each round picks different times for the kills. */
   readonly rounds: number
   readonly writers: number
   readonly seed: number
 }
 
 export interface BackupReport extends BackupOptions {
-  /** Of all writers, acknowledged. */
+  /** Acknowledged rounds of all writers. */
   readonly turns: number
   readonly machine: { readonly cores: number; readonly load1: number }
 }

@@ -1,4 +1,4 @@
-/** Three nodes as a user meets them. The long form: npm run faults -- basics. */
+/** Smoke test of three nodes with standard clients. npm run faults -- basics runs the long version. */
 import { test } from 'node:test'
 import { basics, hasRedisTools } from './basics.ts'
 

@@ -1,4 +1,4 @@
-/** Three nodes as a user meets them: redis-cli, redis-benchmark and unmodified clients against any node. */
+/** Smoke test scenario: redis-cli, redis-benchmark and unmodified clients against any of three nodes. */
 import assert from 'node:assert/strict'
 import { existsSync } from 'node:fs'
 import { type TestCluster, withCluster } from '../processes/cluster.ts'
@@ -56,7 +56,7 @@ async function redisCli(cluster: TestCluster): Promise<void> {
   }
 }
 
-/** Pipelines, transactions, and a connection that the server closes: the client comes back by itself. */
+/** Runs pipelines and transactions, then restarts the node. The client must reconnect by itself. */
 async function clientAtWork(
   kind: (typeof clientKinds)[number],
   cluster: TestCluster,
@@ -129,7 +129,7 @@ async function openNodeRedis(kind: 'redis5' | 'redis6', node: NodeProcess): Prom
   }
 }
 
-/** Its lines of figures; anything that looks like an error fails. */
+/** Returns its result lines. Fails on anything that looks like an error. */
 async function redisBenchmark(node: NodeProcess, requests: number): Promise<string[]> {
   const args = ['-p', String(node.options.redisPort), '-t', BENCHMARK, '-c', '50', '-P', '16', '-q']
   const { status, stdout, stderr } = await runProgram('redis-benchmark', [...args, '-n', String(requests)])

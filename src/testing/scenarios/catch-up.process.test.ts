@@ -1,4 +1,4 @@
-/** A node that was away catches up. The long form: npm run faults -- catch-up. */
+/** Tests of a node catching up after downtime. npm run faults -- catch-up runs the long version. */
 import { test } from 'node:test'
 import { catchUp } from './catch-up.ts'
 

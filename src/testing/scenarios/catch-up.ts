@@ -1,6 +1,6 @@
 /**
- * A node misses many writes and comes back while writes go on: it catches up from the log, or, when the log
- * does not reach back that far any more, by a snapshot. Then all nodes hold the same.
+ * Catch-up scenario: a node misses many writes and returns while writes continue. It catches up from the log, or from a
+ * snapshot if the log has been truncated. Afterwards all nodes must hold the same data.
  */
 import assert from 'node:assert/strict'
 import { NO_REFUSALS, SMALL_STORAGE, withCluster } from '../processes/cluster.ts'

@@ -1,6 +1,4 @@
-/**
- * The chat of docs/live.md, in a browser: it sends and shows messages while the node that serves it, the leader, dies.
- */
+/** Browser test of the chat in docs/live.md: it sends and shows messages while its node, the leader, is killed. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { fileURLToPath } from 'node:url'
@@ -14,7 +12,7 @@ import { until } from '../processes/wait.ts'
 const ROOT = fileURLToPath(new URL('../../..', import.meta.url))
 const MESSAGES = 30
 
-/** Somebody who writes a message every so often, and tells what he sees. */
+/** A user who writes a message at intervals and reports what the page shows. */
 const ANN = `<script>
 const tell = () => fetch('/', { method: 'POST', body: JSON.stringify({ kind: 'event', data: list.innerText }) })
 new MutationObserver(tell).observe(list, { childList: true, subtree: true })
@@ -60,7 +58,7 @@ test('the chat of the documents goes on through a killed leader', {
     })
     assert(shown().includes('Bob: gone'))
     await leader.kill()
-    // Seen by a page that was away.
+    // The page must also see this change, which happens while it is disconnected.
     await sql("DELETE FROM chat.messages WHERE name = 'Bob'")
     const all = Array.from({ length: MESSAGES }, (_none, i) => `Ann: message ${i + 1}`).sort()
     await until('all messages', (saw) => {

@@ -1,4 +1,6 @@
-/** R12 with real processes: a machine whose clock is a thousand days ahead, another one at every restart of all. */
+/**
+ * Tests of R12 with real processes: one clock is a thousand days ahead, on a different node after each full restart.
+ */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { replyText } from '../../client/reply.ts'
@@ -10,7 +12,7 @@ const KEYS = 20
 const WEEK_S = 604_800
 const DAY_MS = 86_400_000
 const ROUNDS = 3
-/** What all the restarts may take on a busy machine. */
+/** An upper bound on the time that all restarts take on a busy machine. */
 const TEST_S = 600
 
 /** In seconds. */

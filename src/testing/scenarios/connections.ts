@@ -1,6 +1,6 @@
 /**
- * Many connections that do nothing, and some that behave badly: clients that never read their replies, and clients that
- * send one large command a few bytes at a time. The node must serve others, and hold no more for them than its limits.
+ * Connections scenario: many idle connections and some misbehaving ones, which either never read their replies or send
+ * one large command a few bytes at a time. The node must keep serving others and buffer no more than its limits allow.
  */
 import assert from 'node:assert/strict'
 import { connect, type Socket } from 'node:net'
@@ -20,9 +20,9 @@ export interface ConnectionsReport extends ConnectionsOptions {
   readonly baseMiB: number
   readonly idleMiB: number
   readonly badMiB: number
-  /** The slowest of some PINGs of another client while all are there. */
+  /** The slowest of several PINGs from another client while all connections are open. */
   readonly pingMs: number
-  /** Replies that the node held for one deaf client, at most. */
+  /** The most reply data that the node buffered for one non-reading client. */
   readonly heldMiB: number
 }
 
@@ -30,7 +30,7 @@ const MiB = 1024 * 1024
 /** Connections that are opened at once. */
 const OPENING = 200
 const VALUE_BYTES = MiB
-/** More than limits.replyQueueBytes together; what comes behind them must not even be read. */
+/** Together these replies exceed limits.replyQueueBytes, so later requests must not even be read. */
 const DEAF_GETS = 40
 const DEAF_FLOOD = 10_000
 const SLOW_BYTES = 4 * MiB
@@ -76,7 +76,7 @@ async function openIdle(port: number, count: number, sockets: Socket[]): Promise
   }
 }
 
-/** A connection that was served once. */
+/** Opens a connection and waits for one reply on it. */
 function open(port: number): Promise<Socket> {
   return new Promise((resolve, reject) => {
     const socket = connect({ port, host: '127.0.0.1' })
@@ -90,7 +90,7 @@ function open(port: number): Promise<Socket> {
   })
 }
 
-/** Asks for far more than it will ever read. */
+/** Opens a connection that requests far more than it will ever read. */
 async function openDeaf(port: number): Promise<Socket> {
   const socket = await open(port)
   socket.pause()
@@ -99,8 +99,8 @@ async function openDeaf(port: number): Promise<Socket> {
 }
 
 /**
- * Begins a large SET; the function given back sends the rest and waits for the answer. A slow machine may not know the
- * outcome in time, and says so: then it is sent again.
+ * Starts a large SET. The returned function sends the rest and waits for the reply. On a slow machine the outcome may
+ * be reported as unknown, and the SET is then resent.
  */
 async function openSlow(port: number, id: number, sockets: Socket[]): Promise<() => Promise<void>> {
   const socket = await open(port)
@@ -127,7 +127,7 @@ function answerTo(socket: Socket, bytes: Buffer): Promise<string> {
   })
 }
 
-/** Until the node holds for each deaf one what makes it stop reading. */
+/** Waits until the node has buffered enough for each non-reading client to stop reading from it. */
 async function deafAreFull(witness: RespClient, { deaf }: ConnectionsOptions): Promise<void> {
   await until('replies to pile up', async () => {
     const sizes = await heldBytes(witness)
@@ -135,7 +135,7 @@ async function deafAreFull(witness: RespClient, { deaf }: ConnectionsOptions): P
   })
 }
 
-/** What the node holds for each client. */
+/** The bytes that the node buffers for each client. */
 async function heldBytes(witness: RespClient): Promise<number[]> {
   return (await clientLines(witness)).map((line) => Number(/ omem=(\d+) /.exec(line)?.[1]))
 }

@@ -1,4 +1,4 @@
-/** Consistency by name, on three real nodes: what a node that lost its majority still answers, and to whom. */
+/** Tests of the named consistency levels on three real nodes: which reads a node without a quorum still serves. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { RespClient } from '../clients/resp-client.ts'
@@ -17,7 +17,7 @@ test('without a majority, linearizable reads are refused and stale ones answered
     await until('the loss to be known', async (saw) => {
       const status = await one?.status()
       saw(status)
-      // One that led until now might still propose a write.
+      // A node that was the leader until now might still propose a write.
       return status?.quorum === false && status.leader === ''
     })
     assert.match(await plain.text('GET', 'k'), /^-MASTERDOWN/)

@@ -1,4 +1,4 @@
-/** The runbook for a log entry that crashes nodes, on real processes with an injected bug. */
+/** Tests of the runbook for a log entry that crashes nodes, on real processes with an injected bug. */
 import assert from 'node:assert/strict'
 import { rm } from 'node:fs/promises'
 import { test } from 'node:test'

@@ -1,4 +1,4 @@
-/** Damaged files of a real node. The long form: npm run faults -- damage. */
+/** Test of corrupted files on a real node. npm run faults -- damage runs the long version. */
 import { test } from 'node:test'
 import { damage } from './damage.ts'
 

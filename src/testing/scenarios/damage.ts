@@ -1,6 +1,6 @@
 /**
- * Table files of the leader are shortened under it: it says so in its log, its readiness and its metrics, another node
- * leads, a start of it is refused, and what it printed for the operator, followed word by word, ends in a whole
+ * Corruption scenario: the leader's SSTables are truncated while it runs. It must report this in its log, readiness and
+ * metrics, hand over leadership, and refuse to restart. Following its printed advice word for word must yield a healthy
  * cluster.
  */
 import assert from 'node:assert/strict'
@@ -29,7 +29,7 @@ export function damage({ writes }: { readonly writes: number }): Promise<DamageR
     await cluster.settled()
     const shortened = await shortenTables(leader)
     const startMs = performance.now()
-    // Its clients are told, and never get another value or none.
+    // Its clients get an error, never a wrong or missing value.
     await assert.rejects(data.verify(leader), /stored data is damaged and is not served/)
     await cluster.leader(cluster.running, leader)
     const handOverMs = Math.round(performance.now() - startMs)
@@ -58,7 +58,7 @@ export function damage({ writes }: { readonly writes: number }): Promise<DamageR
   })
 }
 
-/** Cuts each table in half, also what a merge makes of them meanwhile; how many there were. */
+/** Halves every SSTable, including those that compaction creates in the meantime. Returns their number. */
 async function shortenTables({ options }: NodeProcess): Promise<number> {
   const folder = join(options.data, 'store')
   const shortened = new Set<string>()
@@ -74,7 +74,7 @@ async function shortenTables({ options }: NodeProcess): Promise<number> {
   return shortened.size
 }
 
-/** Fine when it is gone: a merge removes what it has merged. */
+/** A missing file is fine, because compaction removes its inputs. */
 async function halve(path: string): Promise<void> {
   try {
     await truncate(path, (await stat(path)).size >> 1)
@@ -88,7 +88,7 @@ async function textOf({ options }: NodeProcess, path: string): Promise<string> {
   return response.text()
 }
 
-/** The command that its last line about damage tells to run. */
+/** The command that the node's last log line about corruption recommends. */
 function adviceOf({ output }: NodeProcess): string {
   const line = output.split('\n').findLast((text) => text.includes('Stored data is damaged')) ?? ''
   const { advice } = JSON.parse(line) as { readonly advice: string }
@@ -97,7 +97,7 @@ function adviceOf({ output }: NodeProcess): string {
   return command
 }
 
-/** Runs `command` against `node`; when the lead goes elsewhere meanwhile it says to ask again. */
+/** Runs `command` against the node. It retries if the CLI says to, which happens when the leader changes. */
 async function replace({ options }: NodeProcess, command: string): Promise<void> {
   const url = `redis://${options.host}:${options.redisPort}`
   const { status, stdout, stderr } = await until(`an answer to kvorum ${command}`, async () => {

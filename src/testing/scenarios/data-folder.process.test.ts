@@ -1,4 +1,6 @@
-/** R8: real nodes whose data folder is another's too (in containers, which are namespaces here), or has lost a part. */
+/**
+ * Tests of R8 on real nodes whose data directory is shared with another container (here a namespace) or partly lost.
+ */
 import assert from 'node:assert/strict'
 import { rename, rm } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -24,7 +26,7 @@ after(async () => {
   if (!skip) await hosts.close()
 })
 
-/** Starts a node that must end by itself. */
+/** Starts a node that must exit by itself. */
 async function refused(node: NodeProcess): Promise<void> {
   node.start()
   const isUp = node.ready().then(
@@ -71,7 +73,7 @@ test('a process that got the id of a killed node does not keep its folder', { sk
   })
 })
 
-/** The whole log of a node, prepared segments too, moved away; the value puts it back. */
+/** Moves a node's whole log away, including prepared segments. The returned function puts it back. */
 async function loseLog({ options }: NodeProcess): Promise<() => Promise<void>> {
   const log = join(options.data, 'log')
   const away = join(options.data, '..', 'away')

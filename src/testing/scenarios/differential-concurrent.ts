@@ -1,6 +1,7 @@
 /**
- * Many connections at once, spread over the nodes: each has a database of its own and a rival that changes watched
- * keys, so its replies are certain whatever the others do, and must be those of redis-server under the same load.
+ * Concurrent differential test: many connections spread over the nodes. Each has its own database and a rival that
+ * changes watched keys, so its replies are deterministic whatever the others do. They must match those of redis-server
+ * under the same load.
  */
 import { SeededRandom } from '../../lib/random.ts'
 import { RespClient } from '../clients/resp-client.ts'
@@ -25,13 +26,13 @@ export interface ConcurrentOptions {
   readonly redisPort: number
 }
 
-/** As many as there are databases. */
+/** One per database. */
 const ACTORS = 16
 const PIPELINE_MAX = 12
-/** They reach other databases, where other connections are at work. */
+/** These commands touch other databases, which other connections are using. */
 const ELSEWHERE = new Set(['SWAPDB', 'MOVE', 'COPY', 'FLUSHALL'])
 
-/** Seconds that nobody waits. */
+/** A timeout in seconds that is never reached. */
 const LONG = 100
 const MEETINGS: readonly (readonly (readonly Word[])[])[] = [
   [
@@ -65,14 +66,14 @@ const MEETINGS: readonly (readonly (readonly Word[])[])[] = [
   ],
 ]
 
-/** Gives how many replies were compared. */
+/** Returns the number of replies compared. */
 export async function concurrentComparison(options: ConcurrentOptions): Promise<number> {
   const actors = Array.from({ length: ACTORS }, (_, database) => new Actor(options, database))
   const counts = await Promise.all(actors.map((actor) => actor.run(Math.ceil(options.commands / ACTORS))))
   return counts.reduce((sum, count) => sum + count, 0)
 }
 
-/** What one step gives: commands and what each was answered. */
+/** The result of one step: its commands and their replies. */
 type Replies = readonly (readonly [words: readonly Word[], reply: string])[]
 
 class Actor {
@@ -129,7 +130,7 @@ class Actor {
     return number < 4 ? this.#transaction() : this.#batch()
   }
 
-  /** One waits for what the other brings: whoever comes first, both are told the same. */
+  /** One client blocks on data that the other writes. The replies are the same whichever comes first. */
   #waiting(): (own: RespClient, rival: RespClient) => Promise<Replies> {
     const [key = 'a'] = this.#script.keys(1)
     const [waiting, ...bringing] = this.#script.pick(MEETINGS).map((words) => {

@@ -1,12 +1,12 @@
 /**
- * Where Kvorum and the redis-server of the differential runs answer differently for a reason: the whole list. What it
- * does not name must be the same to the byte. docs/compatibility.md tells users.
+ * The complete list of intentional differences between Kvorum and the redis-server of the differential tests.
+ * Everything else must match byte for byte. docs/compatibility.md documents them for users.
  */
 import type { Word } from '../engine/engine-client.ts'
 import { sortedReply } from '../engine/sent-reply.ts'
 import { comparable as withoutClock } from '../engine/stream-script.ts'
 
-/** Milliseconds differ by what lies between the two servers' clocks: seconds are compared instead. */
+/** Milliseconds differ by the offset between the two servers' clocks, so seconds are compared instead. */
 const IN_SECONDS: Readonly<Record<string, string>> = {
   PTTL: 'TTL',
   PEXPIRETIME: 'EXPIRETIME',
@@ -15,9 +15,9 @@ const IN_SECONDS: Readonly<Record<string, string>> = {
 }
 const TIMED = new Set(['TTL', 'EXPIRETIME', 'HTTL', 'HEXPIRETIME', 'EXEC'])
 /**
- * What OBJECT ENCODING says where Redis says the other: a string's follows from its value alone, and a hash has times
- * once a field of it has had one, not when one was asked for in vain. A list that shrank may still lie in several
- * pieces there, and SORT changes the sorted set that it reads.
+ * Maps Redis's OBJECT ENCODING reply to what Kvorum may reply instead. Here a string's encoding depends only on its
+ * value, and a hash switches encoding once a field has had a TTL, not after a failed attempt to set one. In Redis a
+ * list that has shrunk may still have several nodes, and SORT converts the sorted set that it reads.
  */
 const ENCODINGS: Readonly<Record<string, RegExp>> = {
   '$3\r\nraw\r\n': /embstr|int/,
@@ -30,21 +30,21 @@ const ENCODINGS: Readonly<Record<string, RegExp>> = {
 const WAITING = /^(B[LRZ]|XREAD)/
 const NO_NUMBER = /^-ERR One or more scores can't be converted into double/
 
-/** They tell what a collection holds, large ones in an order of our own. */
+/** These commands return a collection's contents, in a different order for large collections. */
 const WITHOUT_ORDER = new Set(['HGETALL', 'HKEYS', 'HVALS', 'SMEMBERS', 'SINTER', 'SUNION', 'SDIFF'])
 
-/** The command to send in place of one whose answer depends on the clock's milliseconds. */
+/** Replaces a command whose reply depends on the clock's milliseconds. */
 export function comparable(words: readonly Word[]): Word[] {
   const [name, ...args] = words
   return [IN_SECONDS[String(name)] ?? (name as Word), ...args]
 }
 
-/** Times, which may differ by some seconds. */
+/** Whether the reply contains times, which may differ by a few seconds. */
 export function isTimed(words: readonly Word[]): boolean {
   return TIMED.has(nameOf(words))
 }
 
-/** The reply to `words` without what depends on who answers: ids by the clock, the sign of 0, and some orders. */
+/** Normalizes what depends on the server: clock-based ids, the sign of 0, and some orderings. */
 export function ordered(words: readonly Word[], reply: string): string {
   const told = withoutClock(reply).replaceAll('$2\r\n-0\r\n', '$1\r\n0\r\n').replaceAll(',-0\r\n', ',0\r\n')
   const name = nameOf(words)
@@ -53,24 +53,24 @@ export function ordered(words: readonly Word[], reply: string): string {
 }
 
 export function isReasonedDifference(words: readonly Word[], actual: string, expected: string): boolean {
-  // A key that was due when it was set counts until it is removed; redis-server never stores it.
+  // A key that is already expired when it is set counts until it is removed. redis-server never stores it.
   if (words[0] === 'DBSIZE') return Number(actual.slice(1)) >= Number(expected.slice(1))
-  // What another node wrote just now, this one may learn while the client waits already.
+  // This node may learn of another node's recent write only after the client has blocked.
   if (WAITING.test(String(words[0])) && actual === '*-1\r\n') return expected.startsWith('-WRONGTYPE')
-  // C ends a text at a zero byte.
+  // In C, a string ends at a zero byte.
   if (words[0] === 'EVAL' && actual.includes('\0')) return String(words[1]).includes('string.format')
-  // Once it has met a number that is too large, it takes the next one that it sorts by for no number.
+  // After redis-server has met a number that is too large, it rejects the next sort key as not a number.
   if (/^SORT/i.test(String(words[0])) && NO_NUMBER.test(expected)) return !actual.startsWith('-')
   return words[0] === 'OBJECT' && ENCODINGS[expected]?.test(actual) === true
 }
 
-/** The others' answers would have to be found inside of EXEC's. */
+/** The replies of the excluded commands would have to be normalized inside the reply of EXEC. */
 export function isQueueable(words: readonly Word[]): boolean {
   const name = nameOf(words)
   return !WITHOUT_ORDER.has(name) && name !== 'OBJECT' && name !== 'DBSIZE'
 }
 
-/** Databases that are exchanged under a watched key: EXEC compares revisions here, existence there. */
+/** When databases are swapped under a watched key, EXEC compares revisions here and existence in Redis. */
 export function isWatchable(words: readonly Word[]): boolean {
   return nameOf(words) !== 'SWAPDB'
 }

@@ -1,4 +1,4 @@
-/** Real RESP against a real redis-server. The long form: npm run faults -- differential. */
+/** Differential test over RESP against a real redis-server. npm run faults -- differential runs the long version. */
 import { test } from 'node:test'
 import { findRedisServer, skipWithout } from '../redis-server.ts'
 import { differential } from './differential.ts'

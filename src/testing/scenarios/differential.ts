@@ -1,7 +1,7 @@
 /**
- * The same random commands to a cluster of three, through whichever node, and to redis-server: every
- * reply must be the same to the byte, in RESP2 and in RESP3, transactions and watched keys included; over one
- * connection at a time, then over many at once. What may differ is listed in differential-differences.ts.
+ * Differential test scenario: sends the same random commands to any node of a three-node cluster and to redis-server.
+ * Every reply must match byte for byte, in RESP2 and RESP3, including transactions and watched keys. It uses one
+ * connection at a time, then many at once. differential-differences.ts lists the permitted differences.
  */
 import { SeededRandom } from '../../lib/random.ts'
 import { limits } from '../../protocol/limits.ts'
@@ -25,11 +25,11 @@ import {
 } from './differential-differences.ts'
 
 export interface DifferentialOptions {
-  /** For each protocol; transactions come on top. */
+  /** Per protocol, not counting transactions. */
   readonly commands: number
   readonly transactions: number
   readonly seed: number
-  /** Path of redis-server; null = none was found. */
+  /** The path of redis-server, or null if none was found. */
   readonly redis: string | null
 }
 
@@ -39,7 +39,7 @@ export interface DifferentialReport extends DifferentialOptions {
   readonly machine: { readonly cores: number; readonly load1: number }
 }
 
-/** Commands that a connection or a node answers itself, and words that are none. */
+/** Commands that the connection or the node answers locally, and unknown commands. */
 const OTHERS: readonly (readonly Word[])[] = [
   ['PING'],
   ['PING', 'hello'],
@@ -85,11 +85,11 @@ const OTHERS: readonly (readonly Word[])[] = [
   ['MEMORY', 'NOSUCH'],
 ]
 
-/** Commands that are sent to one node at once before another one is chosen. */
+/** The most commands that are sent to one node before another node is chosen. */
 const BATCH_MAX = 40
-/** One command in so many is a script. */
+/** One in this many commands is a script. */
 const SCRIPT_SHARE = 16
-/** And one in so many may have to wait for a moment. */
+/** One in this many commands may block briefly. */
 const WAITING_SHARE = 100
 
 export function differential(options: DifferentialOptions): Promise<DifferentialReport> {
@@ -144,7 +144,7 @@ class Comparison {
   readonly #waiting: WaitingScript
   /** One connection per node. */
   readonly #ours: readonly RespClient[]
-  /** As many to redis-server: each has the state of its twin. */
+  /** The same number of connections to redis-server, each in the same state as its counterpart. */
   readonly #theirs: readonly RespClient[]
   compared = 0
 
@@ -160,7 +160,7 @@ class Comparison {
     this.#theirs = theirs
   }
 
-  /** Some commands through one node. */
+  /** Runs a batch of commands through one node. */
   async batch(): Promise<void> {
     const count = 1 + this.#random.below(BATCH_MAX)
     await this.same(Array.from({ length: count }, () => this.#command()))

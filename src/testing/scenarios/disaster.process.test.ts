@@ -1,4 +1,4 @@
-/** The way back from disasters, one after the other. The long form: npm run faults -- disasters. */
+/** Test of recovery from several disasters in a row. npm run faults -- disasters runs the long version. */
 import { test } from 'node:test'
 import { disasters } from './disaster.ts'
 

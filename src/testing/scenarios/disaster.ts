@@ -1,7 +1,7 @@
 /**
- * Disasters that a cluster comes back from, one after the other, by the commands of docs/backup.md: a majority
- * destroyed for good, keys and tables removed by mistake, everything destroyed when the state of a moment between two
- * backups is wanted.
+ * Disaster recovery scenario, using the commands of docs/backup.md. One cluster recovers from three disasters in a row:
+ * the permanent loss of a majority, the accidental deletion of keys and tables, and total loss followed by
+ * point-in-time recovery to a time between two backups.
  */
 import assert from 'node:assert/strict'
 import { readdirSync } from 'node:fs'
@@ -23,7 +23,7 @@ import { BACKUP, JOIN, returnTo } from './backup-steps.ts'
 
 export interface DisasterOptions {
   readonly writers: number
-  /** Between two backups that the leader makes by itself, in seconds. */
+  /** The interval between the leader's scheduled backups, in seconds. */
   readonly everySeconds: number
 }
 
@@ -31,11 +31,11 @@ export interface DisasterReport extends DisasterOptions {
   readonly machine: { readonly cores: number; readonly load1: number }
 }
 
-/** Turns of each writer before something happens. */
+/** Rounds that each writer completes before an incident. */
 const TURNS = 3
-/** A moment is not told more exactly than this: clocks and log agree within it. */
+/** The precision of a recovery point: the clocks and the log agree within this margin. */
 const EXACT_MS = 250
-/** Empty until then. */
+/** This database is empty until the last disaster. */
 const NEXT_DATABASE = 4
 
 export async function disasters(options: DisasterOptions): Promise<DisasterReport> {
@@ -54,7 +54,7 @@ export async function disasters(options: DisasterOptions): Promise<DisasterRepor
   }
 }
 
-/** Two of three are gone, one with its disk. What the survivor had applied is there, and the other one stays out. */
+/** Two of three nodes are lost, one with its disk. The survivor's applied data is kept, and the other stays out. */
 async function majorityLost(drill: Drill): Promise<void> {
   const { cluster, ledger } = drill
   const survivor = cluster.others(await cluster.leader())[0] as NodeProcess
@@ -81,7 +81,7 @@ async function majorityLost(drill: Drill): Promise<void> {
   await drill.compare(holds)
 }
 
-/** Started again with its old folder and flags it reaches nobody, and nobody reaches it. */
+/** A former member that restarts with its old directory and flags cannot talk to the new cluster. */
 async function staysOut(cluster: TestCluster, former: NodeProcess): Promise<void> {
   former.start()
   try {
@@ -96,7 +96,10 @@ async function staysOut(cluster: TestCluster, former: NodeProcess): Promise<void
   }
 }
 
-/** FLUSHALL, a dropped table and deleted rows: all is back but for what is newer. Newer backups lack what is gone. */
+/**
+ * After FLUSHALL, a dropped table and deleted rows, a restore brings back everything without overwriting newer data.
+ * Newer backups lack the deleted data.
+ */
 async function removedByMistake(drill: Drill): Promise<void> {
   const { cluster } = drill
   const node = cluster.node(0)
@@ -133,12 +136,12 @@ async function removedByMistake(drill: Drill): Promise<void> {
   await drill.remember(node)
 }
 
-/** Nothing is left but the place, where the leader has put backups and log. */
+/** Everything is lost except the backup destination, to which the leader has written backups and the log. */
 async function momentWanted(drill: Drill, writers: number): Promise<void> {
   const { cluster, place } = drill
   const ledger = await Ledger.start([...cluster.running], NEXT_DATABASE, writers)
   drill.ledger = ledger
-  // The place has those of the former cluster, too: one has to be named.
+  // The destination also holds backups of the former cluster, so one must be named explicitly.
   const file = await madeSince(place, Date.now())
   await ledger.goesOn(TURNS)
   const least = ledger.acknowledged
@@ -158,13 +161,13 @@ async function momentWanted(drill: Drill, writers: number): Promise<void> {
   })
 }
 
-/** All writes before then are in the archive; 0 where this node has made none. */
+/** The time before which all writes are archived, or 0 if this node has archived nothing. */
 async function archivedSeconds({ options }: NodeProcess): Promise<number> {
   const { text } = await httpRequest(options.httpPort, '/metrics')
   return Number(/^kvorum_backup_log_timestamp_seconds (\S+)$/m.exec(text)?.[1] ?? 0)
 }
 
-/** Ids tell whole seconds. Gives the path of the newest one. */
+/** Waits for a backup taken after `ms` and returns its path. Backup ids have a resolution of one second. */
 function madeSince(place: string, ms: number): Promise<string> {
   return until(`a backup since ${new Date(ms).toISOString()}`, () => {
     const ids = readdirSync(place).flatMap((name) => idOfBackup(name) ?? [])

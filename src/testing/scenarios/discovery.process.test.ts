@@ -1,6 +1,6 @@
 /**
- * Real nodes that find each other by DNS, at addresses of loopback and with one port, as pods have it: named one by
- * one, restarted at other addresses, by A records and by services.
+ * Tests of DNS discovery with real nodes, on loopback addresses that share one port, as pods do. Nodes appear in DNS
+ * one by one and restart at other addresses, using both A records and SRV records.
  */
 import assert from 'node:assert/strict'
 import { mkdtemp } from 'node:fs/promises'
@@ -25,7 +25,7 @@ before(async () => {
 })
 after(() => dns.close())
 
-/** Nodes at the hosts 127.0.0.FIRST and following ones, not started. */
+/** Creates nodes on the hosts from 127.0.0.FIRST on, without starting them. */
 async function prepare(name: string, first: number): Promise<TestCluster> {
   const folder = await mkdtemp(join(tmpdir(), 'kvorum-discovery-'))
   const flags = { cluster: `dns:${name}`, expect: 3, 'dns-servers': dns.address }
@@ -44,7 +44,7 @@ async function prepare(name: string, first: number): Promise<TestCluster> {
 
 const hostsOf = (cluster: TestCluster): string[] => cluster.nodes.map(({ options }) => options.host)
 
-/** Ends all nodes and starts them on their folders, each at another address. */
+/** Kills all nodes and restarts each on its own data directory at a different address. */
 async function moveAll(cluster: TestCluster, first: number): Promise<void> {
   await Promise.all(cluster.nodes.map((node) => node.kill()))
   cluster.nodes.forEach((node, i) => {

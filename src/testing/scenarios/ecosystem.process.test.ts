@@ -1,6 +1,6 @@
 /**
- * Libraries that stand on Redis, unmodified, in the uses that their own documentation shows, against a real node; those
- * that need scripts are in scripts.process.test.ts.
+ * Tests of unmodified Redis-based libraries against a real node, in the use cases that their documentation shows.
+ * Libraries that need scripts are in scripts.process.test.ts.
  */
 import assert from 'node:assert/strict'
 import { createServer, type Server } from 'node:http'

@@ -1,6 +1,7 @@
 /**
- * Keys with lifetimes on one real node: many that are due at once, then a steady stream of them. Measures how soon they
- * are removed, what that costs, what a client notices meanwhile, and what the empty node costs afterwards.
+ * Key expiry scenario on one real node: many keys that expire at once, then a steady stream of them. It measures how
+ * soon they are removed, the CPU cost, the latency for a client meanwhile, and the idle cost of the empty node
+ * afterwards.
  */
 import type { Connection } from '../../client/connection.ts'
 import { replyText } from '../../client/reply.ts'
@@ -10,9 +11,9 @@ import type { NodeProcess } from '../processes/node-process.ts'
 import { pause, until } from '../processes/wait.ts'
 
 export interface ExpiryOptions {
-  /** That are due together. */
+  /** The number of keys that expire together. */
   readonly keys: number
-  /** Of the stream, each second. */
+  /** The write rate of the stream. */
   readonly keysPerSecond: number
   readonly seconds: number
   /** Another build to measure (NodeProcess.entry). */
@@ -20,20 +21,20 @@ export interface ExpiryOptions {
 }
 
 export interface ExpiryReport {
-  /** From the end of the last key's life to an empty database. */
+  /** From the expiry of the last key until the database is empty. */
   readonly removalMs: number
-  /** Processor time of the node from the last write to then. */
+  /** The node's CPU time from the last write until then. */
   readonly removalCpuMs: number
-  /** What one client waited for SET and GET meanwhile, in milliseconds. */
+  /** The latency of one client's SET and GET meanwhile, in milliseconds. */
   readonly latencyMs: Summary
-  /** Share of a core that the node takes with nothing to do: before it had a key, and when all are gone. */
+  /** The fraction of a core that the idle node uses, before the first key and after all have expired. */
   readonly idleBefore: number
   readonly idleAfter: number
   readonly stream: {
     readonly written: number
     readonly cpuShare: number
     readonly latencyMs: Summary
-    /** Most keys there beyond those that live. */
+    /** The peak number of expired keys that were not removed yet. */
     readonly overdue: number
   }
   readonly machine: { readonly cores: number; readonly load1: number }
@@ -43,7 +44,7 @@ const LIFETIME_MS = 6_000
 const STREAM_LIFETIME_MS = 1_000
 const IDLE_MS = 5_000
 const SLICE_MS = 50
-/** Commands on their way together. */
+/** Commands in flight. */
 const DEPTH = 1_000
 
 export function expiry(options: ExpiryOptions): Promise<ExpiryReport> {

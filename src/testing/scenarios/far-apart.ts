@@ -1,6 +1,7 @@
 /**
- * Three nodes far from each other, with their default settings: what reads and writes take at the leader and elsewhere,
- * how long writes stop when the leader dies or stands still, and that nobody is elected without need.
+ * Wide-area scenario: three distant nodes with default settings. It measures read and write latency on the leader and
+ * on a follower, and the write outage when the leader dies or stalls. It also checks that there is no needless
+ * election.
  */
 import assert from 'node:assert/strict'
 import type { Connection } from '../../client/connection.ts'
@@ -10,9 +11,9 @@ import type { NodeProcess } from '../processes/node-process.ts'
 
 export interface FarApartOptions {
   readonly rttMs: number
-  /** Of each kind of command. */
+  /** The number of commands of each kind. */
   readonly commands: number
-  /** Leaders lost, in turn killed and frozen. */
+  /** The number of leader failures, alternately killed and frozen. */
   readonly losses: number
 }
 
@@ -78,7 +79,7 @@ async function timeOf(connection: Connection, name: string, args: readonly strin
   return Math.round(performance.now() - beganMs)
 }
 
-/** The leader goes away; what a write at another node takes that is given right then. */
+/** Fails the leader and returns the latency of a write that is sent to another node at that time. */
 async function lose(cluster: TestCluster, signal: 'SIGKILL' | 'SIGSTOP'): Promise<number> {
   const leader = await cluster.leader()
   const [other] = cluster.others(leader) as [NodeProcess]

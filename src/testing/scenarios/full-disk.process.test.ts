@@ -1,4 +1,4 @@
-/** Full disks, for real. The long form is the same: npm run faults -- full-disk. */
+/** Test of real full disks. npm run faults -- full-disk runs the same scenario. */
 import { test } from 'node:test'
 import { fullDisk } from './full-disk.ts'
 

@@ -1,6 +1,7 @@
 /**
- * The nodes' filesystems fill up for real: writes that grow data are refused, deleting and reading work, no
- * acknowledged write is lost; with space back the cluster goes on by itself. Then with not a byte left.
+ * Full-disk scenario with real filesystems. Writes that grow the data are refused, deletes and reads work, and no
+ * acknowledged write is lost. Once space is freed, the cluster recovers by itself. This is then repeated with no free
+ * byte left.
  */
 import assert from 'node:assert/strict'
 import { mkdtemp, rm } from 'node:fs/promises'
@@ -34,7 +35,7 @@ const FLAGS = {
   'low-space-bytes': 24 * MiB,
 }
 
-/** Null when this machine does not let us mount a filesystem. */
+/** Returns null if mounting a filesystem is not permitted. */
 export async function fullDisk(): Promise<FullDiskReport | null> {
   const folder = await mkdtemp(join(tmpdir(), 'kvorum-disks-'))
   const disks: SmallDisk[] = []
@@ -59,15 +60,15 @@ async function fillAndFree(cluster: TestCluster, disks: readonly SmallDisk[]): P
   await cluster.node(1).command('DEL', 'first:nothing', 'spare')
   await verifyAll(first, cluster.node(2))
   await Promise.all(disks.map((disk) => disk.free()))
-  // One that leads from now on may not have heard yet that the others have room.
+  // A new leader may not have heard yet that the others have space.
   const second = await until('writes to be accepted again', () =>
     writeAll(cluster.node(0), { prefix: 'second', count: SECOND_KEYS, valueBytes: VALUE_BYTES }),
   )
-  // What a node lacks would have to go into its reserve.
+  // Otherwise a lagging node would have to use its reserve to catch up.
   await cluster.settled()
-  // Not a byte left: whatever that does to the processes, nothing acknowledged may be lost.
+  // No byte is left. Whatever that does to the processes, nothing acknowledged may be lost.
   await until('every node to see that its disk is full', async (saw) => {
-    // Again and again: a merge that ends gives space back.
+    // Refill on every attempt, because a finished compaction frees space.
     await Promise.all(disks.map((disk) => disk.fill()))
     const views = await Promise.all(cluster.nodes.map((node) => node.status()))
     saw(views.map(({ name, space }) => ({ name, space })))
@@ -88,8 +89,8 @@ async function fillAndFree(cluster: TestCluster, disks: readonly SmallDisk[]): P
 }
 
 /**
- * Writes until every node refuses. Merges under way at the first refusal may give so much space back that growth is
- * rightly accepted again: then there is more to write.
+ * Writes until every node refuses. Compactions that are running at the first refusal may free enough space for growth
+ * to be rightly accepted again, in which case it keeps writing.
  */
 async function writeUntilFull(cluster: TestCluster, prefix: string): Promise<Writer[]> {
   const writers: Writer[] = []
@@ -109,7 +110,7 @@ async function writeUntilRefused(cluster: TestCluster, prefix: string): Promise<
   return writer
 }
 
-/** Deleting is a way out of a full disk: the space comes back without anybody's help. */
+/** Deleting is a way out of a full disk: the space is reclaimed without manual intervention. */
 async function deleteUntilAccepted(
   cluster: TestCluster,
   disks: readonly SmallDisk[],
@@ -126,7 +127,7 @@ async function deleteUntilAccepted(
   await growthAccepted(cluster)
 }
 
-/** Does every node refuse to let data grow, and read all the same? Any other failure is thrown. */
+/** Whether every node refuses to grow the data but still serves reads. Throws on any other failure. */
 async function isGrowthRefused(cluster: TestCluster): Promise<boolean> {
   let refused = 0
   for (const node of cluster.nodes) {

@@ -1,6 +1,7 @@
 /**
- * R4: the disk of the leader hangs under load while its process is well. It withholds its heartbeats and another one
- * leads; when the disk answers again it follows. No increment is lost or counted twice.
+ * Hanging-disk scenario (R4): the leader's disk hangs under load while its process stays healthy. The leader withholds
+ * its heartbeats so that another node takes over, and rejoins as a follower when the disk recovers. No increment may be
+ * lost or counted twice.
  */
 import assert from 'node:assert/strict'
 import { mkdtemp, rm } from 'node:fs/promises'
@@ -28,7 +29,7 @@ const FLAGS = { 'segment-bytes': 4 * 1024 * 1024, 'low-space-bytes': 32 * 1024 *
 const ANSWERS_BEFORE = 5
 const ANSWERS_AFTER = 20
 
-/** Null when this machine does not let us make and freeze a filesystem. */
+/** Returns null if creating and freezing a filesystem is not permitted. */
 export async function hangingDisk(options: HangingDiskOptions): Promise<HangingDiskReport | null> {
   const folder = await mkdtemp(join(tmpdir(), 'kvorum-frozen-'))
   const disks: FreezableDisk[] = []
@@ -56,7 +57,7 @@ async function runRounds(
   try {
     for (let round = 0; round < options.rounds; round++) gaps.push(await hang(cluster, disks, load))
   } finally {
-    // A process on a frozen disk cannot be ended.
+    // A process on a frozen disk cannot be killed.
     for (const disk of disks) await disk.thaw()
   }
   await load.stop()

@@ -1,4 +1,4 @@
-/** Linearizability of real nodes under faults. The long form: npm run faults -- histories. */
+/** Linearizability test of real nodes under faults. npm run faults -- histories runs the long version. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { histories } from './histories.ts'

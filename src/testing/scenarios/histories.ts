@@ -1,7 +1,7 @@
 /**
- * Clients read and write the same few keys through all nodes while nodes are killed, frozen and told to leave; what
- * they asked and were told is recorded, and a checker judges whether one copy of the data could have answered so. The
- * clients send nothing twice: an outcome that is not known stays so.
+ * Linearizability scenario: clients read and write a few shared keys through all nodes while nodes are killed, frozen
+ * and shut down. Their history is recorded, and a checker decides whether a single copy of the data could have produced
+ * it. Clients never resend, so an unknown outcome stays unknown.
  */
 import assert from 'node:assert/strict'
 import type { Connection } from '../../client/connection.ts'
@@ -27,11 +27,11 @@ export interface HistoriesReport extends HistoriesOptions {
   readonly machine: { readonly cores: number; readonly load1: number }
 }
 
-/** Of each kind. */
+/** The number of keys of each kind. */
 const KEYS = 4
 const OPERATIONS_BEFORE = 200
 const OPERATIONS_AFTER = 300
-/** A client that was refused looks elsewhere after this time. */
+/** A refused client tries another node after this time. */
 const RETRY_MS = 20
 /** Longer than the election timeout: another node leads by then. */
 const FROZEN_OPERATIONS = 200
@@ -124,7 +124,7 @@ class Recorder {
     this.#clients = Array.from({ length: clients }, (_, client) => this.#run(client))
   }
 
-  /** Waits for further answers. */
+  /** Waits for `count` more replies. */
   async more(count: number): Promise<void> {
     const target = this.#answered + count
     await Promise.race([
@@ -134,12 +134,12 @@ class Recorder {
     ])
   }
 
-  /** No client begins another operation. */
+  /** Stops clients from starting new operations. */
   halt(): void {
     this.#isStopped = true
   }
 
-  /** After halt(): everything is answered or given up. */
+  /** After halt(), waits until every operation is answered or abandoned. */
   async ended(): Promise<void> {
     await Promise.all(this.#clients)
   }
@@ -153,7 +153,7 @@ class Recorder {
     }
   }
 
-  /** Until the connection breaks, or the node refuses. */
+  /** Runs operations until the connection breaks or the node refuses one. */
   async #use(connection: Connection, client: number): Promise<void> {
     let isGood = true
     while (isGood && !this.#isStopped) {
@@ -202,14 +202,14 @@ class Recorder {
       const replies = await Promise.all(words.map((each) => connection.send(each)))
       const last = replies.find((reply) => reply.kind === 'error') ?? (replies[2] as Reply)
       throwError(last)
-      // WATCH sees every change, one that was undone too: without success nothing is known of the value.
+      // WATCH sees every change, even one that was undone, so a failed EXEC reveals nothing about the value.
       return last.kind === 'array' ? { kind: 'flag', flag: true } : null
     })
   }
 
   /**
-   * Records what came of operation `id` (null: no effect, and nothing learnt); false when this connection is of no
-   * further use.
+   * Records the outcome of operation `id`, where null means no effect and no information. Returns false if the
+   * connection is no longer usable.
    */
   async #settle(id: number, work: () => Promise<KeyOutput | null>): Promise<boolean> {
     try {

@@ -1,4 +1,6 @@
-/** The native HTTP API on a real cluster: races, failovers, watches by our own reader, undici and a browser. */
+/**
+ * Tests of the native HTTP API on a real cluster: races, failovers, and watches by our reader, undici and a browser.
+ */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { EventSource } from 'undici'

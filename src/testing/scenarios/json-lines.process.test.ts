@@ -1,6 +1,6 @@
 /**
- * Lines of text answered in JSON (--inline json): every request line of the primary/secondary store's users, its client
- * class through failovers, and senders that break the rules.
+ * Tests of the line protocol with JSON replies (--inline json): every request of the primary/secondary store, its
+ * client class through failovers, and misbehaving senders.
  */
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
@@ -38,7 +38,7 @@ async function ask(node: NodeProcess, line: string): Promise<string> {
   }
 }
 
-/** A test whose primary stays one. */
+/** A test that requires the primary not to change. */
 function steadyTest(name: string, check: () => Promise<void>): void {
   test(name, () => steady(cluster, check, lookForPrimary))
 }
@@ -195,7 +195,7 @@ describe('KVStoreClient', () => {
     await client.set('before', 'the failover')
     const old = primary
     await old.kill()
-    // A write that was under way may have an unknown outcome; those after it must work.
+    // A write in flight may have an unknown outcome, but later ones must succeed.
     await until('writes work again', async () => (await client.set('after', 1)).status === 'OK')
     assert.deepEqual(await client.get('before'), { status: 'OK', value: 'the failover' })
     const status = await until('the primary', async () => {

@@ -1,6 +1,6 @@
 /**
- * A program written for KalamDB's client, with nothing changed but its address: it logs in, writes, and keeps a list
- * up to date, through the loss of its node.
+ * Test of an application written for KalamDB's client, with only its address changed. It logs in, writes, and keeps a
+ * list up to date through the loss of its node.
  */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -14,7 +14,7 @@ import type { NodeProcess } from '../processes/node-process.ts'
 const LOGIN = '/v1/api/auth/login'
 const LIST = 'SELECT id, title, done FROM app.todos WHERE done = false'
 
-/** As the list has it. */
+/** A row as it appears in the list. */
 function todo(id: number, title: string): Record<string, unknown> {
   return { id: `${id}`, title, done: false }
 }
@@ -31,7 +31,7 @@ test("a program made for KalamDB's client goes on at another node when its own d
       assert.equal(answer.status, 200, answer.text)
       return answer.text
     }
-    // The fields of both generations, and each token at every node.
+    // The field names of both generations of the client work, and every token is valid on every node.
     const { refresh_token } = JSON.parse(await post(own, LOGIN, { username: 'ann', password: 'kalamdb123' }))
     const renewed = JSON.parse(await post(other, '/v1/api/auth/refresh', {}, refresh_token))
     await post(leader, LOGIN, { user: 'ann', password: 'kalamdb123' })

@@ -1,6 +1,6 @@
 /**
- * The Django store's interface against a cluster that was started with REPLICA_NODES: every request line that its users
- * know, what its documents promised and it did not keep, and the loss of nodes.
+ * Tests of the Django store's API on a cluster started with REPLICA_NODES: every request that its users know, the
+ * guarantees that it documented but did not keep, and the loss of nodes.
  */
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
@@ -63,14 +63,14 @@ async function range(node: NodeProcess, query: string): Promise<Page> {
   return JSON.parse(text) as Page
 }
 
-/** Status and whole body. */
+/** Asserts the status and the whole body. */
 async function expect(answer: Promise<HttpAnswer>, status: number, body: string): Promise<void> {
   const got = await answer
   assert.deepEqual([got.status, got.text], [status, body])
   if (body !== '') assert.equal(got.headers['content-type'], 'application/json')
 }
 
-/** All that it says of its health, when every node hears every other. */
+/** Asserts the complete health report of a cluster in which every node hears every other. */
 async function assertHealthy(node: NodeProcess): Promise<void> {
   const { status, text } = await at(node, `${BASE}/health/`)
   assert.equal(status, 200)
@@ -221,7 +221,7 @@ describe('requests and answers', () => {
       key: `many:${String(i).padStart(5, '0')}`,
       value: `${i}`,
     }))
-    // A slow machine may not know the outcome in time, and says so.
+    // On a slow machine the outcome may be reported as unknown.
     const answer = await until('the batch to be applied', async () => {
       const one = await batch(nodes[2], items)
       return one.status === 504 ? null : one
@@ -340,7 +340,7 @@ describe('hostile requests', () => {
 
 describe('the cluster', () => {
   test('health counts the nodes and names the others as REPLICA_NODES does', async () => {
-    // A node that was not heard for a moment counts as unhealthy for that moment.
+    // A node that is briefly silent counts as unhealthy for that time.
     for (const node of nodes)
       await until(`${node.name} to hear all`, async () => {
         await assertHealthy(node)
@@ -367,14 +367,14 @@ describe('the cluster', () => {
   test('one down: writes go on; two down: 500 at once and stale reads; healed: all agree', async () => {
     await nodes[2].kill()
     for (const node of [nodes[0], nodes[1]]) {
-      // Refused for a moment, when the other one stands still.
+      // The write is refused briefly if the other node stalls.
       await until('a write to be taken', async (saw) => {
         const answer = await put(node, `one-down:${node.name}`, 'yes')
         saw(answer.text)
         return answer.status === 201 || answer.status === 200
       })
     }
-    // What is stale afterwards is then whole.
+    // Wait until all is applied, so that later stale reads are complete.
     await cluster.settled()
     await nodes[1].kill()
     await until('the loss to be known', async () => {

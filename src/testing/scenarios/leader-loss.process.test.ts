@@ -1,4 +1,4 @@
-/** The leader goes away under load of real clients. The long form: npm run faults -- leader-loss. */
+/** Tests of leader failure under load from real clients. npm run faults -- leader-loss runs the long version. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { leaderLoss, sqlLeaderLoss } from './leader-loss.ts'

@@ -1,6 +1,6 @@
 /**
- * The leader goes away under load, once per round: killed, frozen or told to leave. Clients of the other
- * nodes must not notice more than a pause; no increment may be lost or counted twice.
+ * Leader failure scenario: once per round the leader is killed, frozen or shut down under load. Clients of the other
+ * nodes must notice no more than a pause, and no increment may be lost or counted twice.
  */
 import assert from 'node:assert/strict'
 import type { ClientLoad } from '../processes/client-load.ts'
@@ -13,7 +13,7 @@ import { SqlLoad } from '../processes/sql-load.ts'
 export interface LeaderLossOptions {
   readonly signal: 'SIGKILL' | 'SIGSTOP' | 'SIGTERM'
   readonly rounds: number
-  /** Clients over all nodes, a quarter of each kind. */
+  /** The number of clients over all nodes, a quarter of each kind. */
   readonly clients: number
 }
 
@@ -28,12 +28,12 @@ export interface LossReport {
 
 export interface LeaderLossReport extends LossReport {
   readonly signal: string
-  /** Increments counted beyond the acknowledged ones, all of clients of lost nodes. */
+  /** Increments counted beyond the acknowledged ones, all from clients of failed nodes. */
   readonly resent: number
 }
 
 const COPIED = ['accounts', 'counters', 'transfers']
-/** Answers at every surviving node that show that the service is back. */
+/** Replies from every surviving node that show that the service is available. */
 const ANSWERS_BEFORE = 5
 const ANSWERS_AFTER = 20
 
@@ -46,8 +46,8 @@ export function leaderLoss(options: LeaderLossOptions): Promise<LeaderLossReport
 }
 
 /**
- * The same under clients that write to tables, whose repeats never count: with kill -9. Live queries at every node keep
- * copies meanwhile, which in the end are what each node answers.
+ * The same with SIGKILL and SQL clients, whose retries never count twice. Meanwhile live queries on every node maintain
+ * copies of the tables, which must finally match every node.
  */
 export function sqlLeaderLoss(options: Omit<LeaderLossOptions, 'signal'>): Promise<LossReport> {
   return withCluster({ flags: { ...NO_REFUSALS, 'sql-timeout': 100_000 } }, async (cluster) => {
@@ -68,7 +68,7 @@ export function sqlLeaderLoss(options: Omit<LeaderLossOptions, 'signal'>): Promi
   })
 }
 
-/** All rounds; then the clients are stopped. */
+/** Runs all rounds, then stops the clients. */
 async function loseLeaders(
   cluster: TestCluster,
   load: ClientLoad,
@@ -82,7 +82,7 @@ async function loseLeaders(
   return { rounds, clients, acknowledged, gapMs: summarize(gaps), machine: { ...machine(), load1 } }
 }
 
-/** One round; the longest pause that clients of the survivors saw. */
+/** Runs one round and returns the longest pause that clients of the survivors saw. */
 async function loseLeader(
   cluster: TestCluster,
   load: ClientLoad,
@@ -111,12 +111,12 @@ async function loseLeader(
   return gap
 }
 
-/** Every counter against what its client was told; how much was counted beyond that. */
+/** Compares every counter with its acknowledged increments and returns the total excess. */
 function judge(cluster: TestCluster, load: Load, signal: NodeJS.Signals): Promise<number> {
   for (const { key, kind, errors } of load.clients) {
-    // A frozen node's own clients may be told that the outcome is not known; nobody else may.
+    // Only the clients of a frozen node may get an unknown outcome.
     if (signal !== 'SIGSTOP') assert.deepEqual(errors, [], `${key} (${kind}) saw errors`)
   }
-  // R17: what a leaving node has read is answered, and what it has not read is not executed.
+  // R17: a node that shuts down answers what it has read and does not execute what it has not read.
   return load.judge(cluster.node(0), (counter) => (signal === 'SIGTERM' ? 0 : counter.mayAdd))
 }

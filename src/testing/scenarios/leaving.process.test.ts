@@ -1,5 +1,5 @@
 /**
- * SIGTERM with pipelines in flight, and half-closed connections. The long form: npm run faults -- leaving.
+ * Test of SIGTERM with pipelines in flight, and of half-closed connections. Long version: npm run faults -- leaving.
  */
 import { test } from 'node:test'
 import { leaving } from './leaving.ts'

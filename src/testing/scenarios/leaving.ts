@@ -1,6 +1,4 @@
-/**
- * R17, seen by plain sockets: what a leaving node has read is answered, what it has not read is not executed.
- */
+/** Graceful shutdown scenario (R17) on plain sockets: a node answers what it has read and executes nothing else. */
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { connect, type Socket } from 'node:net'
@@ -12,7 +10,7 @@ import { until } from '../processes/wait.ts'
 
 export interface LeavingOptions {
   readonly rounds: number
-  /** Increments that each connection has under way when the node is told to leave. */
+  /** Increments in flight on each connection when the node gets SIGTERM. */
   readonly pipeline: number
   readonly connections: number
 }
@@ -86,7 +84,7 @@ class Pipeline {
     this.#socket.write(`INCR ${this.#key}\r\n`.repeat(count))
   }
 
-  /** Compares what was answered with what was counted; the number of answers. */
+  /** Compares the replies with the counter and returns their number. */
   async judge(cluster: TestCluster): Promise<number> {
     await until(`the end of ${this.#key}`, () => this.#end !== 'none')
     const { replies } = this

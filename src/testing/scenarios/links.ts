@@ -1,6 +1,7 @@
 /**
- * Real processes over links as they are between places: slow ones, under more load than they carry, and ones that break
- * while a write is on its way. Load gets what the link can carry; a write of unknown outcome does not come back later.
+ * Network link scenarios with real processes: slow links under more load than they can carry, and links that break
+ * while a write is in flight. Throughput must match the link's capacity, and a write of unknown outcome must not take
+ * effect later.
  */
 import assert from 'node:assert/strict'
 import { replyText } from '../../client/reply.ts'
@@ -12,7 +13,7 @@ import { pause, until } from '../processes/wait.ts'
 
 export interface OverloadReport {
   readonly done: number
-  /** Surely not applied. */
+  /** Writes that were definitely not applied. */
   readonly refused: number
   readonly unknown: number
 }
@@ -27,7 +28,7 @@ async function onHosts<T>(use: (cluster: TestCluster, hosts: Hosts) => Promise<T
   }
 }
 
-/** `rounds` writes through a follower that is cut off for `cutMs`, while the others write the same key. */
+/** Sends `rounds` writes through a follower that is partitioned for `cutMs`, while the others write the same key. */
 export function lateWrites({ rounds, cutMs }: { rounds: number; cutMs: number }): Promise<void> {
   return onHosts(async (cluster, hosts) => {
     for (let round = 0; round < rounds; round++) {
@@ -45,7 +46,7 @@ export function lateWrites({ rounds, cutMs }: { rounds: number; cutMs: number })
       await pause(cutMs)
       await hosts.heal(cluster.nodes.indexOf(follower))
       await follower.ready()
-      // Whatever the kernels still held has been sent by the time that a connection of before would have woken up.
+      // Wait until an old connection would have retransmitted whatever the kernels still held.
       await until('a write through the follower', async () => follower.command('SET', 'after', `${round}`))
       await pause(cutMs)
       for (const node of cluster.nodes)

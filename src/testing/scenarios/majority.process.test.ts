@@ -1,4 +1,4 @@
-/** One and two of three nodes away. The long form: npm run faults -- majority. */
+/** Test with one and two of three nodes down. npm run faults -- majority runs the long version. */
 import { test } from 'node:test'
 import { majority } from './majority.ts'
 

@@ -1,5 +1,6 @@
 /**
- * One node of three away: everything works. Two away: refused with the documented error, and nothing hangs.
+ * Quorum scenario: with one of three nodes down everything works. With two down, commands are refused with the
+ * documented error and nothing hangs.
  */
 import assert from 'node:assert/strict'
 import { ReplyError, replyText } from '../../client/reply.ts'
@@ -12,14 +13,12 @@ import { type Writer, writeAll } from '../processes/writer.ts'
 
 export interface MajorityOptions {
   readonly rounds: number
-  /** Writes of each stage. */
+  /** Writes per stage. */
   readonly writes: number
 }
 
 export interface MajorityReport extends MajorityOptions {
-  /**
-   * Of commands given to the node that is left, in milliseconds; the first ones after the second loss apart.
-   */
+  /** Time until the last node refuses a command, in milliseconds. The first one after the second loss is separate. */
   readonly firstRefusalMs: Summary
   readonly refusalMs: Summary
   readonly machine: { readonly cores: number; readonly load1: number }
@@ -36,21 +35,21 @@ export function majority(options: MajorityOptions): Promise<MajorityReport> {
     for (let round = 0; round < options.rounds; round++) {
       const write = async (node: NodeProcess, stage: string): Promise<void> => {
         const prefix = `majority:${round}:${stage}:${node.name}`
-        // While one is away, one that stands still for a second is a majority lost: refused, it is written again.
+        // With one node down, a one-second stall of another loses the quorum, so refused writes are retried.
         writers.push(
           await until(`the writes of ${prefix}`, () =>
             writeAll(node, { prefix, count: options.writes, valueBytes: VALUE_BYTES }),
           ),
         )
       }
-      // The leader goes first in even rounds, last in odd ones.
+      // The leader is killed first in even rounds and second in odd ones.
       const leader = await cluster.leader()
       const [a, b] = cluster.others(leader) as [NodeProcess, NodeProcess]
       const [one, two, left] = round % 2 === 0 ? [leader, a, b] : [a, leader, b]
       await one.kill()
       for (const node of [two, left]) await write(node, 'two')
       await two.kill()
-      // A leader that has not noticed yet may have proposed it: then its outcome is not known, and it says so.
+      // A leader that has not noticed yet may have proposed the write, and then reports an unknown outcome.
       first.push(await refusalMs(left, 'SET', [errors.NO_QUORUM.resp, errors.UNKNOWN_OUTCOME.resp]))
       await until('no majority to be reported', async () => !(await left.status()).quorum)
       for (let i = 0; i < REFUSED_COMMANDS; i++)
@@ -71,7 +70,7 @@ export function majority(options: MajorityOptions): Promise<MajorityReport> {
   })
 }
 
-/** Gives a command that must be refused for want of a majority; how long that took. */
+/** Sends a command that must be refused for lack of a quorum, and returns how long that took. */
 async function refusalMs(
   node: NodeProcess,
   name: 'GET' | 'SET',
@@ -91,7 +90,7 @@ async function refusalMs(
   }
 }
 
-/** What needs no cluster is answered, and the node tells the truth about itself. */
+/** Checks that local commands still work and that the node reports its state truthfully. */
 async function answersLocally(node: NodeProcess): Promise<void> {
   assert.equal(replyText(await node.command('PING')), 'PONG')
   assert.match(

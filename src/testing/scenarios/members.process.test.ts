@@ -1,4 +1,4 @@
-/** Membership changes of real nodes. The long form: npm run faults -- members. */
+/** Test of membership changes on real nodes. npm run faults -- members runs the long version. */
 import { test } from 'node:test'
 import { members } from './members.ts'
 

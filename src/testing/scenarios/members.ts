@@ -1,6 +1,6 @@
 /**
- * A node alone grows to three, one of them is wiped and replaced, one is removed: by the commands that a
- * person types, under light load, with every counter exact.
+ * Membership scenario: a single node grows to three, one is wiped and replaced, and one is removed. It uses the
+ * operator's commands under light load, and every counter must be exact.
  */
 import assert from 'node:assert/strict'
 import { rm } from 'node:fs/promises'
@@ -13,7 +13,7 @@ import { until } from '../processes/wait.ts'
 import { writeAll } from '../processes/writer.ts'
 
 export interface MembersOptions {
-  /** Keys there before the first node joins. */
+  /** Keys written before the first node joins. */
   readonly writes: number
   readonly clients: number
 }

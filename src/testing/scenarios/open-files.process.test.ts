@@ -1,11 +1,14 @@
-/** A node whose limit on open files is below --max-clients (ulimit -n): nobody vanishes, and the store goes on. */
+/**
+ * Test of a node whose open-file limit (ulimit -n) is below --max-clients: no client is dropped silently, and the store
+ * keeps working.
+ */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { RespClient } from '../clients/resp-client.ts'
 import { RawClient } from '../frontends/door-fixture.ts'
 import { withCluster } from '../processes/cluster.ts'
 
-/** More than the modules of the program, which are all open for a moment. */
+/** More than the number of the binary's modules, which are all open briefly at startup. */
 const OPEN_FILES = 400
 const LOW_LIMIT = { host: '127.0.0.1', prefix: ['sh', '-c', `ulimit -n ${OPEN_FILES}; exec "$0" "$@"`] }
 
@@ -25,7 +28,7 @@ test('R20: clients beyond the limit on open files are told so, counted and logge
       else assert.equal(answer, '-ERR max number of clients reached\r\n')
     }
     assert.equal(served, Number(shown))
-    // The store and the log have what they need.
+    // The store and the log still have the descriptors that they need.
     assert.equal(await witness.text('SET', 'a', 'b'), '+OK\r\n')
     const rejected = clients.length + 1 - served
     assert.match(await witness.text('INFO', 'stats'), new RegExp(`rejected_connections:${rejected}\r`))

@@ -1,4 +1,4 @@
-/** Partitions between nodes. The long form: npm run faults -- partition. */
+/** Tests of network partitions between nodes. npm run faults -- partition runs the long version. */
 import { test } from 'node:test'
 import { hasNamespaces } from '../processes/namespaces.ts'
 import { BOTH_WAYS, ONE_WAY, partition } from './partition.ts'

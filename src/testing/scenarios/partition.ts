@@ -1,7 +1,7 @@
 /**
- * A node is cut off from the others, in both directions or in one, while clients reach all of them: the leader and a
- * follower in turn. The cut-off node refuses, the majority serves; healed, it follows. No increment is lost or counted
- * twice.
+ * Partition scenario: the leader or a follower is isolated from the other nodes, in one or both directions, while
+ * clients still reach all of them. The isolated node refuses commands and the majority keeps serving. After the
+ * partition heals, the node rejoins as a follower. No increment may be lost or counted twice.
  */
 import assert from 'node:assert/strict'
 import { must } from '../../lib/assert.ts'
@@ -12,7 +12,7 @@ import { type Direction, Hosts } from '../processes/namespaces.ts'
 import type { NodeProcess } from '../processes/node-process.ts'
 import { until } from '../processes/wait.ts'
 
-/** Who is cut off in a round, and how. */
+/** Which node is isolated in a round, and in which direction. */
 export interface Cut {
   readonly who: 'leader' | 'follower'
   readonly direction: Direction
@@ -30,7 +30,7 @@ export const ONE_WAY: readonly Cut[] = [
 ]
 
 export interface PartitionOptions {
-  /** One per round, from the first again. */
+  /** One per round, cycling through the list. */
   readonly cuts: readonly Cut[]
   readonly rounds: number
   readonly clients: number
@@ -38,7 +38,7 @@ export interface PartitionOptions {
 
 export interface PartitionReport extends PartitionOptions {
   readonly acknowledged: number
-  /** Longest time without a successful write at the majority's nodes, in milliseconds, by who was cut off. */
+  /** Longest time without a successful write on the majority side, in milliseconds, by the isolated node's role. */
   readonly leaderGapMs: Summary
   readonly followerGapMs: Summary
   readonly machine: { readonly cores: number; readonly load1: number }
@@ -85,7 +85,7 @@ async function runRounds(
   }
 }
 
-/** The longest pause that clients of the majority saw. */
+/** Returns the longest pause that clients of the majority saw. */
 async function servesWithout(
   cluster: TestCluster,
   load: Load,
@@ -113,7 +113,7 @@ async function healed(cluster: TestCluster, hosts: Hosts, load: Load, cut: NodeP
   await load.answers(cluster.nodes, ANSWERS_BEFORE)
 }
 
-/** Reads and writes alike: what it holds may be old. */
+/** It must refuse reads as well as writes, because its data may be stale. */
 async function refuses(node: NodeProcess): Promise<void> {
   const refused = [() => node.command('SET', 'cut', '1'), () => node.command('GET', 'cut')]
   for (const command of refused)

@@ -1,6 +1,6 @@
 /**
- * Lines of text in their plain form (--inline plain): every request line of simple-kv's users at every node, its
- * command line kv-cli.sh, the loss of nodes, and senders that break the rules.
+ * Tests of the plain line protocol (--inline plain): every simple-kv request on every node, its kv-cli.sh, the loss of
+ * nodes, and misbehaving senders.
  */
 import assert from 'node:assert/strict'
 import { writeFile } from 'node:fs/promises'
@@ -27,7 +27,7 @@ after(() => cluster.close())
 
 const port = (index: number): number => cluster.node(index).options.httpPort
 
-/** The lines answered to one line, sent over the port that serves everything. */
+/** Sends one line to the port that serves all protocols and returns the reply. */
 async function ask(index: number, line: string): Promise<string> {
   const client = await LinesClient.connect(port(index))
   try {
@@ -195,7 +195,7 @@ test('kv-cli.sh gives the password of its environment', async () => {
 })
 
 describe('kv-cli.sh', () => {
-  /** Words with '=' are for its environment. */
+  /** Arguments that contain '=' are environment variables. */
   const cli = (...words: string[]) => {
     const ports = [0, 1, 2].map(port).join(' ')
     return runCli(`KV_NODES=${ports}`, ...words)
@@ -307,7 +307,7 @@ test('one of three down: writes go on; two down: refused, and reads answer; heal
   const [one, two] = cluster.others(leader) as [NodeProcess, NodeProcess]
   const indexOf = (node: NodeProcess): number => cluster.nodes.indexOf(node)
   await one.kill()
-  // Refused for a moment, when the other one stands still.
+  // The write is refused briefly if the other node stalls.
   await until('the write', async () => (await ask(indexOf(leader), 'SET down one')) === 'OK')
   assert.equal(await ask(indexOf(two), 'GET down'), 'one')
   await two.kill()
@@ -319,7 +319,7 @@ test('one of three down: writes go on; two down: refused, and reads answer; heal
   for (const index of [0, 1, 2]) assert.equal(await ask(index, 'GET down'), 'one')
 })
 
-/** A server that ends each connection with `answer`, '' = none; `use` gets the setting that makes it node1. */
+/** Runs a server that ends each connection with `answer` ('' for none). `use` gets the setting that makes it node1. */
 async function withServer(answer: string, use: (nodes: string) => Promise<void>): Promise<void> {
   const server = createServer((socket) => {
     socket.on('error', () => {})

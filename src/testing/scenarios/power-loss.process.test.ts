@@ -1,4 +1,4 @@
-/** kill -9 of all nodes at once. The long form: npm run faults -- power-loss. */
+/** Test of killing all nodes at once with SIGKILL. npm run faults -- power-loss runs the long version. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { powerLoss } from './power-loss.ts'

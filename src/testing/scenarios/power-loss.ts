@@ -1,6 +1,5 @@
 /**
- * All nodes are killed at the same moment, under load, once per round. Every acknowledged write must be there
- * after.
+ * Power-loss scenario: all nodes are killed at once under load, once per round. Every acknowledged write must survive.
  */
 import { type TestCluster, withCluster } from '../processes/cluster.ts'
 import { machine } from '../processes/figures.ts'
@@ -9,7 +8,7 @@ import { Writer } from '../processes/writer.ts'
 
 export interface PowerLossOptions {
   readonly rounds: number
-  /** Counting clients; besides them one pipelining writer per node. */
+  /** The number of counting clients. Each node also has one pipelining writer. */
   readonly clients: number
 }
 
@@ -54,7 +53,7 @@ async function losePower(cluster: TestCluster, load: Load, round: number): Promi
   await Promise.all(writers.map((writer) => writer.done()))
   for (const node of cluster.nodes) node.start()
   await cluster.ready()
-  // Verified at once as well: a later round must not be what repairs it.
+  // Also verify right away, so that a later round cannot hide a loss by repairing it.
   for (const [i, writer] of writers.entries())
     await writer.verify(cluster.node((i + 1) % cluster.nodes.length))
   return writers

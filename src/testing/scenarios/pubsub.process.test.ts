@@ -1,4 +1,4 @@
-/** Pub/sub through the loss of leaders, with real clients. */
+/** Test of pub/sub through leader failures, with real clients. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { pubSubThroughKills } from './pubsub.ts'

@@ -1,7 +1,7 @@
 /**
- * Pub/sub through the loss of leaders: publishers and subscribers at all nodes, the leader killed once per round.
- * Subscribers of the survivors must get every acknowledged message, once, in the order of the log; whatever a
- * subscriber gets on one connection has no gap, and all see one order.
+ * Pub/sub failover scenario: publishers and subscribers on all nodes, with the leader killed once per round.
+ * Subscribers on the survivors must get every acknowledged message exactly once, in log order. The messages on any one
+ * connection must have no gap, and all subscribers must see the same order.
  */
 import assert from 'node:assert/strict'
 import { NO_REFUSALS, type TestCluster, withCluster } from '../processes/cluster.ts'
@@ -16,9 +16,9 @@ import {
 import { until } from '../processes/wait.ts'
 
 export interface PubSubOptions {
-  /** Times that the leader is killed. */
+  /** How often the leader is killed. */
   readonly rounds: number
-  /** Messages that each surviving publisher has acknowledged per round, before and after the kill. */
+  /** Acknowledged messages per surviving publisher and round, both before and after the kill. */
   readonly messages: number
 }
 
@@ -26,7 +26,7 @@ export interface PubSubReport {
   readonly rounds: number
   readonly subscribers: number
   readonly acknowledged: number
-  /** Publishes without an answer, all at killed nodes. */
+  /** Publishes that got no reply, all on killed nodes. */
   readonly unanswered: number
   readonly delivered: number
 }
@@ -99,7 +99,7 @@ async function moreAcknowledged(publishers: readonly Publisher[], count: number)
   )
 }
 
-/** The last message: whoever is subscribed gets it behind all others. */
+/** Publishes a final message, which every subscriber receives after all others. */
 async function publishEnd(cluster: TestCluster, subscribers: readonly Subscriber[]): Promise<void> {
   const connection = await cluster.node(0).connect()
   try {
@@ -125,7 +125,7 @@ function judge(
   )
   for (const segment of segments) assertNoGap(segment, numbers, byNumber)
   for (const subscriber of subscribers) {
-    // The first connection of a subscriber stood before anything was published.
+    // A subscriber's first connection was open before anything was published.
     const first = subscriber.segments[0] as string[]
     if (subscriber.breaks === 0)
       assert.equal(countOf(first, numbers), acknowledged.length, 'messages are missing')
@@ -145,7 +145,7 @@ function countOf(segment: readonly string[], numbers: ReadonlyMap<string, number
   return segment.filter((message) => numbers.has(message)).length
 }
 
-/** The acknowledged messages of one connection are a run of all acknowledged ones, each once. */
+/** One connection's acknowledged messages must be a contiguous run of all acknowledged ones, without duplicates. */
 function assertNoGap(
   segment: readonly string[],
   numbers: ReadonlyMap<string, number>,
@@ -159,7 +159,7 @@ function assertNoGap(
   assert.deepEqual(got, expected, 'acknowledged messages are missing, or out of order')
 }
 
-/** What two connections both got, they got in one order: messages without an acknowledgement, too. */
+/** Messages that two connections both received must be in the same order, including unacknowledged ones. */
 function assertSameOrder(segment: readonly string[], reference: readonly string[]): void {
   const inSegment = new Set(segment)
   const inReference = new Set(reference)

@@ -1,4 +1,4 @@
-/** redis-cli and redis-benchmark in all their modes, against a real node. */
+/** Tests of redis-cli and redis-benchmark in all their modes, against a real node. */
 import assert from 'node:assert/strict'
 import { existsSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -96,7 +96,7 @@ async function endless(cli: Cli): Promise<void> {
   assert.match((await monitor).text, /^OK\n\d+\.\d{6} \[0 127\.0\.0\.1:\d+\] .*"get" "seen"/s)
 }
 
-/** `script` gives redis-cli a terminal, whose width it would ask for otherwise. */
+/** `script` gives redis-cli a terminal. Its width is set because redis-cli would otherwise query it. */
 async function interactive(port: string): Promise<void> {
   if (!existsSync('/usr/bin/script')) return
   const command = `stty cols 120; redis-cli -p ${port} -a ${PASSWORD} --no-auth-warning`

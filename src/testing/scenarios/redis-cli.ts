@@ -1,6 +1,6 @@
 /**
- * redis-cli as people use it, against a real node: every mode that needs no replication, Lua or cluster, and what the
- * others say. Each run has a time limit; modes without an end are ended by it.
+ * Runner for the tests of redis-cli against a real node: every mode that needs no replication, Lua or cluster, and the
+ * errors of the others. Each run has a timeout, which also stops modes that never end.
  */
 import { spawn } from 'node:child_process'
 
@@ -14,16 +14,16 @@ export interface CliRun {
 
 export interface CliOptions {
   readonly input?: string | Buffer
-  /** The input is typed when the output has this; a terminal drops what comes earlier. */
+  /** The input is typed once the output matches this, because a terminal drops earlier input. */
   readonly prompt?: RegExp
-  /** Ends the program as soon as its output has this. */
+  /** The process is killed as soon as its output matches this. */
   readonly enough?: RegExp
 }
 
-/** Runs a program to its end, to `enough`, or to the limit. */
+/** Runs an executable until it exits, matches `enough` or times out. */
 export function runTool(program: string, args: readonly string[], options: CliOptions = {}): Promise<CliRun> {
   return new Promise((resolve, reject) => {
-    // Without an end, what is printed must not stay in the program's buffer.
+    // A process that never exits must not keep its output in a buffer.
     const words = options.enough === undefined ? [program, ...args] : ['stdbuf', '-oL', program, ...args]
     const child = spawn(words[0] as string, words.slice(1), { stdio: ['pipe', 'pipe', 'pipe'] })
     const [out, err] = [collect(child.stdout), collect(child.stderr)]

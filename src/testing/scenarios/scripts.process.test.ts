@@ -1,6 +1,6 @@
 /**
- * Scripts through real clients against three nodes: redlock 4 and 5 in the uses that their documents show, ioredis'
- * defineCommand, node-redis' defineScript, redis-cli --eval; and what is known after the leader is gone.
+ * Tests of scripts through real clients on three nodes: redlock 4 and 5 in their documented use cases, defineCommand of
+ * ioredis, defineScript of node-redis, redis-cli --eval, and which scripts are still known after the leader fails.
  */
 import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'
@@ -71,11 +71,11 @@ before(async () => {
   })
   for (const node of cluster.nodes) {
     const connection = new Redis5({ port: node.options.redisPort })
-    // The one whose node is killed tells of it.
+    // The client whose node is killed emits an error.
     connection.on('error', () => {})
     clients.push(connection)
   }
-  // A new cluster knows scripts once its leader has seen every member.
+  // A new cluster supports scripts once its leader has seen every member.
   for (const each of clients) await until('scripts', () => each.eval('return 1', 0).catch(() => null))
 })
 after(async () => {
@@ -96,7 +96,7 @@ function redlock(servers: readonly Redis5[], options: object = {}): Redlock {
 function redlock5(server: Redis5, options: object = {}): Redlock5 {
   const { default: Redlock } = load('redlock5')
   const locks = new Redlock([server], { retryCount: 0, ...options }) as Redlock5
-  // Contention is told here as well as by the promise.
+  // Contention is reported here as well as through the promise.
   locks.on('error', () => {})
   return locks
 }
@@ -199,7 +199,7 @@ describe('redlock 5', () => {
   })
 
   test('using: the lock is extended for as long as the routine runs, then released', async () => {
-    // So that it is extended after a fifth of a second, and a busy machine has a minute.
+    // The lock is extended after a fifth of a second, which leaves a busy machine a minute.
     const locks = redlock5(client(0), { driftFactor: 0.0001, automaticExtensionThreshold: 59_800 })
     const aborted = await locks.using(['five:used'], 60_000, async (signal) => {
       let last = await client(1).pttl('five:used')

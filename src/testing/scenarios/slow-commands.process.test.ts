@@ -1,4 +1,4 @@
-/** Slow commands on three real nodes with the default timeouts: every client gets its true answer. */
+/** Tests of slow commands on three real nodes with the default timeouts: every client gets its real reply. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { replyText } from '../../client/reply.ts'

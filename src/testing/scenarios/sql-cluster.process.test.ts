@@ -1,4 +1,7 @@
-/** Tables on a real cluster, whole and without one or two nodes. The long form: npm run faults -- sql-majority. */
+/**
+ * Tests of SQL on a real cluster, with all nodes and with one or two down. Long version: npm run faults --
+ * sql-majority.
+ */
 import { test } from 'node:test'
 import { withCluster } from '../processes/cluster.ts'
 import { clusterInTables, throughEveryNode, withoutOne, withoutTwo } from './sql-cluster.ts'
