@@ -23,7 +23,7 @@ function saved(): { cluster: SmallCluster; backup: CopiedBackup; source: Machine
   const source = must(cluster.machines[0], 'machine')
   for (let i = 0; i < KEYS; i++) cluster.run(source, ['set', `k${i}`, `${i} `.repeat(100)])
   cluster.run(source, ['hset', 'hash', 'field', 'value'])
-  cluster.run(source, ['set', 'expiring', 'value', 'EX', '100000'])
+  cluster.run(source, ['set', 'short', 'life', 'EX', '100'])
   return { cluster, source, backup: new CopiedBackup(cluster, source) }
 }
 
@@ -224,7 +224,9 @@ test('what was copied stays when a place hangs for longer than a link between no
   assert.deepEqual(answers, [null])
   machine.kill()
   cluster.startAll()
-  assert.deepEqual(content(cluster, machine), expected)
+  // The key with a TTL has expired during the restore, and DBSIZE counts it until the leader has deleted it.
+  cluster.pass(1_000)
+  assert.deepEqual(content(cluster, machine), expected.with(-1, `:${KEYS + 1}\r\n`))
 })
 
 function isFinished(machine: Machine, folder = 'data'): boolean {
