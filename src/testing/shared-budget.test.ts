@@ -1,4 +1,4 @@
-/** Q11 for the real users of the scheduler: different kinds of long work on one node share one time budget. */
+/** Tests of Q11 with the scheduler's real users: different kinds of long work on one node share one time budget. */
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,7 +1,8 @@
 /**
- * `npm run sim -- [--seeds N] [--seed S] [--core | --nodes | --clocks] [--ci] [--from S]`: deterministic simulation of
- * the Raft core, of whole nodes, and of whole nodes whose clocks are wrong. Prints progress, every failing seed with
- * its last events, and a closing line; ends with status 1 when a seed failed. `--seed S` replays exactly one.
+ * Simulation runner (`npm run sim -- [--seeds N] [--seed S] [--core | --nodes | --clocks] [--ci] [--from S]`):
+ * deterministic simulation of the Raft core, of whole nodes, and of whole nodes with wrong clocks. It prints progress,
+ * every failing seed with its last events, and a summary, and exits with status 1 if a seed failed. `--seed S` replays
+ * exactly one seed.
  */
 import { parseArgs } from 'node:util'
 import { runClockHistories, runClockHistory } from './clock-sim/history.ts'
@@ -10,7 +11,7 @@ import { runNodeSeeds } from './node-sim/seeds.ts'
 import { runNodeSeed } from './node-sim/simulation.ts'
 
 const CI = { core: 2_000, nodes: 50, clocks: 150 }
-/** Without --seeds. */
+/** The seed counts when --seeds is not given. */
 const USUAL = { core: 500, nodes: 50, clocks: 50 }
 const PROGRESS_MS = 2_000
 const TRACE_LINES = 400
@@ -120,7 +121,7 @@ function close(what: string, report: object, violation: string | null, tally: Ta
   }
 }
 
-/** Says now and then how far a run is. */
+/** Prints the progress of a run at intervals. */
 function progress(kind: string, count: number): () => void {
   let done = 0
   let saidMs = Date.now()

@@ -1,6 +1,6 @@
 /**
- * The sources as text, for the rules that no compiler checks: which file imports which, and what a file says with its
- * comments and strings blanked out. Reading, not parsing: the sources have one format, which the formatter enforces.
+ * Source scanner for the rules that no compiler checks: which file imports which, and a file's text with comments and
+ * strings blanked out. It matches patterns instead of parsing, because the formatter enforces a single format.
  */
 import { readdirSync, readFileSync } from 'node:fs'
 import { dirname, join, normalize } from 'node:path'
@@ -8,7 +8,7 @@ import { dirname, join, normalize } from 'node:path'
 export interface SourceImport {
   /** As written: './x.ts', 'node:fs', 'pino'. */
   readonly from: string
-  /** Nothing of it is left at run time. */
+  /** The import is erased at run time. */
   readonly typeOnly: boolean
 }
 
@@ -28,7 +28,7 @@ export function readSources(root: string): SourceFile[] {
     .map((path) => readSource(root, path))
 }
 
-/** Paths of all files below a folder, relative to the project, sorted. */
+/** The sorted paths of all files below a directory, relative to the project. */
 export function filesBelow(root: string, folder: string): string[] {
   return readdirSync(join(root, folder), { recursive: true, withFileTypes: true })
     .filter((entry) => entry.isFile())
@@ -61,7 +61,7 @@ function importsOf(text: string): SourceImport[] {
     const typeOnly = match[1] !== undefined || isTypeList(names)
     found.push({ from: match[3] ?? match[4] ?? '', typeOnly })
   }
-  // `import('./x.ts').Name` stands in a type; `await import('./x.ts')` loads.
+  // `import('./x.ts').Name` is a type reference, while `await import('./x.ts')` loads the module.
   for (const match of text.matchAll(DYNAMIC)) {
     found.push({ from: match[1] ?? '', typeOnly: match[2] !== undefined })
   }
@@ -86,7 +86,7 @@ export function localImports(file: SourceFile): { readonly path: string; readonl
     .map((entry) => ({ path: normalize(join(dirname(file.path), entry.from)), typeOnly: entry.typeOnly }))
 }
 
-/** Files that the file names in a string: workers and programs that are started by their URL. */
+/** Files that this file names in a string: workers and scripts that are started by URL. */
 export function namedFiles(file: SourceFile): string[] {
   const found = [...file.text.matchAll(/'(\.{1,2}\/[^'\n]+)\.(?:ts|js)'|siblingModule\('([^'\n]+)'/g)]
   return found.map((match) => normalize(join(dirname(file.path), `${match[1] ?? match[2]}.ts`)))
@@ -95,7 +95,7 @@ export function namedFiles(file: SourceFile): string[] {
 const BLANKED =
   /\/\*[\s\S]*?\*\/|\/\/[^\n]*|'(?:\\.|[^'\\\n])*'|"(?:\\.|[^"\\\n])*"|`(?:\\.|[^`\\$]|\$(?!\{))*`/g
 
-/** The text without comments and plain strings; line breaks stay, so that lines keep their numbers. */
+/** Blanks out comments and plain strings. Line breaks are kept, so that line numbers stay the same. */
 export function codeOnly(text: string): string {
   return text.replace(BLANKED, (match) => match.replace(/[^\n]/g, ' '))
 }

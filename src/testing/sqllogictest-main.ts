@@ -1,7 +1,7 @@
 /**
- * `npm run sqllogictest -- FOLDER [--only WORD] [--causes N] [--failures]`: runs the sqllogictest files of a folder
- * (.test, .slt, also gzipped) as 'postgresql' through the HTTP API of a node of its own, and prints how many records
- * passed, and why others did not.
+ * sqllogictest command (`npm run sqllogictest -- FOLDER [--only WORD] [--causes N] [--failures]`): runs the files in a
+ * directory (.test or .slt, optionally gzipped) as 'postgresql' through the HTTP API of a fresh node. It prints how
+ * many records passed and why the others failed.
  */
 import { readdirSync, readFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
@@ -37,7 +37,7 @@ function textOf(path: string): string {
 const all = readdirSync(folder)
   .filter((name) => FILE.test(name))
   .sort()
-/** The file that `include` names: folders may have become part of the names. */
+/** Resolves the file that `include` names. Directory names may have been folded into the file names. */
 const included = (name: string) => all.find((one) => one.endsWith(basename(name))) ?? name
 const parts = new Set(
   all.flatMap((name) =>

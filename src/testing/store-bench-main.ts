@@ -1,6 +1,6 @@
 /**
- * Measures one store on the real disk: load, overwrites, reads from memory and from disk, ranges; speed,
- * memory, write and space amplification. Run by hand: node dist/testing/store-bench.js [keys] [folder].
+ * LSM store benchmark on the real disk: loading, overwrites, reads from memory and disk, and ranges. It reports speed,
+ * memory, and write and space amplification. Run it by hand: node dist/testing/store-bench-main.js [keys] [folder].
  */
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -31,13 +31,13 @@ function promised<T>(action: (done: (error: Error | null, value: T) => void) => 
 
 const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve))
 
-/** 16 bytes, in no order. */
+/** Keys have 16 bytes and are unordered. */
 function keyOf(number: number): string {
   const mixed = Math.imul(number, 0x9e3779b1) >>> 0
   return `k${mixed.toString(36).padStart(7, '0')}${String(number).padStart(8, '0')}`
 }
 
-/** Applies `count` puts the way a replica does: entries of 1 000, a turn each, waiting when stalled. */
+/** Applies `count` puts as a replica does: one entry of 1 000 per event-loop iteration, waiting on write stalls. */
 async function write(store: Store, count: number, pick: (i: number) => number): Promise<void> {
   const value = random.bytes(VALUE_SIZE)
   for (let done = 0; done < count; ) {
@@ -86,7 +86,7 @@ function report(store: Store, writtenBytes: number, liveBytes: number): void {
   console.log(`  ${disk}, ${amplification}, ${memory}`)
 }
 
-/** Gets of keys that `pick` chooses, in batches of 64 as a replica fetches them. */
+/** Reads keys that `pick` chooses, in batches of 64, as a replica fetches them. */
 async function readAll(store: Store, count: number, pick: () => number): Promise<void> {
   let misses = 0
   let lastTurn = performance.now()

@@ -1,4 +1,4 @@
-/** The suffix of a test file says its tier (scripts/test.mjs). These tests keep the suffixes true. */
+/** Tests that each test file's suffix matches its tier (scripts/test.mjs). */
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import { test } from 'node:test'

@@ -1,7 +1,7 @@
 /**
- * Several nodes in a few lines, for clients that wait (C14): one log of pushes and pops, which every node applies late
- * and in order, commands that come into it late, twice or after a refusal, and rounds that confirm how far it was. Time
- * is virtual and all chance comes from a seed.
+ * Minimal cluster model for testing blocked clients (C14). It has one log of pushes and pops, which every node applies
+ * late but in order. Commands may reach the log late, twice or after a refusal, and ReadIndex rounds confirm the log's
+ * length. Time is virtual and all randomness comes from a seed.
  */
 
 import type { WaitRequest } from '../api/blocking.ts'
@@ -26,7 +26,7 @@ interface Event {
   readonly run: () => void
 }
 
-/** Virtual time: what is to happen next happens at once. */
+/** A virtual clock that jumps straight to the next timer. */
 export class ModelTime implements Clock {
   #events: Event[] = []
   #order = 0
@@ -58,7 +58,7 @@ export class ModelTime implements Clock {
     return this.#events.length
   }
 
-  /** Runs what is due within `ms`. */
+  /** Advances the clock by `ms` and runs the timers that become due. */
   pass(ms: number): void {
     const untilMs = this.#nowMs + ms
     for (;;) {
@@ -82,7 +82,7 @@ type Entry =
   | { readonly kind: 'push'; readonly key: string; readonly element: string; readonly isFirst: boolean }
   | { readonly kind: 'pop'; readonly id: number; readonly node: ModelNode; readonly keys: readonly string[] }
 
-/** The lists as a part of the log leaves them. */
+/** The state of the lists after a prefix of the log. */
 class Lists {
   readonly #lists = new Map<string, string[]>()
   readonly #popped = new Map<number, string | null>()
@@ -93,7 +93,7 @@ class Lists {
     return list
   }
 
-  /** The changed key, or null; a pop that was applied before does nothing (R13). */
+  /** Returns the changed key, or null. A pop that was already applied does nothing (R13). */
   apply(entry: Entry): string | null {
     if (entry.kind === 'push') {
       if (entry.isFirst) this.of(entry.key).unshift(entry.element)
@@ -107,7 +107,7 @@ class Lists {
     return key
   }
 
-  /** `key element`, or null when there was nothing. */
+  /** Returns `key element`, or null if there was nothing to pop. */
   popped(id: number): string | null {
     return this.#popped.get(id) ?? null
   }
@@ -119,13 +119,13 @@ export class ModelLog {
   readonly entries: Entry[] = []
   readonly nodes: ModelNode[] = []
   lastId = 0
-  /** How often the cluster refuses a command. */
+  /** The probability that the cluster refuses a command. */
   refusals = 0
-  /** How many clients wait behind writes of their own. */
+  /** The fraction of clients that block while their own earlier writes are pending. */
   aheadShare = 0
-  /** What the whole log leaves. */
+  /** The state after the whole log. */
   readonly newest = new Lists()
-  /** When each list held nothing last. */
+  /** When each list was last empty. */
   readonly #emptyMs = new Map<string, number>()
 
   constructor(random: Random, nodes: number) {
@@ -144,7 +144,7 @@ export class ModelLog {
     this.append({ kind: 'push', key, element, isFirst })
   }
 
-  /** When none of the keys held anything last: now, or right before something came. */
+  /** The earliest of the times at which the keys were last empty: now, or just before an element arrived. */
   emptyMs(keys: readonly string[]): number {
     this.#noteEmpty()
     return Math.min(...keys.map((key) => this.#emptyMs.get(key) ?? 0))
@@ -161,7 +161,7 @@ export class ModelLog {
   }
 }
 
-/** A node: its own part of the log, applied late, and the clients that wait at it. */
+/** A model node: its own prefix of the log, applied late, and its blocked clients. */
 export class ModelNode {
   readonly #log: ModelLog
   #lists = new Lists()
@@ -170,12 +170,12 @@ export class ModelNode {
   readonly #awaited = new Map<number, (reply: Buffer) => void>()
   readonly #confirming: { readonly index: number; readonly done: () => void }[] = []
   readonly room: WaitingRoom
-  /** Commands that were given to the cluster, and refused. */
+  /** Counts of the commands that were submitted to the cluster, and of those refused. */
   given = 0
   refused = 0
-  /** When the last command that was given comes into the log. */
+  /** When the most recently submitted command will reach the log. */
   #arrivesMs = 0
-  /** Nothing that is asked comes through. */
+  /** Makes every ReadIndex round fail. */
   isCutOff = false
 
   constructor(log: ModelLog) {
@@ -186,7 +186,7 @@ export class ModelNode {
       give: ({ wish }, done) => this.#give(wish.keys.map(String), (reply, error) => done({ reply, error })),
       look: (_database, keys, done) => {
         const tell = (): void => done(keys.map((key) => this.#stateOf(key)))
-        // What is in memory is told within the call.
+        // Data that is in memory is returned synchronously.
         if (log.random.below(2) === 0) tell()
         else log.later(1, tell)
       },
@@ -202,7 +202,7 @@ export class ModelNode {
     })
   }
 
-  /** Applies what is new, after a while. */
+  /** Applies new entries after a delay. */
   follow(): void {
     if (this.#isFollowing) return
     this.#isFollowing = true
@@ -217,7 +217,7 @@ export class ModelNode {
     })
   }
 
-  /** Another state takes the place of this one: what lay between was never applied here. */
+  /** Installs a snapshot. The entries in between are never applied on this node. */
   install(): void {
     const { entries } = this.#log
     for (; this.#applied < entries.length; this.#applied++) this.#lists.apply(entries[this.#applied] as Entry)
@@ -249,7 +249,7 @@ export class ModelNode {
     const id = ++log.lastId
     this.#awaited.set(id, (reply) => done(reply, null))
     const entry = { kind: 'pop', id, node: this, keys } as const
-    // A frame may be lost with its leader, and goes again before what came later (R14); or both come.
+    // A frame may be lost with its leader and resent before later ones (R14), or both copies may arrive.
     const nowMs = log.time.monotonicMs()
     this.#arrivesMs = Math.max(
       this.#arrivesMs,
@@ -293,7 +293,7 @@ export function requestOf(session: Session, keys: readonly string[], timeoutMs: 
   }
 }
 
-/** Key and element of a reply. */
+/** The key and the element of a reply. */
 export function wordsOf(reply: Buffer): [string, string] {
   const [, , key = '', , element = ''] = reply.toString().split('\r\n')
   return [key, element]

@@ -1,6 +1,6 @@
 /**
- * Tables on three nodes: what is done through one is seen through the others at once. One of three away: everything
- * works, and it has all of it when it is back. Two away: refused at once.
+ * SQL scenarios on three nodes. A change made through one node is visible through the others immediately. With one node
+ * down everything works, and that node catches up when it returns. With two down, statements are refused immediately.
  */
 import assert from 'node:assert/strict'
 import { hostname } from 'node:os'
@@ -13,19 +13,19 @@ import { until } from '../processes/wait.ts'
 
 export interface SqlMajorityReport {
   readonly rounds: number
-  /** Of statements given to the node that is left, in milliseconds. */
+  /** Time until the last remaining node refuses a statement, in milliseconds. */
   readonly refusalMs: Summary
   readonly machine: { readonly cores: number; readonly load1: number }
 }
 
 const ROWS = 100
 const ROWS_EACH = 10
-/** Nodes hold what waits for a leader for 30 s here (NodeProcess): what is answered sooner was not held. */
+/** Test nodes hold a request for 30 s while waiting for a leader (NodeProcess), so a faster reply was not held. */
 const AT_ONCE_MS = 15_000
 
 type Rows = readonly (readonly unknown[])[]
 
-/** The long form, with a cluster of its own. */
+/** The long version, with its own cluster. */
 export function sqlMajority(rounds: number): Promise<SqlMajorityReport> {
   return withCluster({}, async (cluster) => {
     const refusals: number[] = []
@@ -37,7 +37,7 @@ export function sqlMajority(rounds: number): Promise<SqlMajorityReport> {
   })
 }
 
-/** Reads through every node. */
+/** Asserts that a query returns `rows` on every node. */
 async function seen(nodes: readonly NodeProcess[], sql: string, rows: Rows): Promise<void> {
   const answers = await Promise.all(nodes.map((node) => rowsOf(node, sql)))
   for (const [i, answer] of answers.entries()) assert.deepEqual(answer, rows, `${nodes[i]?.name}: ${sql}`)
@@ -77,7 +77,7 @@ export async function throughEveryNode({ nodes }: TestCluster): Promise<void> {
     assert.match((await askSql(node, 'TABLE app.items')).error?.message ?? '', /items/)
 }
 
-/** Each node tells the same of the cluster, but for which one it is itself. */
+/** Every node reports the same cluster state, apart from which member it is itself. */
 export async function clusterInTables({ nodes }: TestCluster): Promise<void> {
   const sql = 'SELECT node_id, is_self, is_leader, cluster_id FROM system.cluster ORDER BY node_id'
   await until('all nodes to name one leader', async (saw) => {
@@ -92,7 +92,7 @@ export async function clusterInTables({ nodes }: TestCluster): Promise<void> {
     const facts = views.map((view) => JSON.stringify(view.map(([, , isLeader, id]) => [isLeader, id])))
     return new Set(facts).size === 1 && views[0]?.filter(([, , isLeader]) => isLeader).length === 1
   })
-  // A node knows its own machine only.
+  // A node knows only its own machine.
   const machines = 'SELECT is_self, hostname, memory_usage_mb > 0 FROM system.cluster ORDER BY node_id'
   for (const [i, node] of nodes.entries()) {
     const own = nodes.map((_, n) => (n === i ? [true, hostname(), true] : [false, null, null]))
@@ -100,7 +100,7 @@ export async function clusterInTables({ nodes }: TestCluster): Promise<void> {
   }
 }
 
-/** While one node is away the others change everything; back, it has all of it. */
+/** The others make every kind of change while one node is down. It must have them all when it returns. */
 export async function withoutOne(cluster: TestCluster, round: number): Promise<void> {
   const leader = await cluster.leader()
   const away = round % 2 === 0 ? leader : must(cluster.others(leader)[0], 'follower')
@@ -148,7 +148,7 @@ export async function withoutOne(cluster: TestCluster, round: number): Promise<v
   for (const rows of own) assert.deepEqual(rows, own[0])
 }
 
-/** Started at one node, over at the other: files are written by a majority. */
+/** Starts a flush on one node and awaits it on the other. A majority is enough to write the files. */
 async function flushed([a, b]: readonly NodeProcess[], table: string): Promise<void> {
   const { message = '' } = await runSql(must(a, 'node'), `STORAGE FLUSH TABLE ${table}`)
   const [id] = /FL-[0-9a-f]{12}$/.exec(message) ?? []
@@ -160,7 +160,7 @@ async function flushed([a, b]: readonly NodeProcess[], table: string): Promise<v
   })
 }
 
-/** What the node that is left does not do, and how long it takes to say so. */
+/** Checks what the last remaining node refuses, and returns how long each refusal took. */
 export async function withoutTwo(cluster: TestCluster, round: number): Promise<number[]> {
   const space = `two${round}`
   const left = cluster.node(round % 3)
@@ -174,7 +174,7 @@ export async function withoutTwo(cluster: TestCluster, round: number): Promise<n
   await until('the loss to be known', async (saw) => {
     const status = await left.status()
     saw(status)
-    // One that led until now might still propose a write.
+    // A node that was the leader until now might still propose a write.
     return !status.quorum && status.leader === ''
   })
   const refused = [

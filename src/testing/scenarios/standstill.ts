@@ -1,7 +1,7 @@
 /**
- * Nodes stand still under load for longer than a request may take, as in a paused virtual machine or on a host that
- * hangs: the leader, a follower, then all of them at once. What clients had asked is answered when the nodes go on:
- * nobody sees an error, no connection breaks, and no increment is lost or counted twice (R15).
+ * Stall scenario (R15): under load, nodes stall for longer than a request may take, as in a paused virtual machine or
+ * on a hung host. It stalls the leader, a follower, and then all nodes at once. Pending requests must be answered when
+ * the nodes resume: no client sees an error, no connection breaks, and no increment is lost or counted twice.
  */
 import assert from 'node:assert/strict'
 import { RULE_TIMES, type TestCluster, withCluster } from '../processes/cluster.ts'
@@ -16,13 +16,13 @@ const ANSWERS = 20
 
 export interface StandstillOptions {
   readonly rounds: number
-  /** Over all nodes, a quarter of each kind. */
+  /** The number of clients over all nodes, a quarter of each kind. */
   readonly clients: number
 }
 
 export interface StandstillReport {
   readonly acknowledged: number
-  /** Longest time without a successful write at the nodes that stood still, one per time, in milliseconds. */
+  /** Longest time without a successful write on the stalled nodes, one per stall, in milliseconds. */
   readonly gapMs: Summary
   readonly machine: { readonly cores: number; readonly load1: number }
 }
@@ -40,7 +40,7 @@ export function standstill({ rounds, clients }: StandstillOptions): Promise<Stan
       gaps.push(await standStill(cluster, load, cluster.others(next).slice(0, 1)))
       gaps.push(await standStill(cluster, load, cluster.nodes))
     }
-    // Before the end of the load: clients that are closed count that as a break.
+    // Check this before stopping the load, because closing a client counts as a break.
     for (const [counter, before] of breaks) {
       const who = `${counter.key} (${counter.kind} at ${counter.node.name})`
       assert.equal(counter.breaks, before, `${who} lost its connection`)
@@ -52,7 +52,7 @@ export function standstill({ rounds, clients }: StandstillOptions): Promise<Stan
   })
 }
 
-/** Stops `nodes` and lets them go on; the longest pause that their clients saw. */
+/** Stops and resumes `nodes`, and returns the longest pause that their clients saw. */
 async function standStill(cluster: TestCluster, load: Load, nodes: readonly NodeProcess[]): Promise<number> {
   load.mark()
   await load.answers(nodes, ANSWERS)

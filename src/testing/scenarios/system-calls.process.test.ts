@@ -1,4 +1,4 @@
-/** System calls of a real node, counted by the kernel: a busy machine makes them slower, and not more. */
+/** Tests of a real node's system call count, from the kernel. A busy machine slows the calls but does not add any. */
 import assert from 'node:assert/strict'
 import { existsSync } from 'node:fs'
 import { test } from 'node:test'
@@ -11,11 +11,11 @@ import { ENTRY } from '../processes/node-process.ts'
 
 const SPLIT_WRITES = fileURLToPath(new URL('../bench/split-writes-main.js', import.meta.url))
 const READS = 10_000
-/** One read of the request and one write of the reply; the rest is for what else the node does in that time. */
+/** One read of the request and one write of the reply, plus an allowance for the node's background work. */
 const MOST = 2.6
 const skip = existsSync('/proc/self/io') ? false : 'this system does not count them'
 
-/** Calls that read or write, for each GET of one connection that sends them one by one. */
+/** Read and write system calls per GET, on one connection without pipelining. */
 function callsOfGet(entry: string): Promise<number> {
   return withCluster({ size: 1, entry }, async (cluster) => {
     const { options, pid } = await cluster.leader()

@@ -1,4 +1,4 @@
-/** FLUSH TABLE on a real cluster: DuckDB reads what it writes, from folders of each node and from a shared one. */
+/** Tests of FLUSH TABLE on a real cluster: DuckDB reads the Parquet files from per-node and shared directories. */
 import assert from 'node:assert/strict'
 import { mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -16,7 +16,7 @@ async function fill(cluster: TestCluster): Promise<void> {
   await runSql(cluster.node(1), `INSERT INTO app.items (id, name, price) VALUES ${rows.join()}`)
 }
 
-/** Flushes at one node, and waits at another until the job is over; its id. */
+/** Starts a flush on one node, waits on another until the job is done, and returns its id. */
 async function flush(cluster: TestCluster, table = 'app.items'): Promise<string> {
   const { message = '' } = await runSql(cluster.node(2), `STORAGE FLUSH TABLE ${table}`)
   const [id] = /FL-[0-9a-f]{12}$/.exec(message) ?? []
@@ -32,7 +32,7 @@ async function flush(cluster: TestCluster, table = 'app.items'): Promise<string>
   return id
 }
 
-/** The rows that the files of one folder tell of, as docs/sql.md asks for them. */
+/** The current rows in the files of one directory, queried as docs/sql.md shows. */
 function newestIn(storage: string): string {
   const newest = 'QUALIFY row_number() OVER (PARTITION BY id ORDER BY _seq DESC) = 1 AND NOT _deleted'
   return `FROM read_parquet('${storage}/app/items/batch-*.parquet', union_by_name = true) ${newest}`
@@ -69,7 +69,7 @@ test('DuckDB reads a flushed table from the folder of every node', {
       assert.equal(statSync(folder).mode & 0o777, 0o700)
       assert.equal(statSync(join(folder, 'batch-0.parquet')).mode & 0o777, 0o600)
     }
-    // Files tell of the columns that the table has, for rows of any age.
+    // The files have the table's current columns, for rows of any age.
     for (const [alter, names] of [
       ["ADD COLUMN size INT; INSERT INTO app.items VALUES (1000, 'late', 1, 7)", 'id, name, price, size'],
       ['ADD COLUMN state INT DEFAULT 5', 'id, name, price, size, state'],
@@ -122,7 +122,7 @@ test('a flush that any node begins is one job, which every node has in the end',
   await withCluster({}, async (cluster) => {
     await fill(cluster)
     const names = cluster.nodes.map(({ name }) => [name, 'completed'])
-    // A node that stands still for a moment gets its files later, and is not among those that had them.
+    // A node that stalls briefly gets its files later, and is not listed among those that had them.
     await until('a flush that all nodes took part in', async (saw) => {
       const id = await flush(cluster)
       for (const node of cluster.nodes) {

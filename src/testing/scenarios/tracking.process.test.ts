@@ -1,4 +1,4 @@
-/** CLIENT TRACKING over a cluster, and what a node that skipped entries does with those who listened to it. */
+/** Tests of CLIENT TRACKING across a cluster, and of how a node that skipped log entries treats its listeners. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { RespClient } from '../clients/resp-client.ts'
@@ -18,7 +18,7 @@ test('caches of node-redis at every node follow the writes at every other, and a
   })
 })
 
-/** One cache per node; the key is written at one node after the other, and read until every cache shows it. */
+/** With one cache per node, writes the key on each node in turn and reads until every cache shows it. */
 async function cachesFollow(cluster: TestCluster, kind: 'redis5' | 'redis6'): Promise<void> {
   const { createClient, BasicClientSideCache } = await import(kind)
   const caches = cluster.nodes.map(
@@ -53,7 +53,7 @@ async function cachesFollow(cluster: TestCluster, kind: 'redis5' | 'redis6'): Pr
   }
 }
 
-/** A node that stood still for long installs a snapshot: subscribers are cut off, caches are told to forget all. */
+/** After a long stall a node installs a snapshot: subscribers are disconnected and caches are fully invalidated. */
 async function listenersLearnOfTheGap(cluster: TestCluster): Promise<void> {
   const leader = await cluster.leader()
   const [late, other] = cluster.others(leader)

@@ -1,7 +1,8 @@
 /**
- * A cluster of the released program is brought to the present one node by node, under load: two nodes forwards and
- * back, then all three. Meanwhile clients send everything that the present program knows to nodes of both versions:
- * what an older node does not know must be refused before it reaches it, and all nodes must hold the same.
+ * Rolling upgrade scenario: a cluster of the released binary is upgraded to this build node by node, under load. Two
+ * nodes are upgraded and rolled back, then all three are upgraded. Meanwhile clients send every command that this build
+ * knows to nodes of both versions. Anything that an older node does not support must be refused before it reaches that
+ * node, and all nodes must hold the same data.
  */
 import assert from 'node:assert/strict'
 import type { Connection } from '../../client/connection.ts'
@@ -24,7 +25,7 @@ import { RELEASED, releasedEntry } from '../released/program.ts'
 
 export interface UpgradeOptions {
   readonly clients: number
-  /** Keys there before the first node is stopped. */
+  /** Keys written before the first node is stopped. */
   readonly writes: number
   /** Random commands between two steps. */
   readonly commands: number
@@ -36,21 +37,21 @@ export interface UpgradeReport extends UpgradeOptions {
   readonly acknowledged: number
   /** Writes to tables. */
   readonly sqlAcknowledged: number
-  /** Commands of a later level, refused while an older node was there. */
+  /** Commands of a later cluster version that were refused while an older node was a member. */
   readonly refused: number
   readonly machine: { readonly cores: number; readonly load1: number }
 }
 
 const VALUE_BYTES = 100
 const ANSWERS = 20
-/** Of the random commands: the counters of the load are in another one. */
+/** The database of the random commands. The load's counters are in another one. */
 const DATABASE = 5
-/** These would reach the counters. */
+/** These commands would affect the counters. */
 const FAR_REACHING = /^(flushall|swapdb)$/i
-/** docs/upgrade.md: what a client is told of a command that an older node does not know. */
+/** The error for a command that an older node does not support (docs/upgrade.md). */
 const UPGRADING = /^TRYAGAIN a node of the cluster .* was not applied/
 
-/** Null when the released program cannot be had. */
+/** Returns null if the released binary is unavailable. */
 export async function upgrade(options: UpgradeOptions): Promise<UpgradeReport | null> {
   const released = await releasedEntry()
   if (released === null) return null
@@ -95,7 +96,7 @@ export async function upgrade(options: UpgradeOptions): Promise<UpgradeReport | 
   })
 }
 
-/** As docs/upgrade.md says. */
+/** Follows the procedure in docs/upgrade.md. */
 async function change(node: NodeProcess, entry: string): Promise<void> {
   node.signal('SIGTERM')
   await node.exited()
@@ -103,7 +104,7 @@ async function change(node: NodeProcess, entry: string): Promise<void> {
   await node.restart()
 }
 
-/** With the last older node gone every node comes to the level of the present program. */
+/** Once the last older node is gone, every node must reach this build's cluster version. */
 async function raised(cluster: TestCluster): Promise<void> {
   if (ENGINE_LEVEL === RELEASED.engineLevel) return
   await until(`engine level ${ENGINE_LEVEL} at every node`, () =>
@@ -121,7 +122,7 @@ async function judge(cluster: TestCluster, load: Load, data: Writer): Promise<vo
   }
 }
 
-/** Commands of every kind through all nodes, and a comparison of what the nodes hold then. */
+/** Sends commands of every kind through all nodes, then compares the nodes' data. */
 class Traffic {
   readonly #cluster: TestCluster
   readonly #commands: number
@@ -133,14 +134,14 @@ class Traffic {
     this.#commands = commands
   }
 
-  /** `isMixed`: some node is older, so commands may be refused as UPGRADING. */
+  /** `isMixed` means that some node is older, so commands may be refused with UPGRADING. */
   async run(isMixed: boolean): Promise<void> {
     for (const node of this.#cluster.nodes) {
       const connection = await node.connect()
       await connection.command('SELECT', DATABASE)
       const commands = [...everyCommand(), ...randomCommands(this.#seed++, this.#commands)]
       const sent = commands.filter(([name]) => !FAR_REACHING.test(String(name)))
-      // In one pipeline: each waits for a majority.
+      // Use one pipeline, because each command waits for a majority.
       const replies = await Promise.all(sent.map((words) => connection.send(words)))
       const refused = replies.filter((reply) => reply.kind === 'error' && UPGRADING.test(reply.text))
       assert.ok(isMixed || refused.length === 0, 'Commands were refused although all nodes know them')
@@ -165,13 +166,13 @@ class Traffic {
     }
   }
 
-  /** Users are the same at nodes of both versions. */
+  /** Users must behave the same on nodes of both versions. */
   async #useUsers(node: NodeProcess): Promise<void> {
     await runSql(node, "CREATE USER IF NOT EXISTS ann WITH PASSWORD 'x'")
     assert.deepEqual(await rowsOf(node, 'SELECT CURRENT_USER()', { login: 'ann:x' }), [['ann']])
   }
 
-  /** A node reads its own state: all must give the same of each key, its lifetime included. */
+  /** Each node reads its own state. All must agree on every key, including its TTL. */
   async #compare(): Promise<void> {
     await this.#cluster.settled()
     const contents = await Promise.all(this.#cluster.nodes.map((node) => contentOf(node)))
@@ -181,7 +182,7 @@ class Traffic {
   }
 }
 
-/** All keys of the connection's database: SCAN and KEYS must name the same. */
+/** Returns the matching keys of the connection's database, and checks that SCAN and KEYS agree. */
 async function keysOf(connection: Connection, pattern: string): Promise<readonly Reply[]> {
   const keys = await connection.command('KEYS', pattern)
   assert.ok(keys.kind === 'array')
@@ -199,7 +200,7 @@ async function keysOf(connection: Connection, pattern: string): Promise<readonly
   return keys.items
 }
 
-/** Each command that clients may send, once, with as many arguments as it wants at least. */
+/** One call of every client command, with its minimum number of arguments. */
 function everyCommand(): Word[][] {
   return [...commandTable.values()].map(({ name, arity }) => {
     const words = name.split('|')

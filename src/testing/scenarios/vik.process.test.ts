@@ -1,6 +1,6 @@
 /**
- * VikDB's interface against a cluster that was started with its flags: every request line that its users know, what its
- * documents promised and it did not keep, and the loss of nodes.
+ * Tests of VikDB's API on a cluster started with its flags: every request that its users know, the guarantees that it
+ * documented but did not keep, and the loss of nodes.
  */
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
@@ -36,7 +36,7 @@ async function lookForLeader(): Promise<void> {
   follower = cluster.others(leader)[0] as NodeProcess
 }
 
-/** A test whose leader stays one. */
+/** A test that requires the leader not to change. */
 function steadyTest(name: string, check: () => Promise<void>): void {
   test(name, () => steady(cluster, check, lookForLeader))
 }
@@ -47,7 +47,7 @@ function at(node: NodeProcess, path: string, options: HttpOptions = {}): Promise
 
 const b64 = (text: string): string => Buffer.from(text).toString('base64')
 
-/** A node that led in the last seconds executes writes itself: waits until it redirects. */
+/** Waits until the node redirects. A node that was the leader in the last few seconds executes writes itself. */
 function redirectOf(node: NodeProcess, path: string, options: HttpOptions): Promise<HttpAnswer> {
   return until(`${node.name} to redirect`, async () => {
     const answer = await at(node, path, options)
@@ -63,7 +63,7 @@ function put(node: NodeProcess, key: string, value: string): Promise<HttpAnswer>
   return at(node, pathOf(key), { method: 'PUT', body: JSON.stringify({ value: b64(value) }) })
 }
 
-/** method, path, body, status, the whole answer; at the leader. An answer that ends with '…' is a beginning. */
+/** Method, path, body, status and the full response from the leader. A response that ends with '…' is a prefix. */
 type Row = readonly [string, string, string | undefined, number, string]
 
 async function expectRows(node: NodeProcess, rows: readonly Row[]): Promise<void> {
@@ -90,7 +90,7 @@ describe('requests and answers, to the byte', () => {
       ['DELETE', '/kv/azE=', undefined, 200, '{"success":true,"message":"key deleted successfully"}'],
       ['GET', '/kv/azE=', undefined, 404, '{"success":false,"error":"key not found"}'],
       ['DELETE', '/kv/azE=', undefined, 200, '{"success":true,"message":"key deleted successfully"}'],
-      // The example of its cluster document.
+      // The example from its cluster documentation.
       [
         'PUT',
         '/kv/bXkta2V5',
@@ -292,7 +292,7 @@ describe('hostile requests', () => {
       method: 'PUT',
       body: `{"value":"${'A'.repeat(33 * 1024 * 1024)}"}`,
     }).catch((error: Error) => error)
-    // The rest of a body that is refused is not read: a client that goes on sending may find a closed connection.
+    // The rest of a refused body is not read, so a client that keeps sending may find the connection closed.
     if (!(huge instanceof Error)) assert.equal(huge.status, 413)
     const tooLarge = JSON.stringify({ value: Buffer.alloc(16 * 1024 * 1024 + 1).toString('base64') })
     assert.equal((await at(leader, '/kv/YQ==', { method: 'PUT', body: tooLarge })).status, 413)
@@ -325,7 +325,7 @@ describe('the cluster', () => {
         /^\{"status":"healthy","memtable_size":\d+,"wal_size":\d+,"sstable_count":\d+,/,
       )
       assert.equal(JSON.parse(health.text).role, role)
-      // 12 MB went through a memtable of 1 MiB. It may be empty at this moment: until something is written again.
+      // 12 MB went through a memtable of 1 MiB. It may be empty right now, until something is written again.
       await until('the sizes of what was written', async (saw) => {
         await put(leader, 'sizes', 'true')
         const { text } = await at(node, '/health')
@@ -371,7 +371,7 @@ describe('the cluster', () => {
     const killed = leader
     await killed.kill()
     const [one, two] = cluster.running as [NodeProcess, NodeProcess]
-    // Within the hold of a second, or told that nobody leads.
+    // A write either succeeds within the one-second hold or reports that there is no leader.
     const answers = await Promise.all([put(one, 'failover', '1'), put(two, 'failover', '2')])
     for (const { status } of answers) assert.ok([200, 307, 503].includes(status), String(status))
     await stored('one-down', 'yes')
@@ -382,7 +382,7 @@ describe('the cluster', () => {
       return status === 307 && headers.location === `http://127.0.0.1:${leader.options.httpPort}/kv/YQ==`
     })
 
-    // What is stale afterwards is then whole.
+    // Wait until all is applied, so that later stale reads are complete.
     await cluster.settled()
     await leader.kill()
     const last = cluster.running[0] as NodeProcess
@@ -417,7 +417,7 @@ describe('the cluster', () => {
       sstable_count: number
     }
     assert.ok(before > 0)
-    // More than a memtable: what is deleted next lies in a table.
+    // Write more than a memtable, so that the key deleted next is in an SSTable.
     for (let i = 0; i < 3; i++) await stored(`filler:${i}`, `${i}`.repeat(1_000_000))
     await changed(`/kv/${b64('gone')}`, { method: 'DELETE' })
     await stored('kept', 'y')
@@ -449,7 +449,7 @@ describe('the cluster', () => {
   )
 })
 
-/** A write that is sent to whoever leads until it is done; the answer. */
+/** Retries a write on the current leader until it succeeds, and returns the response. */
 function changed(path: string, options: HttpOptions): Promise<HttpAnswer> {
   return until(`${options.method} ${path} to be done`, async (saw) => {
     await lookForLeader()
@@ -464,7 +464,7 @@ async function stored(key: string, value: string): Promise<void> {
   assert.equal(text, STORED)
 }
 
-/** The value of a key, read through another door. */
+/** Reads a key's value through another frontend. */
 async function keyNamed(key: string): Promise<string> {
   return replyText(await leader.command('GET', key)) ?? ''
 }

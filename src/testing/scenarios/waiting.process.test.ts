@@ -1,4 +1,4 @@
-/** Workers of real client libraries wait for jobs at three nodes, also while the leader dies. */
+/** Tests of workers of real client libraries that block for jobs on three nodes, including while the leader dies. */
 import assert from 'node:assert/strict'
 import { after, before, test } from 'node:test'
 import { Redis } from 'ioredis'
@@ -9,10 +9,10 @@ import { openCluster, type TestCluster } from '../processes/cluster.ts'
 import type { NodeProcess } from '../processes/node-process.ts'
 import { until } from '../processes/wait.ts'
 
-/** Takes the next job of a queue; null = none came in time. */
+/** Takes the next job from a queue, or returns null on timeout. */
 interface Taker {
   take(queue: string, seconds: number): Promise<string | null>
-  /** Cuts the connection. */
+  /** Closes the connection abruptly. */
   leave(): void
 }
 

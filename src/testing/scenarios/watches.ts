@@ -1,6 +1,6 @@
 /**
- * Watches through the loss of leaders, killed and replaced in turn: every reader sees every acknowledged write exactly
- * once, in order, and what it saw adds up to the state.
+ * Watch failover scenario: the leader is alternately killed and transferred. Every reader must see every acknowledged
+ * write exactly once and in order, and its events must add up to the final state.
  */
 import assert from 'node:assert/strict'
 import { httpRequest } from '../clients/http-client.ts'
@@ -10,9 +10,9 @@ import { pause, until } from '../processes/wait.ts'
 import { WatchReader } from '../processes/watch-reader.ts'
 
 export interface WatchesOptions {
-  /** Losses of the leader: killed and handed over in turn. */
+  /** The number of leader changes, alternating between a kill and a transfer. */
   readonly rounds: number
-  /** Acknowledged writes between one loss and the next. */
+  /** Acknowledged writes between two leader changes. */
   readonly writesPerRound: number
 }
 
@@ -20,7 +20,7 @@ export interface WatchesReport {
   readonly rounds: number
   readonly writes: number
   readonly events: number
-  /** Times that readers went on at another node. */
+  /** How often readers resumed on another node. */
   readonly resumed: number
 }
 
@@ -29,7 +29,7 @@ const READERS = 6
 const KEYS = 40
 const RETRY_MS = 10
 
-/** What a write was told: the revision it made. */
+/** An acknowledged write and the revision that it created. */
 interface Acknowledged {
   readonly key: string
   readonly value: string | null
@@ -77,7 +77,7 @@ async function loseLeader(
   const leader = await cluster.leader()
   await written(writers, writes)
   if (round % 2 === 1) {
-    // Refused while the others are behind: then it is asked for again, as by an operator.
+    // A transfer is refused while the others lag, so it is retried, as an operator would do.
     await until('another node to lead', async () => {
       await leader.command('KVORUM', 'LEADER', 'TRANSFER')
       return (await cluster.leader()) !== leader
@@ -96,7 +96,7 @@ async function written(writers: readonly Writer[], count: number): Promise<void>
   await until(`${count} more writes`, () => now() >= target)
 }
 
-/** Each revision once, the same for all, and every acknowledged write among them. */
+/** Checks that each revision appears once, that all readers agree, and that no acknowledged write is missing. */
 function judge(reader: WatchReader, writes: readonly Acknowledged[], first: WatchReader['events']): void {
   const byRevision = new Map(reader.events.map((event) => [event.revision, event]))
   assert.equal(byRevision.size, reader.events.length, 'a revision came twice')
@@ -123,7 +123,7 @@ async function compareWithState(cluster: TestCluster, reader: WatchReader): Prom
   }
 }
 
-/** Puts and deletes one key after another, at whichever node answers. A write of unknown outcome is left alone. */
+/** Puts and deletes keys one at a time on any node that responds. A write of unknown outcome is not retried. */
 class Writer {
   readonly acknowledged: Acknowledged[] = []
   readonly #nodes: readonly NodeProcess[]

@@ -1,15 +1,17 @@
-/** Answers of SQL in the form of sqllogictest, and whether they are those of a record. */
+/**
+ * Result comparison for sqllogictest: formats SQL results its way and compares them with a record's expected output.
+ */
 
 import { createHash } from 'node:crypto'
 import type { SqlRecord } from './records.ts'
 
-/** Rows as POST /v1/api/sql gives them: cells of JSON, and the type of each column. */
+/** Rows as POST /v1/api/sql returns them: JSON cells and the type of each column. */
 export interface AnswerRows {
   readonly types: readonly unknown[]
   readonly rows: readonly (readonly unknown[])[]
 }
 
-/** '' when the answer is the expected one, else what is different. */
+/** Describes how the result differs from the expected one, or returns '' if it matches. */
 export function difference(record: SqlRecord, { types, rows }: AnswerRows, hasRows: boolean): string {
   const shown = rows.map((row) =>
     row.map((cell, column) => {
@@ -52,7 +54,7 @@ function compareText(a: string, b: string): number {
   return Buffer.compare(Buffer.from(a), Buffer.from(b))
 }
 
-/** The value as text: times are numbers in JSON. */
+/** Formats a value as text. Dates and timestamps are numbers in JSON. */
 function plainCell(cell: unknown, type: unknown): string {
   if (cell === null) return 'NULL'
   if (typeof cell === 'number') {
@@ -65,7 +67,7 @@ function plainCell(cell: unknown, type: unknown): string {
   return typeof cell === 'object' ? JSON.stringify(cell) : String(cell)
 }
 
-/** As SQLite's runner prints a value in a column of this letter. */
+/** Formats a value as SQLite's runner does for a column with this type letter. */
 function printed(text: string, letter: string): string {
   if (text === 'NULL') return text
   if (letter === 'I') {
@@ -76,7 +78,7 @@ function printed(text: string, letter: string): string {
   return text === '' ? '(empty)' : text.replace(/[^ -~]/g, '@')
 }
 
-/** Rounds as C does, where a half that is exact goes to the even digit. */
+/** Rounds as C does: an exact half goes to the even digit. */
 function threePlaces(value: number): string {
   const exact = value.toFixed(60)
   const [whole = '', digits = ''] = exact.split('.')

@@ -1,4 +1,4 @@
-/** Draws tables, rows and statements that PostgreSQL and Kvorum both understand. */
+/** Generators of tables, rows and statements that both PostgreSQL and Kvorum accept. */
 
 import fc from 'fast-check'
 
@@ -9,13 +9,13 @@ export interface Column {
 
 export type ColumnType = (typeof COLUMN_TYPES)[number]
 export interface Case {
-  /** Texts of statements that make the table and its indexes, and fill it. */
+  /** The statements that create the table and its indexes, and those that fill it. */
   readonly schema: readonly string[]
   readonly rows: readonly string[]
   readonly statements: readonly string[]
 }
 
-/** The types of columns; expressions of other types are cast to these. */
+/** The column types. Expressions of other types are cast to these. */
 const COLUMN_TYPES = [
   'int',
   'bigint',
@@ -27,7 +27,7 @@ const COLUMN_TYPES = [
   'timestamp',
 ] as const
 
-/** Few values, so that rows meet in groups and comparisons. */
+/** There are few values, so that rows collide in groups and comparisons. */
 const LITERALS: Readonly<Record<ColumnType, readonly string[]>> = {
   int: ['0', '1', '2', '3', '-1', '7', '100', '2147483647', 'NULL::int'],
   bigint: ['0::bigint', '1::bigint', '-5::bigint', '3000000000', '9223372036854775807', 'NULL::bigint'],
@@ -38,7 +38,7 @@ const LITERALS: Readonly<Record<ColumnType, readonly string[]>> = {
   date: ["DATE '2024-02-29'", "DATE '2024-03-01'", "DATE '1999-12-31'", 'NULL::date'],
   timestamp: ["TIMESTAMP '2024-02-29 12:30:00'", "TIMESTAMP '1969-12-31 23:59:59.5'", 'NULL::timestamp'],
 }
-/** Expressions by the type they give; {type} stands for one of that type. */
+/** Expression templates by result type. {type} is a placeholder for an expression of that type. */
 const FORMS: Readonly<Record<ColumnType, readonly string[]>> = {
   int: [
     '({int} + {int})',
@@ -162,7 +162,7 @@ const AGGREGATES: readonly string[] = [
   'count(DISTINCT {int} % 2)',
 ]
 
-/** `columns` of the type, literals of it, and forms up to `depth` deep. */
+/** An expression built from columns and literals of the type, with templates nested up to `depth`. */
 function expression(type: ColumnType, columns: readonly Column[], depth: number): fc.Arbitrary<string> {
   const names = columns.filter((column) => column.type === type).map(({ name }) => name)
   const leaf = fc.constantFrom(...names, ...names, ...names, ...LITERALS[type])
@@ -171,7 +171,7 @@ function expression(type: ColumnType, columns: readonly Column[], depth: number)
   return fc.oneof({ weight: 1, arbitrary: leaf }, { weight: 2, arbitrary: form })
 }
 
-/** Puts an expression in the place of each {type}. */
+/** Replaces each {type} with an expression. */
 function filled(form: string, columns: readonly Column[], depth: number): fc.Arbitrary<string> {
   const parts = form.split(/\{([^}]*)\}/)
   const holes = parts.filter((_, index) => index % 2 === 1)
@@ -294,15 +294,15 @@ export function schemaOf({ columns, hasKey }: Shape): fc.Arbitrary<string[]> {
     })
 }
 
-/** What draws of a table's statements go by. */
+/** The table description from which statements are generated. */
 export interface Shape {
   /** The first one is `id`. */
   readonly columns: readonly Column[]
-  /** Is `id` its primary key? */
+  /** Whether `id` is the primary key. */
   readonly hasKey: boolean
 }
 
-/** Up to six columns beside `id`. */
+/** Up to six columns in addition to `id`. */
 export const shapes: fc.Arbitrary<Shape> = fc
   .tuple(fc.array(fc.constantFrom(...COLUMN_TYPES), { minLength: 1, maxLength: 6 }), fc.boolean())
   .map(([types, hasKey]) => {

@@ -1,4 +1,4 @@
-/** Evaluates SQL expressions without a database. */
+/** Test helpers that evaluate SQL expressions without a database. */
 
 import assert from 'node:assert/strict'
 import { must } from '../../lib/assert.ts'
@@ -37,7 +37,7 @@ export interface Bound {
   readonly inputs: Inputs
 }
 
-/** The expression that `text` is; `scopeOf` says what its names mean. */
+/** Parses and binds `text`. `scopeOf` resolves its names. */
 export function boundExpression(
   text: string,
   parameters: readonly Parameter[] = [],
@@ -61,14 +61,14 @@ export function frameOf(inputs: Inputs): Frame {
   return { values: inputs.values, moment: fixedMoment() }
 }
 
-/** The value of an expression without columns as PostgreSQL would print it; NULL for NULL. */
+/** Evaluates an expression without columns and prints it as PostgreSQL would, or as NULL. */
 export function shown(text: string, parameters: readonly Parameter[] = []): string {
   const { expression, inputs } = boundExpression(text, parameters)
   const value = evaluateOnce(expression, frameOf(inputs))
   return value === null ? 'NULL' : printValue(value, expression.type)
 }
 
-/** Each line is an expression, ' => ' and what it must give. All that differ are told at once. */
+/** Each line holds an expression, ' => ' and its expected result. All mismatches are reported together. */
 export function checkExpressions(lines: string): void {
   const pairs = lines
     .trim()
@@ -79,7 +79,7 @@ export function checkExpressions(lines: string): void {
   assert.deepEqual(found.filter(isWrong), pairs.filter(isWrong))
 }
 
-/** What an expression gives, as bytes that can be compared: its value, or its error. */
+/** The value or error of an expression, in a form that can be compared byte for byte. */
 export function outcomeOf(expression: Expression, row: Tuple, frame: Frame): string {
   try {
     const writer = new ByteWriter()

@@ -1,4 +1,4 @@
-/** Calls of functions as programs in the log hold them, with what they gave when they were written down. */
+/** Golden tests of function calls, encoded as in the log's write plans, with the results recorded at the time. */
 
 import { readFileSync } from 'node:fs'
 import { ByteReader } from '../../lib/byte-reader.ts'
@@ -8,14 +8,14 @@ import { readValue, writeValue } from '../../sql/types/codec.ts'
 import type { Tuple, Value } from '../../sql/types/value.ts'
 import { boundExpression, decodeExpression, encodeExpression, fixedMoment, outcomeOf } from './expressions.ts'
 
-/** The file's lines: the expression as SQL, for readers; its bytes; those of its values; what it gives. */
+/** Each line has the expression as SQL (for readers), its encoding, the encoding of its values, and its result. */
 export const GOLDEN_CALLS = 'src/testing/sql/golden-calls.txt'
 
 const NO_ROW: Tuple = { at: () => null }
 
 export interface GoldenCall {
   readonly text: string
-  /** The expression in hexadecimal; '' in a line that is to be completed. */
+  /** The encoded expression in hexadecimal, or '' in a line that still has to be completed. */
   readonly program: string
   readonly values: string
   readonly outcome: string
@@ -31,7 +31,7 @@ export function goldenCalls(): readonly GoldenCall[] {
     })
 }
 
-/** The line for an expression in SQL. */
+/** Builds the line for a SQL expression. */
 export function goldenLine(text: string): string {
   const { expression, inputs } = boundExpression(text)
   const values = new ByteWriter()

@@ -1,4 +1,4 @@
-/** Kvorum answers as PostgreSQL does, whatever the table, its rows and the statement. */
+/** Differential tests against PostgreSQL: Kvorum must return the same results for any table, rows and statement. */
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
 import fc from 'fast-check'
@@ -14,7 +14,7 @@ const SEED = 20
 const ALTERED_TABLES = 25
 const ALTERS_PER_TABLE = 10
 
-/** Where we answer otherwise on purpose. */
+/** Cases in which Kvorum differs on purpose. */
 const WANTED: readonly { readonly why: string; is(theirs: Judgement, ours: Judgement): boolean }[] = [
   {
     why: 'an expression part whose value does not matter (NULL * (1 / 0)) may fail in one and not in the other',
@@ -26,7 +26,7 @@ const WANTED: readonly { readonly why: string; is(theirs: Judgement, ours: Judge
     is: (theirs, ours) => theirs.kind === 'error' && theirs.state === '23505' && ours.kind === 'rows',
   },
 ]
-/** Of all statements: more would be a mistake that hides behind a reason. */
+/** As a fraction of all statements. More would suggest a bug that hides behind a listed reason. */
 const WANTED_SHARE = 0.02
 
 describe('PostgreSQL as judge', () => {
@@ -62,7 +62,10 @@ describe('PostgreSQL as judge', () => {
     const cluster = new SmallCluster({ names: ['n1'] })
     const random = new SeededRandom(SEED)
     let history: string[] = []
-    /** The rows that both return, or null if both refuse. Of several errors, each may report another one. */
+    /**
+     * Returns the rows that both return, or null if both refuse. If several errors apply, they may report different
+     * ones.
+     */
     const agree = async (text: string) => {
       history.push(text)
       const theirs = await oracle.theirs(text)

@@ -1,15 +1,17 @@
-/** The same statements on PostgreSQL itself (PGlite) and on a node of ours, and what is different in their answers. */
+/**
+ * PostgreSQL oracle: runs the same statements on PostgreSQL (PGlite) and on a Kvorum node, and compares the results.
+ */
 
 import { PGlite } from '@electric-sql/pglite'
 import { printValue } from '../../sql/types/print.ts'
 import { RowList, SqlNode } from '../queries/sql-node.ts'
 
-/** Rows as texts, or the SQLSTATE of an error. */
+/** Rows as text, or the SQLSTATE of an error. */
 export type Judgement =
   | { readonly kind: 'rows'; readonly rows: readonly (readonly (string | null)[])[] }
   | { readonly kind: 'error'; readonly state: string; readonly message: string }
 
-/** Types that PGlite would turn into values of JavaScript; their text says more. */
+/** Types that PGlite would convert to JavaScript values. Their text form is more precise. */
 const SHOWN_TYPES = [
   16, 17, 20, 21, 23, 25, 114, 700, 701, 705, 1043, 1082, 1083, 1114, 1184, 1186, 1700, 3802,
 ]
@@ -33,7 +35,7 @@ export class Oracle {
     return this.#theirs.close()
   }
 
-  /** Empties both databases but for the schema `o`. */
+  /** Resets both databases to an empty schema `o`. */
   async reset(): Promise<void> {
     await this.#theirs.exec('DROP SCHEMA IF EXISTS o CASCADE; CREATE SCHEMA o')
     this.#ours = new SqlNode()
@@ -84,7 +86,7 @@ export class Oracle {
   }
 }
 
-/** '' when both answered the same, or refused for the same kind of reason. */
+/** Returns '' if both returned the same rows or failed with the same class of error. */
 export function disagreement(theirs: Judgement, ours: Judgement, isOrdered: boolean): string {
   const shown = (judgement: Judgement): string => {
     if (judgement.kind === 'error') return `error ${judgement.state.slice(0, 2)}`

@@ -1,4 +1,4 @@
-/** Draws typed expressions over the whole table of functions, and rows for them. */
+/** Generator of random typed expressions over all functions, and of rows for them. */
 
 import { must } from '../../lib/assert.ts'
 import type { Random } from '../../lib/random.ts'
@@ -14,7 +14,7 @@ import type { SqlType } from '../../sql/types/sql-type.ts'
 import type { Tuple, Value } from '../../sql/types/value.ts'
 import { COLUMN_TYPES, pick, randomValue } from './random-values.ts'
 
-/** Columns by their place here. */
+/** The column types, by column index. */
 export const TYPES: readonly SqlType[] = [...COLUMN_TYPES, { kind: 'interval' }]
 const ARGUMENTS_MAX = 4
 
@@ -23,7 +23,7 @@ export function randomRow(random: Random): Tuple {
   return { at: (column) => values[column] as Value }
 }
 
-/** Columns, and `count` calls of them and of one another. */
+/** Generates `count` calls whose arguments are columns or earlier calls. */
 export function randomExpressions(random: Random, count: number): readonly Expression[] {
   const pool: Expression[] = TYPES.map((type, column) => ({ kind: 'column', type, column }))
   const calls: Expression[] = []
@@ -37,7 +37,7 @@ export function randomExpressions(random: Random, count: number): readonly Expre
   return calls
 }
 
-/** Null when the pool has nothing for a parameter, or the function nothing for these types. */
+/** Returns null if the pool has no value for a parameter, or the function does not accept these types. */
 function callOf(
   random: Random,
   callee: SqlFunction,
@@ -54,7 +54,7 @@ function callOf(
     if (fitting.length === 0) return null
     args.push(pick(random, fitting))
   }
-  // Only a word can stand there.
+  // This argument must be a constant field name.
   if (callee.number === FUNCTION.extract) {
     args[0] = {
       kind: 'constant',
@@ -78,7 +78,7 @@ function typeOf(
     const from = must(types[0], 'operand')
     return isCastable(from, to, 'explicit') && !isWithin(from, to) ? to : null
   }
-  // Which of their arguments are conditions no signature says.
+  // Their signatures do not say which arguments are conditions.
   if (number === FUNCTION.case || number === FUNCTION.switch) return null
   try {
     return signature.result(types, (at) => (args[at]?.kind === 'constant' ? args[at].value : undefined))

@@ -1,4 +1,4 @@
-/** Draws SQL values of any type, edge cases as often as ordinary ones. */
+/** Generator of random SQL values of any type, with edge cases as frequent as ordinary values. */
 
 import type { Random } from '../../lib/random.ts'
 import { castValue } from '../../sql/types/cast.ts'
@@ -6,7 +6,7 @@ import { integerOf } from '../../sql/types/integer.ts'
 import type { SqlType, TypeKind } from '../../sql/types/sql-type.ts'
 import type { Integer, Value } from '../../sql/types/value.ts'
 
-/** Those that a column may have. */
+/** The types that a column may have. */
 export const COLUMN_TYPES: readonly SqlType[] = [
   ...(
     'boolean smallint int bigint float double text json bytes timestamp datetime date time uuid file'.split(

@@ -1,4 +1,4 @@
-/** Files of sqllogictest are read as their makers mean them, and an answer passes only when it is the expected one. */
+/** Tests of the sqllogictest runner: files are read as their authors intend, and only the expected result passes. */
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { readRecords } from './records.ts'

@@ -1,35 +1,35 @@
 /**
- * The records of sqllogictest files, in both dialects: SQLite's own (.test, one expected value a line, or their hash)
- * and that of newer projects (.slt, one expected row a line).
+ * Parser for sqllogictest files in both dialects: SQLite's (.test, with one expected value per line or a hash of the
+ * values) and that of newer projects (.slt, with one expected row per line).
  */
 
 export type Sort = 'nosort' | 'rowsort' | 'valuesort'
 
 export interface SqlRecord {
-  /** Of its first line, from 1. */
+  /** The number of its first line, starting at 1. */
   readonly line: number
   readonly kind: 'statement' | 'query'
   readonly sql: string
-  /** It is expected to end with an error. */
+  /** Whether it is expected to fail. */
   readonly isError: boolean
-  /** Of queries: a letter for each column, I, R, T …, as the file has them. */
+  /** For queries: one type letter per column (I, R, T …), as in the file. */
   readonly types: string
   readonly sort: Sort
-  /** Of queries: the lines behind ----. */
+  /** For queries: the lines after ----. */
   readonly expected: readonly string[]
 }
 
 export interface RecordFile {
   readonly records: readonly SqlRecord[]
-  /** Records that the file itself leaves out for this database. */
+  /** Records that the file itself skips for this database. */
   readonly skipped: number
-  /** Each expected line is a row, and not a value. */
+  /** Whether each expected line is a row rather than a value. */
   readonly hasRows: boolean
 }
 
 const SORTS: readonly Sort[] = ['nosort', 'rowsort', 'valuesort']
 
-/** `include` gives the text of a file that the text names; `database` is what skipif and onlyif call this one. */
+/** `include` returns the text of an included file. `database` is this database's name in skipif and onlyif. */
 export function readRecords(
   text: string,
   hasRows: boolean,

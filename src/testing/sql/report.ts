@@ -1,17 +1,17 @@
-/** What became of the records of all files, as a table for people, and the causes of what failed. */
+/** sqllogictest report: a table of the outcomes of all files, and the causes of the failures. */
 
 import type { RecordOutcome } from './run-records.ts'
 
 export interface FileOutcomes {
   readonly name: string
-  /** Records that the file itself leaves out. */
+  /** Records that the file itself skips. */
   readonly skipped: number
   readonly outcomes: readonly RecordOutcome[]
 }
 
 const PLAIN = (outcome: RecordOutcome) => outcome.subject === 'plain'
 
-/** Markdown. */
+/** Formats the outcomes as a Markdown table. */
 export function markdownOf(files: readonly FileOutcomes[]): string {
   const lines = files.map(rowOfFile)
   const skipped = files.reduce((sum, file) => sum + file.skipped, 0)
@@ -63,7 +63,7 @@ export function causesOf(files: readonly FileOutcomes[], isPlain: boolean, most:
     .join('\n')
 }
 
-/** The message without what it names. */
+/** The message with its names and numbers replaced by placeholders. */
 function causeOf(problem: string): string {
   if (problem.startsWith('expected ')) return 'another answer'
   return problem

@@ -1,4 +1,4 @@
-/** Runs the records of one file in their order, and keeps what became of each. */
+/** sqllogictest runner: runs the records of one file in order and collects their outcomes. */
 
 import { must } from '../../lib/assert.ts'
 import { type AnswerRows, difference } from './answers.ts'
@@ -19,9 +19,9 @@ export interface RecordOutcome {
   readonly problem: string
 }
 
-/** Queries do not change anything: those in a row are asked at once. */
+/** Queries change nothing, so up to this many consecutive ones run concurrently. */
 const QUERIES_MAX = 16
-/** Statements in a row go in one request. */
+/** Up to this many consecutive statements are sent in one request. */
 const STATEMENTS_MAX = 50
 
 export async function runRecords(file: RecordFile, ask: Ask): Promise<RecordOutcome[]> {
@@ -46,12 +46,12 @@ export async function runRecords(file: RecordFile, ask: Ask): Promise<RecordOutc
   return outcomes
 }
 
-/** One statement that is not supported keeps a whole request from being done. */
+/** Whether it needs its own request, because one unsupported statement prevents a whole request from running. */
 function isAlone({ isError, sql }: SqlRecord): boolean {
   return isError || viewOf(sql) !== undefined
 }
 
-/** The record at `from` and those behind it that expect the same kind of answer, `most` at most. */
+/** Returns up to `most` consecutive records, starting at `from`, that expect the same kind of result. */
 function alike(records: readonly SqlRecord[], from: number, most: number): readonly SqlRecord[] {
   const first = must(records[from], 'record')
   if (isAlone(first)) return [first]
@@ -61,7 +61,7 @@ function alike(records: readonly SqlRecord[], from: number, most: number): reado
   return records.slice(from, end)
 }
 
-/** The problems of those that were executed: a request ends with the first statement that fails. */
+/** Returns the problems of the executed statements. A request stops at the first statement that fails. */
 async function runStatements(records: readonly SqlRecord[], ask: Ask): Promise<readonly string[]> {
   const [first] = records
   if (first === undefined) return []
@@ -69,7 +69,7 @@ async function runStatements(records: readonly SqlRecord[], ask: Ask): Promise<r
   const answer = await ask(texts.join(';\n'))
   if (answer.kind === 'done' && !first.isError) return records.map(() => '')
   const failed = answer.kind === 'error' ? /^Statement (\d+) failed/.exec(answer.message) : null
-  // A text that cannot be read as a whole has done nothing.
+  // A request that could not be parsed as a whole has executed nothing.
   if (records.length > 1 && failed === null) return runStatements([first], ask)
   const done = records.slice(0, failed === null ? 0 : Number(failed[1]) - 1).map(() => '')
   return [...done, problemOf(records[done.length] ?? first, answer, false)]
@@ -77,7 +77,7 @@ async function runStatements(records: readonly SqlRecord[], ask: Ask): Promise<r
 
 function problemOf(record: SqlRecord, answer: RecordAnswer, hasRows: boolean): string {
   if (answer.kind === 'error') {
-    // What is refused because it is missing here is not the mistake that the record means.
+    // A "not supported" error is not the error that the record expects.
     return record.isError && !/not supported/i.test(answer.message) ? '' : answer.message
   }
   if (record.isError) return 'an error was expected'

@@ -1,4 +1,4 @@
-/** Sends statements to POST /v1/api/sql of a node, and reads KalamDB's envelope. */
+/** Keep-alive client for POST /v1/api/sql: sends statements to a node and parses KalamDB's response envelope. */
 
 import { Agent, request } from 'node:http'
 import type { RecordAnswer } from './run-records.ts'

@@ -1,20 +1,20 @@
-/** What a statement needs beyond one table, as the parser sees it. */
+/** Statement classifier: finds which feature a statement needs beyond a single table, using the parser. */
 
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { parse } from '../../sql/parser/parse.ts'
 
-/** plain: one table at most. */
+/** 'plain' means at most one table. */
 export type Subject = 'plain' | 'join' | 'subquery' | 'set operation' | 'view' | 'WITH' | 'window'
 
 const VIEW_NAME = /\bview\s+(?:if\s+(?:not\s+)?exists\s+)?"?(\w+)/i
 
-/** The view that a statement makes or drops. */
+/** The view that a statement creates or drops. */
 export function viewOf(sql: string): string | undefined {
   return /^\s*(?:create|drop)\b/i.test(sql) ? VIEW_NAME.exec(sql)?.[1] : undefined
 }
 
 export class Subjects {
-  /** Those that the statements so far have made. */
+  /** The views that earlier statements have created. */
   readonly #views = new Set<string>()
 
   of(sql: string): Subject {
@@ -29,7 +29,7 @@ export class Subjects {
       const order: readonly Subject[] = ['view', 'join', 'subquery', 'set operation', 'WITH', 'window']
       return order.find((subject) => found.has(subject)) ?? 'plain'
     } catch (error) {
-      // What the parser does not know is no excuse.
+      // A statement that the parser rejects counts as plain, so that its failure is not excused.
       if (error instanceof SqlFailure) return 'plain'
       throw error
     }

@@ -1,4 +1,4 @@
-/** Definitions of tables for tests, with no more said than what matters. */
+/** Builders of table definitions for tests, with defaults for everything that a test does not specify. */
 
 import type { ColumnDefinition, TableDefinition } from '../../sql/schema/definition.ts'
 

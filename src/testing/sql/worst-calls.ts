@@ -1,4 +1,4 @@
-/** Builds expensive calls of a SQL function from its signatures, and compares their cost with their charges. */
+/** Worst-case SQL function calls: builds them from the signatures and compares their real cost with their charges. */
 
 import { getHeapSpaceStatistics, getHeapStatistics } from 'node:v8'
 import type { Random } from '../../lib/random.ts'
@@ -33,7 +33,7 @@ export interface CallCost {
   readonly heldBytes: number
   readonly cpuNs: number
   readonly allocatedBytes: number
-  /** Of these, what was large or lived long enough to leave the young generation. */
+  /** The part of the allocated bytes that was large or lived long enough to leave the young generation. */
   readonly survivedBytes: number
 }
 
