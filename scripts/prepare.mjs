@@ -141,7 +141,8 @@ function isModule(file) {
   return file.endsWith('.ts') && !file.startsWith(CONSOLE)
 }
 
-function outputOf(source) {
+/** The path of the module that a source file is compiled to. */
+export function outputOf(source) {
   return join(ROOT, source.replace(/^src(.*)ts$/, 'dist$1js'))
 }
 

@@ -4,7 +4,7 @@ import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync
 import { availableParallelism } from 'node:os'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
-import { ROOT } from './prepare.mjs'
+import { outputOf, ROOT } from './prepare.mjs'
 
 /** Jobs at a time. It exceeds the number of cores because many tests wait for other processes. */
 export const CONCURRENCY = Math.min(2 * availableParallelism(), 8)
@@ -14,8 +14,8 @@ const JOB_TIMEOUT_MS = 600_000
  * Larger groups would leave a core idle at the end of a run.
  */
 const GROUP_SIZE = { fast: 32, sim: 8 }
-/** A hook outside describe() would run for the tests of every file in the group. */
-const TOP_LEVEL_HOOK = /^(before|after)Each\(/m
+/** A file with a top-level await cannot be loaded by require(), and one that sets a variable would affect the others. */
+const CANNOT_SHARE = /^((const|let) [^=]+= )?await |^process\.env\./m
 /** These start first, each in its own process, so that no run ends with one long file. See .tmp/test-durations. */
 const LONGEST = [
   'src/cli/manual.docs.test.ts',
@@ -24,6 +24,14 @@ const LONGEST = [
   'src/testing/released/folders.process.test.ts',
   'src/testing/released/backups.process.test.ts',
   'src/testing/scenarios/backup.process.test.ts',
+  'src/testing/scenarios/backup-schedule.process.test.ts',
+  'src/testing/scenarios/links.process.test.ts',
+  'src/testing/scenarios/table-files.process.test.ts',
+  'src/testing/scenarios/discovery.process.test.ts',
+  'src/testing/deploy/cluster-script.process.test.ts',
+  'src/cli/demo.process.test.ts',
+  'src/cli/restore-missing/restore-missing.process.test.ts',
+  'src/cli/restore/restore.process.test.ts',
   'src/testing/scenarios/leader-loss.process.test.ts',
   'src/testing/scenarios/disaster.process.test.ts',
   'src/testing/node-sim/planted.sim.test.ts',
@@ -55,7 +63,7 @@ export function planJobs(files) {
 
 function needsOwnProcess(file) {
   if (GROUP_SIZE[tierOf(file)] === undefined || file.endsWith('.smoke.test.ts')) return true
-  return TOP_LEVEL_HOOK.test(readFileSync(join(ROOT, file), 'utf8'))
+  return CANNOT_SHARE.test(readFileSync(join(ROOT, file), 'utf8'))
 }
 
 /** Runs jobs in their order. Output is printed as each job ends, or at once if they run one at a time. */
@@ -73,15 +81,13 @@ async function runJob(files, isLive) {
   mkdirSync(join(ROOT, '.tmp'), { recursive: true })
   const folder = mkdtempSync(join(ROOT, '.tmp', 'test-job-'))
   const [entry, report] = [join(folder, 'job.mjs'), join(folder, 'report')]
-  const urlOf = (path) => pathToFileURL(join(ROOT, path)).href
-  const modules = files.map((file) => urlOf(file.replace(/^src(.*)ts$/, 'dist$1js')))
-  writeFileSync(entry, modules.map((url) => `import ${JSON.stringify(url)}\n`).join(''))
+  writeFileSync(entry, entryOf(files))
   writeFileSync(report, '')
   const args = [
     '--enable-source-maps',
     '--test-reporter=spec',
     '--test-reporter-destination=stdout',
-    `--test-reporter=${urlOf('scripts/test-reporter.mjs')}`,
+    `--test-reporter=${new URL('test-reporter.mjs', import.meta.url)}`,
     `--test-reporter-destination=${report}`,
     entry,
   ]
@@ -102,4 +108,16 @@ async function runJob(files, isLive) {
   const lines = readFileSync(report, 'utf8').split('\n').slice(0, -1)
   rmSync(folder, { recursive: true })
   return { files, status, ...output, results: lines.map((line) => JSON.parse(line)) }
+}
+
+/** In a group each file is a suite, so that its top-level hooks apply to its own tests only. */
+function entryOf(files) {
+  const quote = JSON.stringify
+  if (files.length === 1) return `import ${quote(pathToFileURL(outputOf(files[0])))}\n`
+  return [
+    "import { createRequire } from 'node:module'",
+    "import { describe } from 'node:test'",
+    'const require = createRequire(import.meta.url)',
+    ...files.map((file) => `describe(${quote(file)}, () => void require(${quote(outputOf(file))}))`),
+  ].join('\n')
 }

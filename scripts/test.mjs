@@ -60,7 +60,7 @@ async function runTests() {
   const jobs = planJobs(files)
   const outcomes = await runJobs(jobs, Math.min(CONCURRENCY, jobs.length))
   const results = outcomes.flatMap((outcome) => outcome.results)
-  reportDurations(results)
+  reportDurations(outcomes)
   const passed = reportFailures(outcomes) || (await passesOnRetry(outcomes.filter(hasFailed)))
   const skipped = results.filter(({ skipReason }) => skipReason !== null)
   for (const { file, name, skipReason } of skipped)
@@ -99,12 +99,17 @@ async function passesOnRetry(outcomes) {
   return passed
 }
 
-function reportDurations(results) {
+function reportDurations(outcomes) {
   const byFile = new Map()
-  for (const { file = ROOT, topLevelMs } of results) byFile.set(file, (byFile.get(file) ?? 0) + topLevelMs)
+  for (const { files, results } of outcomes) {
+    for (const { name, nesting, ms } of results) {
+      const file = files.length === 1 ? files[0] : name
+      if (nesting === 0) byFile.set(file, (byFile.get(file) ?? 0) + ms)
+    }
+  }
   const lines = [...byFile]
     .sort((one, other) => other[1] - one[1])
-    .map(([file, ms]) => `${(ms / 1_000).toFixed(1).padStart(7)} s  ${relative(ROOT, file)}\n`)
+    .map(([file, ms]) => `${(ms / 1_000).toFixed(1).padStart(7)} s  ${file}\n`)
   writeFileSync(join(ROOT, DURATIONS), lines.join(''))
   say(`longest files (all are in ${DURATIONS}):\n${lines.slice(0, SHOWN_DURATIONS).join('').trimEnd()}`)
 }

@@ -1,6 +1,6 @@
 /** Tests of the limits on a command's memory and an entry's writes (R20), lowered to keep the values small. */
 import assert from 'node:assert/strict'
-import { after, test } from 'node:test'
+import { after, before, test } from 'node:test'
 import { must } from '../lib/assert.ts'
 import { SeededRandom } from '../lib/random.ts'
 import type { Command } from '../protocol/commands.ts'
@@ -15,7 +15,7 @@ import { transactionCommand } from './transactions/transaction-command.ts'
 
 const MiB = 1024 * 1024
 const { commandMemoryBytes, entryWriteBytes } = limits
-Object.assign(limits, { commandMemoryBytes: 2 * MiB, entryWriteBytes: MiB })
+before(() => Object.assign(limits, { commandMemoryBytes: 2 * MiB, entryWriteBytes: MiB }))
 after(() => Object.assign(limits, { commandMemoryBytes, entryWriteBytes }))
 
 const VALUE = 'v'.repeat(100_000)
