@@ -1,4 +1,4 @@
-/** Whom a statement acts as. */
+/** Actor: the user that a statement runs as. */
 
 import type { Principal } from '../api/execute.ts'
 import { ownerOf, type Role } from '../engine/accounts/account.ts'
@@ -6,16 +6,16 @@ import { ownerOf, type Role } from '../engine/accounts/account.ts'
 export interface Actor {
   /** CURRENT_USER. */
   readonly user: string
-  /** Of his rows in tables where each has one. */
+  /** The owner name of the user's rows in USER and STREAM tables. */
   readonly owner: string
   readonly role: Role
-  /** Of the account: another one when its rights have changed. */
+  /** The account's revision, which changes when its privileges do. */
   readonly revision: number
 }
 
 const ROOT: Actor = { user: 'root', owner: 'root', role: 'system', revision: 0 }
 
-/** As this node knows the account now; null: it was dropped, or turned off. */
+/** Uses this node's current view of the account. Returns null if it was dropped or disabled. */
 export function actorOf({ account }: Principal): Actor | null {
   if (account === null) return ROOT
   const { now } = account

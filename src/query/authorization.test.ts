@@ -1,4 +1,4 @@
-/** Who may do what with SQL, by the roles of accounts. */
+/** Tests of SQL authorization by role. */
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import type { ExecuteOptions } from '../api/execute.ts'
@@ -17,7 +17,7 @@ function accountOf(role: Role): TestAccount {
   return ACCOUNTS[role] as TestAccount
 }
 
-/** '' when it is done, else what is said. */
+/** Returns '' on success, or else the error message. */
 async function tryAs(
   node: SqlNode,
   { principal }: TestAccount,
@@ -43,7 +43,7 @@ async function nodeWithTables(): Promise<SqlNode> {
 const HIDDEN = 'Requested table is not available'
 
 describe('what roles may do', () => {
-  /** Statements with what makes them possible again, and the roles that may give them. */
+  /** Statements, each with what undoes it, and the roles that may run them. */
   const matrix: readonly (readonly [text: string, roles: string, refusal: RegExp])[] = [
     ['SELECT * FROM public_t', 'user service dba system', /^$/],
     ['SELECT * FROM private_t', 'service dba system', /not available/],
@@ -192,7 +192,7 @@ test('a change of the account counts for the statement that is under way', async
   const node = await nodeWithTables()
   const account = new TestAccount('a', 'service')
   const { execute } = node.executor
-  // The answer of a read is there, and with it the news.
+  // Makes the change at the time when the reply to a read arrives.
   const changing = async (text: string, change: () => void): Promise<string> => {
     let isChanged = false
     node.executor.execute = (command, options, done) =>

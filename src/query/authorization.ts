@@ -1,6 +1,7 @@
 /**
- * What an account may do with SQL: one table for all statements, by roles, of which each may do what those before it
- * may. Rows of USER and STREAM tables need no rights: everybody has his own there and reaches no others.
+ * SQL authorization: the privileges that each statement requires. Roles are ordered, and each role includes the
+ * privileges of the lower ones. Rows of USER and STREAM tables require no privileges, because users can reach only
+ * their own.
  */
 
 import { isAtLeast, type Role } from '../engine/accounts/account.ts'
@@ -15,7 +16,7 @@ import { WIDE_STATEMENTS } from './schema/session-settings.ts'
 
 type Kind = StatementSyntax['kind']
 
-/** The lowest role that may give a statement, and what the others read of it. */
+/** The lowest role that may run each statement, and how the error for lower roles names it. */
 const STATEMENTS: { readonly [K in Kind]: readonly [role: Role, what: string] } = {
   select: ['user', ''],
   insert: ['user', ''],
@@ -25,13 +26,13 @@ const STATEMENTS: { readonly [K in Kind]: readonly [role: Role, what: string] } 
   commit: ['user', ''],
   rollback: ['user', ''],
   'use namespace': ['user', ''],
-  // Judged as the SELECT that it means.
+  // Authorized as the equivalent SELECT.
   subscribe: ['user', ''],
-  // What it holds is judged as the other one's.
+  // The inner statement is authorized as the target user's.
   'execute as': ['user', ''],
-  // Nobody can give them.
+  // These fail for everyone.
   unsupported: ['user', ''],
-  // As the table says.
+  // These depend on the table.
   'create table': ['user', ''],
   'alter table': ['user', ''],
   'create index': ['user', ''],
@@ -50,7 +51,7 @@ const STATEMENTS: { readonly [K in Kind]: readonly [role: Role, what: string] } 
   'kill live': ['dba', 'KILL commands'],
   'create user': ['dba', 'user operations'],
   'drop user': ['dba', 'user operations'],
-  // His own password and address.
+  // Users may change their own password and email address.
   'alter user': ['user', ''],
   describe: ['dba', 'DESCRIBE commands'],
   explain: ['dba', 'EXPLAIN commands'],
@@ -65,22 +66,22 @@ const READERS: Readonly<Record<AccessLevel, Role>> = {
   restricted: 'service',
   dba: 'dba',
 }
-/** The lowest that may make, change and write one. */
+/** The lowest role that may create, alter and write to a shared table. */
 const WRITER = 'service'
 
 interface TableUse {
   readonly name: QualifiedName
-  /** 'extend': what takes nothing from others who have rows there (isExtension). */
+  /** 'extend' is a change that cannot harm other users with rows in the table (isExtension). */
   readonly use: 'read' | 'write to' | 'extend' | 'alter'
 }
 
 export interface Surroundings {
   readonly catalogue: Catalogue
-  /** Where names without one are looked for. */
+  /** Resolves unqualified names. */
   readonly namespace: string
 }
 
-/** What a new table is when the statement does not say it: in the namespace of a user's own name, his. */
+/** The kind of a new table. It defaults to USER if a non-admin creates it in the namespace with their name. */
 export function kindOfNew(
   statement: CreateTableSyntax,
   { user, role }: Pick<Actor, 'user' | 'role'>,
@@ -91,13 +92,13 @@ export function kindOfNew(
 }
 
 /**
- * Throws SqlFailure when the actor may not do it. Tables that are not there are not judged: the statement fails with
- * them, or one before it makes them.
+ * Throws SqlFailure if the actor may not run the statement. Tables that do not exist are not checked: either the
+ * statement fails on them, or an earlier statement creates them.
  */
 export function checkRights(actor: Actor, statement: StatementSyntax, surroundings: Surroundings): void {
   const { role } = actor
   if (isAtLeast(role, 'dba')) return
-  // It is about how his own rows are changed.
+  // This setting only affects the user's own writes.
   if (statement.kind === 'set' && statement.name === WIDE_STATEMENTS) return
   const [wanted, what] = STATEMENTS[statement.kind]
   if (!isAtLeast(role, wanted)) {
@@ -123,14 +124,14 @@ export function checkRights(actor: Actor, statement: StatementSyntax, surroundin
   }
 }
 
-/** R20: users fill half of a schema, so that there is room left for who looks after the cluster. */
+/** R20: ordinary users may fill only half of the schema limits, which leaves room for operators. */
 function checkRoom({ tableCount, bytes }: Catalogue, at: number): void {
   if (tableCount < limits.sqlTables / 2 && bytes < limits.sqlSchemaBytes / 2) return
   const half = ['what users add to the schema', 'half of it', 'sqlTables, sqlSchemaBytes']
   throw new SqlFailure('SCHEMA_LIMIT', half, at)
 }
 
-/** Whoever acts as another is after his rows. Throws SqlFailure when a table has none of his own. */
+/** EXECUTE AS USER is meant to reach that user's rows. Throws SqlFailure if it names a shared table. */
 export function checkOwned(statement: StatementSyntax, { catalogue, namespace }: Surroundings): void {
   for (const { name } of usesOf(statement)) {
     const table = catalogue.table(name.namespace || namespace, name.name)
@@ -139,7 +140,7 @@ export function checkOwned(statement: StatementSyntax, { catalogue, namespace }:
   }
 }
 
-/** What `role` is told when a statement failed: of tables that he might not see, nothing. */
+/** The failure that `role` gets. It must not reveal whether a table that the role cannot see exists. */
 export function toldTo(role: Role, failure: SqlFailure): SqlFailure {
   const isHidden = role === 'user' && failure.code === 'TABLE_NOT_FOUND'
   return isHidden ? new SqlFailure('TABLE_HIDDEN', [], failure.at) : failure
@@ -165,13 +166,13 @@ function checkUse(role: Role, table: TableDefinition, use: TableUse['use'], at: 
     const what = use === 'extend' ? 'alter' : use
     throw new SqlFailure('NOT_PERMITTED', [`${what} shared table '${namespace}.${name}'`], at)
   }
-  // Columns and indexes are those of all who have rows there.
+  // Columns and indexes are shared by all users with rows in the table.
   if (use !== 'alter') return
   const extension = 'ADD COLUMN name type [DEFAULT constant]'
   throw new SqlFailure('NOT_PERMITTED', [`alter table '${namespace}.${name}' except by ${extension}`], at)
 }
 
-/** By the trees of statements, which many of them share. */
+/** Keyed by syntax tree, which statements of the same shape share. */
 const known = new WeakMap<StatementSyntax, readonly TableUse[]>()
 
 function usesOf(statement: StatementSyntax): readonly TableUse[] {
@@ -200,8 +201,8 @@ function ownUses(statement: StatementSyntax): TableUse[] {
 }
 
 /**
- * A column that every row can have. What must be there, is unique, checked or computed would stop others from writing,
- * and whether it can be added would tell what is in their rows.
+ * Whether the change adds a column that is valid for every row. A NOT NULL, unique, checked or generated column could
+ * block other users' writes, and whether adding it succeeds would leak the contents of their rows.
  */
 function isExtension(change: TableChange): boolean {
   if (change.kind !== 'add column') return false
@@ -211,10 +212,10 @@ function isExtension(change: TableChange): boolean {
   return isFree && (constant === null || constant.kind === 'literal')
 }
 
-/** Adds every table that a part of a statement reads, however deep it stands. */
+/** Adds every table that a part of a statement reads, at any depth. */
 function addSources(part: object, uses: TableUse[]): void {
   const { kind, table } = part as { readonly kind?: string; readonly table?: QualifiedName }
-  // Most parts of a long statement are these.
+  // Most nodes of a long statement are literals.
   if (kind === 'literal') return
   if (kind === 'table' && table !== undefined) uses.push({ name: table, use: 'read' })
   for (const value of Object.values(part)) {

@@ -1,4 +1,4 @@
-/** The errors of statements, and what statements leave behind (R16). */
+/** Statement effects: whether a statement, or a request that failed, has changed anything (R16). */
 
 import type { Effect, StatementError, StatementResult } from '../api/sql.ts'
 import { errors } from '../protocol/errors.ts'
@@ -9,17 +9,17 @@ import type { QueryHost } from './host.ts'
 const DDL = /^(create|alter|drop|truncate|flush|kill)\b/
 const SCHEMA_CHANGE = /^((create|alter|drop) (namespace|table|index)|truncate)$/
 
-/** The statement changes something, and not by a write plan: the schema, users, storages or jobs. */
+/** Whether the statement changes something without a write plan: the schema, users, storages or jobs. */
 export function isDdl({ statement }: ParsedStatement): boolean {
   return DDL.test(statement.kind)
 }
 
-/** The statement takes effect by one `internal|schema` command. */
+/** Whether the statement takes effect through a single `internal|schema` command. */
 export function isSchemaChange({ statement }: ParsedStatement): boolean {
   return SCHEMA_CHANGE.test(statement.kind)
 }
 
-/** Null: it is no INSERT, UPDATE or DELETE. */
+/** Returns null unless the statement is an INSERT, UPDATE or DELETE. */
 export function writeOf({
   statement,
 }: ParsedStatement): Extract<StatementSyntax, { readonly kind: 'insert' | 'update' | 'delete' }> | null {
@@ -27,7 +27,7 @@ export function writeOf({
   return own.kind === 'insert' || own.kind === 'update' || own.kind === 'delete' ? own : null
 }
 
-/** `step`: one statement, or a transaction from BEGIN to its end. */
+/** `step` is one statement, or a whole transaction starting at BEGIN. */
 export function mayChange(step: readonly ParsedStatement[]): boolean {
   if (step.at(-1)?.statement.kind === 'rollback') return false
   return step.some((parsed) => writeOf(parsed) !== null || isDdl(parsed))
@@ -47,7 +47,7 @@ export function effectOfRequest(own: Effect, hasEarlierChanges: boolean, isLastS
   return own === 'applied' && !isLastStep ? 'partial' : own
 }
 
-/** What users write must not end a node, whatever this program makes of it. */
+/** No SQL text may crash a node, even if it hits a bug: unexpected errors become INTERNAL. */
 export function errorOf(host: QueryHost, error: unknown): StatementError {
   if (error instanceof SqlFailure) return { kind: 'sql', failure: error }
   host.onBug(error as Error)

@@ -1,4 +1,4 @@
-/** EXECUTE AS USER: who may act as whom, on which rows, and what the audit log is told. */
+/** Tests of EXECUTE AS USER: who may impersonate whom, which rows are reached, and what is audited. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { type Principal, ROOT } from '../api/execute.ts'
@@ -24,7 +24,7 @@ async function fixture(): Promise<{
     const account = await new Promise<Principal['account']>((resolve) =>
       node.executor.accounts.find(name, node.options(), resolve),
     )
-    // What is held stays known.
+    // Holding an account keeps it in the cache.
     must(account, name).hold(() => {})
     principals.set(name, { name, account })
   }
@@ -58,7 +58,7 @@ test('the rows are those of the other one, and nobody elses', async () => {
     ],
   ])
   assert.deepEqual(await as('sam', "DELETE FROM notes AS USER 'alice'"), ['alice', 2])
-  // Who is not there yet finds his rows when he comes, and whoever gets the name of another one finds none.
+  // Rows written for a user who does not exist yet are theirs once created. A reused name starts empty.
   assert.deepEqual(await as('sam', "EXECUTE AS USER 'eve' (INSERT INTO notes VALUES (7, 'x'))"), ['eve', 1])
   await node.rows("CREATE USER eve PASSWORD 'x'")
   assert.deepEqual(await as('dan', "EXECUTE AS USER 'eve' (SELECT id FROM notes)"), ['eve', [[7]]])

@@ -1,6 +1,7 @@
 /**
- * EXECUTE AS USER: a statement that reaches the rows of another user, as he would. Whom it names is found before the
- * request begins; who is not there yet has rows that wait for him. The audit log is told of each.
+ * EXECUTE AS USER: impersonation, which runs a statement on another user's rows. The named users are looked up before
+ * the request starts. Rows written for a user who does not exist yet become theirs when they are created. Every use is
+ * audited.
  */
 
 import { type Accounts, nameProblem } from '../api/accounts.ts'
@@ -18,14 +19,14 @@ const SUBJECT_LENGTH = 128
 interface Target {
   readonly owner: string
   readonly role: Role
-  /** Null: there is none, or it is root. */
+  /** Null if the user does not exist or is root. */
   readonly account: Account | null
 }
 
-/** By their names. */
+/** Keyed by user name. */
 export type Targets = ReadonlyMap<string, Target>
 
-/** Finds everybody whom the statements want to act as, if the one who asks may act as others at all. */
+/** Looks up every user that the statements name, provided that the caller may impersonate at all. */
 export function findTargets(
   accounts: Accounts,
   statements: readonly ParsedStatement[],
@@ -46,7 +47,7 @@ export function findTargets(
     if (problem !== null) return fail(name, problem)
     accounts.read(name, options, (account, error) => {
       if (error !== null) return done(targets, { kind: 'cluster', code: error, detail: '' })
-      // Whoever gets the name next has other rows than he had.
+      // The next user with this name will have a different set of rows.
       if (account !== null && account.droppedMs > 0) return fail(name, 'was dropped')
       const owner = account === null ? name : ownerOf(account)
       targets.set(name, { owner, role: account?.role ?? 'user', account })
@@ -62,17 +63,17 @@ export function nameIn({ statement, literals }: ParsedStatement): string {
   return name?.kind === 'text' ? name.text : ''
 }
 
-/** What is to be executed, and as whom. */
+/** The statement to execute, and the user that it runs as. */
 export interface Acted {
   readonly parsed: ParsedStatement
   readonly actor: Actor
-  /** Null: he acts as himself. */
+  /** Null if the caller runs it as themselves. */
   readonly note: AuditNote | null
-  /** Whose rows he is after, if that is somebody else who is there. */
+  /** The impersonated account, if it is another user who exists. */
   readonly subject: Account | null
 }
 
-/** Throws SqlFailure when the one who asks may not act as that user. */
+/** Throws SqlFailure if the caller may not impersonate that user. */
 export function actedBy(parsed: ParsedStatement, asking: Actor, targets: Targets, address: string): Acted {
   const { statement } = parsed
   if (statement.kind !== 'execute as') return { parsed, actor: asking, note: null, subject: null }
@@ -92,7 +93,7 @@ export function actedBy(parsed: ParsedStatement, asking: Actor, targets: Targets
   }
 }
 
-/** What the audit log is told of a statement that failed; null: nothing. */
+/** The audit log entry for a denied impersonation; null for any other outcome. */
 export function denialOf(
   error: StatementError | null,
   { principal }: ExecuteOptions,
@@ -104,7 +105,7 @@ export function denialOf(
 }
 
 function noteOf(action: string, actor: string, name: string, address: string): AuditNote {
-  // Who is refused may have written anything.
+  // The name in a denied statement can be of any length.
   const subject = name.slice(0, SUBJECT_LENGTH)
   const details = JSON.stringify({ success: action === 'EXECUTE_AS_USER' })
   return { action, actor, subject, target: `user:${subject}`, details, address }

@@ -1,4 +1,4 @@
-/** What the parts that execute statements have of their node, and how one statement reaches them. */
+/** QueryHost: what statement execution needs from its node, and the types of a call and its outcome. */
 
 import type { Accounts } from '../api/accounts.ts'
 import type { ExecuteOptions, NodeStatus } from '../api/execute.ts'
@@ -19,37 +19,37 @@ export interface QueryHost {
   readonly scheduler: Scheduler
   readonly accounts: Accounts
   readonly status: () => NodeStatus
-  /** Logs what should not happen; the statement is answered INTERNAL. */
+  /** Logs an unexpected error. The statement fails with INTERNAL. */
   readonly onBug: (error: Error) => void
-  /** Null until the node is formed. */
+  /** Null until the node has bootstrapped. */
   readonly files: () => TableFiles | null
-  /** Those of this node. */
+  /** The live queries on this node. */
   readonly live: () => readonly LiveFacts[]
 }
 
-/** What SET has said; each request has its own. */
+/** The values of SET, which last for one request. */
 export interface SessionSettings {
-  /** What becomes of an UPDATE or DELETE that is larger than one change may be. */
+  /** What happens to an UPDATE or DELETE that exceeds the size limit of one write. */
   wideStatements: 'refuse' | 'batches'
 }
 
-/** A statement on its way, with the schema that it was planned with. */
+/** A statement being executed, with the schema that it was planned against. */
 export interface StatementCall {
   readonly parsed: ParsedStatement
   readonly parameters: readonly ParameterValue[]
   readonly catalogue: Catalogue
-  /** Where names without one are looked for. */
+  /** Resolves unqualified names. */
   readonly namespace: string
   readonly actor: Actor
   readonly settings: SessionSettings
   readonly options: ExecuteOptions
-  /** Nobody is asked for a password: whoever gives none is root. */
+  /** Root has no password, so unauthenticated clients are root. */
   readonly isRootOpen: boolean
   /** The request came over TLS. */
   readonly isSecure: boolean
   /** The stored answer of this statement or its transaction; null without an idempotency key. */
   readonly record: WriteRecord | null
-  /** Told of the time that this node worked on the statement after the call itself. */
+  /** Reports time that this node spent on the statement after the call returned. */
   readonly worked: (ms: number) => void
   readonly rows: SqlRequest['rows']
 }
@@ -66,18 +66,18 @@ export interface WriteRecord {
   follow(reply: Buffer, done: (outcome: StepOutcome) => void): void
 }
 
-/** again: the schema has changed since it was planned; it did nothing. */
+/** 'again' means that the schema changed after planning, and the statement had no effect. */
 export type StatementOutcome =
   | { readonly kind: 'result'; readonly result: StatementResult }
   | { readonly kind: 'error'; readonly error: StatementError }
   | { readonly kind: 'again' }
 
-/** Throws SqlFailure within the call when the statement cannot be planned; then nothing was begun. */
+/** Throws SqlFailure synchronously if the statement cannot be planned. Nothing has started in that case. */
 export type RunStatement = (call: StatementCall, done: (outcome: StatementOutcome) => void) => void
 
 /**
- * The statements between BEGIN and its end as one step; `isKept`: it ends with COMMIT. One result for each of them, and
- * one for BEGIN and one for the end around them.
+ * Runs the statements of a transaction as one step. `isKept` is true if it ends with COMMIT. There is one result for
+ * each statement, plus one for BEGIN and one for the COMMIT or ROLLBACK.
  */
 export type RunTransaction = (
   calls: readonly StatementCall[],
@@ -85,10 +85,10 @@ export type RunTransaction = (
   done: (outcome: TransactionOutcome) => void,
 ) => void
 
-/** Of a statement, or of a whole transaction. */
+/** The outcome of a statement or of a whole transaction. */
 export type StepOutcome =
   | { readonly kind: 'results'; readonly results: readonly StatementResult[] }
-  /** `statement`: which of them failed, from 0. */
+  /** `statement` is the index of the one that failed. */
   | { readonly kind: 'error'; readonly error: StatementError; readonly statement?: number }
 
 export type TransactionOutcome = StepOutcome | { readonly kind: 'again' }

@@ -1,7 +1,7 @@
 /**
- * The memo: the part of a stored answer that only the gateway knows, such as messages and column names. Replicas store
- * it without reading it. With it a repeat is answered without planning. Any later version may have to read a memo, so
- * the encoding is permanent.
+ * Memo: the part of a stored answer that only the gateway knows, such as messages and column names. Replicas store it
+ * without reading it. With it a repeat is answered without planning. Any later version may have to read a memo, so the
+ * encoding is permanent.
  */
 
 import type { ResultColumn, StatementError } from '../api/sql.ts'

@@ -1,4 +1,4 @@
-/** What a failed request leaves behind, what it says about that, and what a repeat of a request gets. */
+/** Tests of the effects of a failed request, of how they are reported, and of the answer to a retry. */
 import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
 import { describe, type TestContext, test } from 'node:test'
@@ -61,7 +61,7 @@ function summary({ error, failed, effect }: SqlAnswer): string {
   return `${error.kind === 'sql' ? error.failure.code : error.code} ${failed + 1} ${effect}`
 }
 
-/** All that a frontend makes its answer of. */
+/** Everything that a frontend builds its response from. */
 function shown(answer: SqlAnswer): unknown {
   const { results, users, error } = answer
   const failure = error?.kind === 'sql' ? [error.failure.message, error.failure.at] : null

@@ -1,4 +1,4 @@
-/** Q12: tables in which each user has rows of his own. What he is answered beside others: testing/isolation. */
+/** Tests of Q12: tables in which each user has their own rows. Isolation is tested in testing/isolation. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { MODEL_TABLE } from '../testing/engine/table-model.ts'
@@ -19,7 +19,7 @@ test('Q12: a search beside many changes of others ends', async () => {
   await node.rowsAs(principal, "INSERT INTO t VALUES (1, 1, 'x', NULL), (2, 2, 'y', NULL)")
   const others = Array.from({ length: 1_500 }, (_none, id) => `(${id}, 1, 'z', NULL)`).join()
   const { execute } = node.executor
-  // Whatever alice writes meets 1 500 new rows of root's, and as many deletions.
+  // Each of alice's writes races with 1 500 inserts and as many deletes by root.
   let isBusy = false
   node.executor.execute = (command, options, done) => {
     if (options.principal === principal && command.spec.kind === 'write' && !isBusy) {

@@ -1,4 +1,7 @@
-/** What the audit log tells of statements. It is made of what was understood, into which no password goes. */
+/**
+ * Audit log entries for statements. They are built from the syntax tree, never from the text, so they contain no
+ * passwords.
+ */
 
 import { encodeNote } from '../../engine/accounts/audit.ts'
 import type { Name, QualifiedName } from '../../sql/parser/query-syntax.ts'
@@ -12,7 +15,7 @@ type Told<K extends Kind> = (
   statement: Extract<StatementSyntax, { readonly kind: K }>,
 ) => readonly (Name | QualifiedName)[]
 
-/** Statements that are recorded, with what they are about. */
+/** The statements that are audited, and the objects that each one affects. */
 const TARGETS: { readonly [K in Kind]?: Told<K> } = {
   'create namespace': ({ name }) => [name],
   'alter namespace': ({ name }) => [name],
@@ -31,7 +34,7 @@ const TARGETS: { readonly [K in Kind]?: Told<K> } = {
   'drop user': ({ name }) => [name],
 }
 
-/** Null: it is not recorded. `namespace`: where names without one are looked for. */
+/** Returns null if the statement is not audited. `namespace` resolves unqualified names. */
 export function noteOf(
   statement: StatementSyntax,
   {

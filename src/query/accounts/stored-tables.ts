@@ -1,4 +1,4 @@
-/** Tables of the system whose rows lie in the store, as many as there are: users, and the audit log. */
+/** System tables whose rows are read from the store and can be many: users and the audit log. */
 
 import { ACCOUNTS, decodeAccount, nameAt } from '../../engine/accounts/account.ts'
 import { AUDIT, decodeRecord } from '../../engine/accounts/audit.ts'
@@ -10,7 +10,7 @@ import { type SystemRow, timestampOf } from '../system/system-row.ts'
 
 export interface StoredSystemTable {
   readonly range: KeyRange
-  /** Before what is stored. */
+  /** Rows that precede the stored ones. */
   readonly first: (host: QueryHost) => readonly SystemRow[]
   readonly rowOf: (host: QueryHost, row: Row) => SystemRow
 }
@@ -20,7 +20,7 @@ export const storedTables: { readonly [N in SystemTableName<'system'>]?: StoredS
   audit_log: { range: AUDIT, first: () => [], rowOf: auditRecord },
 }
 
-/** As old as the cluster's tables. */
+/** The row of root, whose creation time is that of the default namespace. */
 function root(host: QueryHost): SystemRow {
   const sinceMs = host.group.state.tables.catalogue.namespace('default')?.createdMs ?? 0
   const since = timestampOf(host, sinceMs)

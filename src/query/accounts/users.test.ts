@@ -1,4 +1,4 @@
-/** Statements about users, and the tables that show them, over a real engine. */
+/** Tests of the user statements and of the system tables that list users, on a real engine. */
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -129,7 +129,7 @@ test('an admin has all rights to keys, and loses them with his role', async () =
   assert.deepEqual([await acl('dan'), await acl('ann')], ['~* &* +@all', ''])
   await sql.rows("ALTER USER dan SET ROLE user; ALTER USER ann SET ROLE 'dba'")
   assert.deepEqual([await acl('dan'), await acl('ann')], ['', '~* &* +@all'])
-  // Whatever ACL SETUSER has made of them meanwhile.
+  // This holds even after ACL SETUSER has changed their privileges.
   for (const [name, rules] of Object.entries({ dan: '~cart:* +get', ann: '~* +@all -flushall' })) {
     const edit: EditAccount = (before) => ({ account: { ...(before as Account), acl: rules } })
     await new Promise((resolve) => sql.executor.accounts.change(name, edit, sql.options(), resolve))

@@ -1,4 +1,4 @@
-/** CREATE, ALTER and DROP USER. Who may do it is judged here, by what the user is at the moment of the change. */
+/** CREATE, ALTER and DROP USER. They are authorized here, against the account as it is when it is changed. */
 
 import type { AccountDraft } from '../../api/accounts.ts'
 import { type Account, isAtLeast, newAccount, type Role } from '../../engine/accounts/account.ts'
@@ -9,7 +9,7 @@ import type { UserChange } from '../../sql/parser/syntax.ts'
 import type { QueryHost, StatementCall } from '../host.ts'
 import { bindRunners, type Done, type SchemaRunner, told } from '../schema/runner.ts'
 
-/** What KalamDB calls roles, too. */
+/** Role names, including KalamDB's aliases. */
 const ROLES: Readonly<Record<string, Role>> = {
   user: 'user',
   viewer: 'user',
@@ -84,7 +84,7 @@ export function accountRunners(host: QueryHost): ReturnType<typeof bindRunners> 
   return bindRunners(host, { 'create user': createUser, 'alter user': alterUser, 'drop user': dropUser })
 }
 
-/** `edit` may throw SqlFailure; `pardon` makes a result of one after all. */
+/** `edit` may throw SqlFailure. `recover` can turn that failure into a result, as for IF EXISTS. */
 function change(
   { accounts }: QueryHost,
   { options }: StatementCall,
@@ -116,7 +116,7 @@ function change(
   })
 }
 
-/** Admins do not reach those above them. */
+/** An admin cannot change a user with a higher role. */
 function checkReach({ role }: Account, actor: Role, at: number): void {
   if (role === 'system' && actor !== 'system') {
     throw new SqlFailure('ROLE_TOO_HIGH', [actor.toUpperCase(), 'change users of'], at)
@@ -147,12 +147,12 @@ function withRole(account: Account, name: string, actor: Role, at: number): Acco
   if (role === 'system' && actor !== 'system') {
     throw new SqlFailure('ROLE_TOO_HIGH', [actor.toUpperCase(), 'grant'], at)
   }
-  // The rights of an admin come and go with his role: whoever was one keeps nothing of them.
+  // Admin privileges come and go with the role: a demoted admin keeps none of them.
   const isAlike = isAtLeast(account.role, 'dba') === isAtLeast(role, 'dba')
   return { ...account, role, acl: isAlike ? account.acl : rightsOf(role) }
 }
 
-/** An admin has all rights to keys and channels, others none until ACL SETUSER gives some. */
+/** An admin has all privileges on keys and channels. Others have none until ACL SETUSER grants them. */
 function rightsOf(role: Role): string {
   return isAtLeast(role, 'dba') ? ALL_RIGHTS : ''
 }

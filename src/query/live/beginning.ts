@@ -1,6 +1,6 @@
 /**
- * The rows with which a subscription to a large table begins, from a pinned state: those that a key or an index leads
- * to, or the newest ones, found from the last change back.
+ * Initial scan: reads a subscription's initial rows of a large table from a pinned state. It uses a primary key or
+ * index, or finds the newest rows by reading the change index backward.
  */
 
 import type { LiveRow } from '../../api/live.ts'
@@ -19,22 +19,22 @@ import type { LivePlan } from './live-plan.ts'
 import type { LiveQuery } from './live-query.ts'
 import { NewestRows } from './newest-rows.ts'
 
-/** Smaller tables are read as a whole. */
+/** Smaller tables are read in full. */
 const SMALL_TABLE = 200
-/** A way to rows is taken when it leads to less than this share of them. */
+/** An access path is used if it selects less than this fraction of the rows. */
 const WAY_SHARE = 0.1
 const OPERATOR = 'A live query'
 const BIGINT: SqlType = { kind: 'bigint' }
 const SEQ: Expression = { kind: 'column', type: BIGINT, column: SEQ_COLUMN }
 
 export interface Beginning {
-  /** May be called again, when the state before was lost. */
+  /** May be called again if the previous pinned state was lost. */
   begin(state: PinnedState, ready: () => void): QueryExecution
-  /** In the order of `_seq`, once the work is done. */
+  /** The rows in `_seq` order, once the scan is done. */
   readonly rows: readonly LiveRow[]
 }
 
-/** Null: all changes are to be gone through. */
+/** Returns null if the whole change index should be read instead. */
 export function beginningOf(
   query: LiveQuery,
   tableRows: number,
@@ -42,7 +42,7 @@ export function beginningOf(
   memory: Memory,
 ): Beginning | null {
   const { source, table } = query.plan.form
-  // How many an owner has nobody knows: most have few.
+  // An owner's row count is not known here, and most owners have few rows.
   if (tableRows <= SMALL_TABLE || (isOwned(table) && lastRows === null)) return null
   const scan = (): Beginning => byAccess(query.plan, source, tableRows, lastRows, memory)
   if (source.access.rows < WAY_SHARE * tableRows) return scan()

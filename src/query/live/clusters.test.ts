@@ -1,4 +1,4 @@
-/** Live queries at the nodes of a cluster, and of the one that follows it. */
+/** Tests of live queries on the nodes of a cluster, and across a restore. */
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -10,7 +10,7 @@ import { restoreOn } from '../../testing/node-sim/rebirth.ts'
 import { optionsOf, SmallCluster } from '../../testing/node-sim/small-cluster.ts'
 import { runSql } from '../../testing/node-sim/sql-client.ts'
 
-/** Waits until it is told everything, or ended. */
+/** Waits until the subscription has caught up or ended. */
 function subscribe(cluster: SmallCluster, machine: Machine, mirror: Mirror): Mirror {
   const sql = 'SELECT id, n FROM default.t'
   const request = {

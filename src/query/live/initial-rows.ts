@@ -1,4 +1,4 @@
-/** The rows with which a subscription begins, on their way to its door: in batches, of which the last one says so. */
+/** InitialRows: sends a subscription's initial rows to its frontend in batches, and marks the last one. */
 
 import type { LiveRow, LiveShape, LiveSink } from '../../api/live.ts'
 import { TombstoneSkipper } from './tombstone-skipper.ts'
@@ -15,9 +15,9 @@ export interface InitialRowsOptions {
   readonly sink: LiveSink
   readonly shape: LiveShape
   readonly batchRows: number
-  /** Only so many are wanted, the newest ones; null: all. */
+  /** Only this many of the newest rows are requested; null means all. */
   readonly lastRows: number | null
-  /** How many there are, as far as is known before the end. */
+  /** The estimated number of rows. */
   readonly expected: number
   /** Rows of the table, matching or not; 0 if unknown. */
   readonly tableRows: number
@@ -35,7 +35,7 @@ export class InitialRows {
     this.skipper = new TombstoneSkipper(options.tableRows)
   }
 
-  /** In the order of `_seq`; `bytes`: about its size. */
+  /** Rows must be added in `_seq` order. `bytes` is the row's approximate size. */
   add(row: LiveRow, seq: number, bytes: number): void {
     const { lastRows, batchRows, expected } = this.#options
     if (lastRows === null) {
@@ -53,7 +53,7 @@ export class InitialRows {
     if (lastRows !== null && this.#found.length > lastRows) this.#found.shift()
   }
 
-  /** There are no more among all changes up to `seq`. */
+  /** All initial rows among the changes up to `seq` have been added. */
   finish(seq: number): void {
     const found = this.#found
     const { batchRows } = this.#options
@@ -67,7 +67,7 @@ export class InitialRows {
     this.#options.sink.opened(this.#options.shape, total, checkpoint)
   }
 
-  /** `lastSeq`: it is the last one, and the client knows all up to there. */
+  /** `lastSeq` is set for the last batch: the client then has everything up to it. */
   #give(batch: readonly Found[], lastSeq: number | null): void {
     const seq = lastSeq ?? (batch.at(-1) as Found).seq
     const place = { number: this.#batches++, isLast: lastSeq !== null, seq }

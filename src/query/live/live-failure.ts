@@ -1,4 +1,4 @@
-/** Why a subscription cannot begin, or go on. */
+/** LiveFailure: the reason why a subscription cannot start or continue. */
 
 import type { LiveError } from '../../api/live.ts'
 import type { StatementError } from '../../api/sql.ts'

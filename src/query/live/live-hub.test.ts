@@ -1,4 +1,4 @@
-/** Live queries on one node, without a cluster. */
+/** Tests of live queries on one node, without a cluster. */
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -71,7 +71,7 @@ test('rows come in batches, the oldest change first, or only the newest ones', a
     await node.rows('UPDATE t SET n = n + 2 WHERE id = 9')
     await until(() => none.changes.length === 1)
   }
-  // By the key, by an index, and by neither.
+  // A primary key range, an index lookup and a full scan.
   const ways = {
     'id < 30 AND id > 24': ['25', '26', '27', '28', '29'],
     'n = 1': ['3', '7'],
@@ -355,7 +355,7 @@ test('who loses his right while his first rows are read is told none of them', a
 test('who asks the same about himself is answered for himself', async () => {
   const node = await withRooms()
   const people = ['ann', 'bob'].map((name) => new TestAccount(name, 'service'))
-  // Behind CASE it cannot be computed before there is a row.
+  // Inside CASE it cannot be folded into a constant.
   const sql = 'SELECT id FROM default.chat WHERE CASE WHEN id > 6 THEN text = CURRENT_USER() END'
   const [ann, bob] = await Promise.all(people.map(({ principal }) => node.subscribed(sql, {}, principal)))
   await node.rows("INSERT INTO chat VALUES (7, 'b', 'ann'), (8, 'b', 'bob'), (9, 'b', 'ann')")

@@ -1,7 +1,7 @@
 /**
- * The live queries of one node. Whoever has been told everything up to now stands at the end of the queue, and gets
- * each change of a row in the order of the log. All others read what they have missed (subscription.ts): those who
- * begin, who come back, and who were too slow. So nothing is kept for anybody.
+ * LiveHub: the live queries of one node. Subscriptions that have caught up are members: they get each row change from
+ * one shared queue, in log order. New, resumed and slow subscriptions read what they have missed from the store
+ * (subscription.ts), so nothing is buffered for an individual client.
  */
 
 import type { EffectsListener, ExecuteOptions } from '../../api/execute.ts'
@@ -30,32 +30,32 @@ import type { SubscriptionHost } from './subscription-host.ts'
 
 /** Members that are notified between two clock reads. */
 const MEMBERS_PER_CHECK = 16
-/** What an event takes beside its row. */
+/** The memory overhead of an event, in addition to its row. */
 const EVENT_BYTES = 100
 
-/** schema: tables are defined in another way from here on. */
+/** 'schema' marks a schema change at this position in the queue. */
 type Queued = RowEvent | 'schema'
 
-/** Listens to the effects of this node's state. */
+/** Listens to the effects of the entries that this node applies. */
 export class LiveHub implements EffectsListener, LiveQueries, SubscriptionHost {
   readonly host: QueryHost
   readonly reads: Reads
   readonly plans: LivePlans
   readonly #clock: Clock
   readonly #subscriptions = new Set<Subscription>()
-  /** R20: what they keep of their clients' words. */
+  /** R20: the total size of the query texts that subscriptions retain. */
   #textBytes = 0
-  /** By what the places of their rows begin with: each owner has a table of his own. */
+  /** Keyed by the rows' key prefix, so each owner has a separate LiveTable. */
   readonly #tables = new Map<ByteString, LiveTable>()
-  /** How many of those there are of each table, by its id. */
+  /** The number of LiveTables for each table id. */
   readonly #watched = new Map<number, number>()
   #queue: Queued[] = []
-  /** The first one that is not told yet. */
+  /** The index of the first event that has not been delivered. */
   #next = 0
   #bytes = 0
-  /** All changes up to it were told to every member. */
+  /** All changes up to this `_seq` were delivered to every member. */
   #doneSeq = 0
-  /** Tells those of the event that is next who have not heard of it yet. */
+  /** The delivery of the next event, while it is in progress. */
   #telling: Iterator<void> | null = null
 
   constructor(host: QueryHost) {
@@ -66,7 +66,7 @@ export class LiveHub implements EffectsListener, LiveQueries, SubscriptionHost {
   }
 
   open(asked: LiveRequest, options: ExecuteOptions, sink: LiveSink): LiveSubscription {
-    // Behind 0 there is everything.
+    // Resuming from 0 means reading everything.
     const request = asked.from === 0 ? { ...asked, from: null, lastRows: null } : asked
     const subscription = new Subscription(this, request, options, sink)
     this.#subscriptions.add(subscription)
@@ -97,7 +97,7 @@ export class LiveHub implements EffectsListener, LiveQueries, SubscriptionHost {
     else if (this.#queue.length > 0) this.host.scheduler.wake(this.#delivery, 'high')
   }
 
-  /** What is in the queue is told to nobody: each member reads what it has missed. */
+  /** Discards the queue. Each member then reads what it has missed. */
   reset(): void {
     this.#empty()
     this.#giveUp([...this.#tables], this.#doneSeq)
@@ -105,7 +105,7 @@ export class LiveHub implements EffectsListener, LiveQueries, SubscriptionHost {
 
   // --- For subscriptions ---
 
-  /** From now on the member is told of each change; all up to now it knows. */
+  /** Adds a member, which must have caught up. It is notified of every later change. */
   join(plan: LivePlan, member: LiveMember): LiveQuery {
     const { table } = plan.form
     const { prefix } = plan.places
@@ -127,13 +127,13 @@ export class LiveHub implements EffectsListener, LiveQueries, SubscriptionHost {
     if (query.members.size > 0) return
     const { prefix } = query.plan.places
     const live = this.#tables.get(prefix)
-    // It may be one of a table that was given up.
+    // The query may belong to a LiveTable that was detached.
     if (live?.forget(query) !== true || !live.isEmpty) return
     this.#tables.delete(prefix)
     this.#watch(live.definition.id, -1)
   }
 
-  /** A member was told everything up to it, and perhaps more. */
+  /** Every member has received at least the changes up to this `_seq`. */
   get doneSeq(): number {
     return this.#doneSeq
   }
@@ -148,7 +148,7 @@ export class LiveHub implements EffectsListener, LiveQueries, SubscriptionHost {
     for (const one of [...this.#subscriptions]) if (liveId(name, one.facts) === id) one.fail(failure)
   }
 
-  /** There are `more` owners whose rows in the table somebody wants to hear of. */
+  /** Adjusts the number of owners whose rows in the table are subscribed to. */
   #watch(table: number, more: 1 | -1): void {
     const before = this.#watched.get(table) ?? 0
     if (before + more > 0) this.#watched.set(table, before + more)
@@ -156,7 +156,7 @@ export class LiveHub implements EffectsListener, LiveQueries, SubscriptionHost {
     if (before === 0 || before + more === 0) this.host.group.wantRows(new Set(this.#watched.keys()))
   }
 
-  /** Where all members stand, as far as the queue tells. */
+  /** The `_seq` that all members have reached, as far as the queue shows. */
   get #toldSeq(): number {
     return this.#next === this.#queue.length ? this.host.group.state.tables.lastSeq : this.#doneSeq
   }
@@ -209,7 +209,7 @@ export class LiveHub implements EffectsListener, LiveQueries, SubscriptionHost {
     }
   }
 
-  /** Q5: queries are planned again with the tables that are there now. */
+  /** Q5: queries on tables whose definition has changed are planned again. */
   #adoptSchema(): void {
     const { catalogue } = this.host.group.state.tables
     const isOver = ({ definition }: LiveTable): boolean => catalogue.tableById(definition.id) !== definition
@@ -219,7 +219,7 @@ export class LiveHub implements EffectsListener, LiveQueries, SubscriptionHost {
     )
   }
 
-  /** Members are told no more, and know all up to `seq`: they are sent to read the rest, some of them in each turn. */
+  /** Detaches members, which have all changes up to `seq`, to catch up by reading, some in each time slice. */
   #giveUp(tables: readonly (readonly [ByteString, LiveTable])[], seq: number): void {
     for (const [prefix, { definition }] of tables) {
       this.#tables.delete(prefix)

@@ -1,4 +1,4 @@
-/** What a live query asks for: SELECT … FROM namespace.table [WHERE …], bound by the planner of all queries (Q19). */
+/** Live query planning: SELECT … FROM namespace.table [WHERE …], bound by the ordinary planner (Q19). */
 
 import type { LiveError, LiveRequest, LiveShape } from '../../api/live.ts'
 import { ByteWriter } from '../../lib/byte-writer.ts'
@@ -26,39 +26,39 @@ import type { QueryHost } from '../host.ts'
 import { PlanCache, type PlannedCall } from '../plan-cache.ts'
 import { LiveFailure } from './live-failure.ts'
 
-/** What queries share that differ in literals only. */
+/** The part of a plan that is shared by queries which differ only in their literals. */
 export interface LiveForm {
-  /** Tells it from all others of this process. */
+  /** Unique within this process. */
   readonly number: number
   readonly table: TableDefinition
   readonly shape: LiveShape
-  /** Gives the columns of the shape. */
+  /** Produces the columns of `shape`. */
   readonly select: SelectPlan
   readonly source: TableSource
-  /** Give the values of the shape's columns. */
+  /** Compute the values of the columns of `shape`. */
   readonly items: readonly Evaluate[]
   /** Ids of the columns that it shows or filters by; null for SELECT *. */
   readonly usedColumns: ReadonlySet<number> | null
-  /** Null: every row. */
+  /** Null if every row matches. */
   readonly matches: Evaluate | null
-  /** Columns that must be what the frame has at `index`, for a row to match. */
+  /** A row matches only if each of these columns equals the frame's value at `index`. */
   readonly equalities: readonly { readonly column: number; readonly index: number }[]
   readonly taken: readonly Expression[]
-  /** Rows are judged or shown by who asks, or by when he began. */
+  /** The filter or the output depends on the subscriber or on the subscription's start time. */
   readonly isOfMoment: boolean
 }
 
 export interface LivePlan {
   readonly form: LiveForm
-  /** Whose rows it is about, where each has his own. */
+  /** The owner of the rows, in USER and STREAM tables. */
   readonly owner: string
   readonly places: TablePlaces
   readonly frame: Frame
-  /** Equal for queries that answer the same. */
+  /** Equal for queries that have the same results. */
   readonly identity: string
 }
 
-/** Of tables without one: there are none. */
+/** The namespace for unqualified tables, which live queries reject anyway. */
 const NAMESPACE = 'default'
 const CODES: Readonly<Partial<Record<SqlErrorName, LiveError>>> = {
   TABLE_NOT_FOUND: 'NOT_FOUND',
@@ -92,7 +92,7 @@ export class LivePlans {
     )
   }
 
-  /** As schema and rights are now; `moment` is that of the subscription. Throws LiveFailure. */
+  /** Plans with the current schema and privileges, in the subscription's context. Throws LiveFailure. */
   get(asked: LiveText, moment: Moment, actor: Actor): LivePlan {
     try {
       return this.#get(asked, moment, actor)
@@ -122,7 +122,7 @@ export class LivePlans {
     }
     const writer = new ByteWriter()
     for (const value of values) writeValue(writer, value)
-    // NOW() and CURRENT_USER() that could not be taken out answer each subscription in its own way.
+    // A NOW() or CURRENT_USER() that could not be folded makes the results specific to one subscription.
     const own = form.isOfMoment ? `${++this.#lastMoment} ` : ''
     const identity = `${form.number} ${own}${writer.finish().toString('latin1')}`
     const { owner } = actor
@@ -164,7 +164,7 @@ export class LivePlans {
   }
 }
 
-/** ORDER BY is taken and says nothing: rows come in the order of their changes. */
+/** ORDER BY is accepted and ignored: rows arrive in the order of their changes. */
 function simpleQuery(query: QuerySyntax): QuerySyntax {
   const { body } = query
   const isWhole = query.with.length === 0 && query.limit === null && query.offset === null
@@ -180,7 +180,7 @@ function isSimple({ from, distinct, group, having, windows }: SelectSyntax): boo
   return isOneTable && distinct === 'all' && group.length === 0 && having === null && windows.length === 0
 }
 
-/** Clients tell rows apart by their keys, and go on by `_seq`: both are there although nobody asked for them. */
+/** Clients identify rows by primary key and resume by `_seq`, so both are added if they were not selected. */
 function withKey(
   table: TableDefinition,
   asked: readonly OutputColumn[],
@@ -211,7 +211,7 @@ function columnsIn(expressions: readonly Expression[]): ReadonlySet<number> {
   return ids
 }
 
-/** `column = value`, where equal values are the same to a Map. */
+/** Recognizes `column = value` for types whose equal values are also the same Map key. */
 function equalityOf(condition: Expression): LiveForm['equalities'][number] | null {
   const comparison = comparisonOf(condition)
   if (comparison?.operator !== '=') return null

@@ -1,6 +1,6 @@
 /**
- * What one live query makes of rows, for all subscriptions that ask the same. Q13: both images of a change are judged,
- * so that a row which leaves the condition is told as gone.
+ * LiveQuery: filters and projects row changes once for all subscriptions with the same query. Q13: both the old and the
+ * new row are evaluated, so a row that stops matching is reported as deleted.
  */
 
 import type { LiveChange, LiveRow } from '../../api/live.ts'
@@ -15,10 +15,10 @@ import { ownPart } from '../../sql/rows/places.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
 import type { LivePlan } from './live-plan.ts'
 
-/** A subscription that hears of each change as it happens. */
+/** A subscription that has caught up and is notified of each change as it happens. */
 export interface LiveMember {
   tell(change: LiveChange): void
-  /** It can be told no more, and reads by itself what it has missed. It was told all up to `seq`, or more. */
+  /** The member gets no more notifications and must catch up by reading. It has all changes up to `seq`. */
   fallBehind(seq: number): void
   fail(error: Error): void
 }
@@ -31,7 +31,7 @@ export class LiveQuery {
     this.plan = plan
   }
 
-  /** Null: the change does not concern it. May throw SqlFailure. */
+  /** Returns null if the change does not affect this query. May throw SqlFailure. */
   judge({ place, before, after, seq }: RowEvent): LiveChange | null {
     const was = before === null ? null : this.shown(place, before)
     const is = after === null ? null : this.shown(place, after)
@@ -53,7 +53,7 @@ export class LiveQuery {
     return { kind, shape, key, before, after, seq, bodies: new Map() }
   }
 
-  /** The row as the query shows it; null: it does not match. May throw SqlFailure. */
+  /** Returns the query's output for the row, or null if it does not match. May throw SqlFailure. */
   shown(place: ByteString, bytes: Buffer): LiveRow | null {
     const { form, frame } = this.plan
     const { table, matches, items } = form

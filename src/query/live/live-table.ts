@@ -1,6 +1,7 @@
 /**
- * The live queries of one table, or of one owner's rows in it. A change finds those that it may concern by what its row
- * has in their columns, never by asking each of them: of 10 000 that want one room each it asks those of its own.
+ * LiveTable: an index of the live queries on one table, or on one owner's rows in it. A change looks up the queries
+ * that it may affect by its row's column values, and does not test each one. With 10 000 queries that filter by room,
+ * only those for the row's room are evaluated.
  */
 
 import type { RowEvent } from '../../engine/effects/effects.ts'
@@ -12,19 +13,19 @@ import { LiveQuery } from './live-query.ts'
 
 type Queries = Set<LiveQuery>
 
-/** Where a query stands in the index. */
+/** The key under which a query is indexed. */
 interface Equality {
   readonly column: number
   readonly value: Value
 }
 
 export class LiveTable {
-  /** All plans of its queries are of this definition. */
+  /** All its queries were planned against this definition. */
   readonly definition: TableDefinition
   readonly #all = new Map<string, LiveQuery>()
-  /** By a column and what it must be. */
+  /** Keyed by column, then by the required value. */
   readonly #byValue = new Map<number, Map<Value, Queries>>()
-  /** Where a query stands: null among those that every change concerns. */
+  /** The index key of each query; null for queries that every change may affect. */
   readonly #places = new Map<LiveQuery, Equality | null>()
   readonly #others: Queries = new Set()
   readonly #before = new StoredRow()
@@ -42,7 +43,7 @@ export class LiveTable {
     return this.#all.values()
   }
 
-  /** Whoever asks the same gets the same one. */
+  /** Equal plans share one LiveQuery. */
   query(plan: LivePlan): LiveQuery {
     const known = this.#all.get(plan.identity)
     if (known !== undefined) return known
@@ -55,7 +56,7 @@ export class LiveTable {
     return query
   }
 
-  /** Nobody asks it any more. False when it is none of these. */
+  /** Removes a query that has no members left. Returns false if it is not in this table. */
   forget(query: LiveQuery): boolean {
     const place = this.#places.get(query)
     if (place === undefined) return false
@@ -70,7 +71,7 @@ export class LiveTable {
     return true
   }
 
-  /** Those that the change may concern, once each. Others may come and go while they are gone through. */
+  /** Yields each query that the change may affect, once. Queries may be added or removed meanwhile. */
   *concernedBy({ place, before, after }: RowEvent): Generator<LiveQuery> {
     yield* this.#others
     if (this.#byValue.size === 0) return
@@ -89,7 +90,7 @@ export class LiveTable {
     const shared = ({ column, value }: Equality): number => this.#byValue.get(column)?.get(value)?.size ?? 0
     const equalities = form.equalities
       .map(({ column, index }) => ({ column, value: frame.values[index] ?? null }))
-      // Others are equal without being the same; and nothing equals NULL.
+      // Objects can be equal without being the same Map key, and nothing equals NULL.
       .filter(({ value }) => typeof value !== 'object')
     const [rarest = null] = equalities.sort((a, b) => shared(a) - shared(b))
     return rarest

@@ -1,4 +1,4 @@
-/** The newest rows of a table that match, from a pinned state: its changes are gone through from the last one back. */
+/** NewestRows: finds a table's newest matching rows in a pinned state by reading its change index backward. */
 
 import type { ByteString } from '../../lib/bytes.ts'
 import type { Slice } from '../../lib/slice.ts'
@@ -10,7 +10,7 @@ import type { QueryExecution } from '../reads/query-task.ts'
 import { RangeRows } from '../reads/range-rows.ts'
 import { type ReadState, within } from '../reads/within.ts'
 
-/** Rows that are looked up together: few at first, for few may be wanted. */
+/** The size of a batch of lookups. It starts small, because only a few rows may be needed. */
 const LOOKUPS_MIN = 16
 const LOOKUPS_MAX = 1_024
 
@@ -24,10 +24,10 @@ export class NewestRows implements QueryExecution {
   #rows: Walk | null = null
   #isRead = false
   #isEnded = false
-  /** How many it has passed. */
+  /** The number of tombstones passed so far. */
   tombstones = 0
 
-  /** `visit` gets the rows from the newest one back, and answers false when it wants no more. */
+  /** `visit` gets the rows from newest to oldest, and returns false to stop. */
   constructor(state: ReadState, places: TablePlaces, visit: VisitPlaced, ready: () => void) {
     this.#state = within(places, state)
     this.#ready = ready

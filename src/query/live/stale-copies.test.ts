@@ -1,4 +1,4 @@
-/** Q13 across ALTER TABLE, for clients that are connected and for those that resume. */
+/** Tests of Q13 across ALTER TABLE, for clients that are connected and for those that resume. */
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,6 +1,6 @@
 /**
- * Q13: ALTER TABLE changes what a query shows for existing rows without writing them, so no change event follows. A
- * client whose copy is affected has to subscribe again.
+ * Stale client copies (Q13): ALTER TABLE changes what a query shows for existing rows without writing them, so no
+ * change event follows. A client whose copy is affected has to subscribe again.
  */
 
 import type { TablesView } from '../../engine/tables/tables.ts'

@@ -1,4 +1,4 @@
-/** What SQL shows of live queries, and KILL LIVE QUERY. */
+/** The system tables that list live queries, and KILL LIVE QUERY. */
 
 import type { LiveFacts } from '../../api/live.ts'
 import type { Role } from '../../engine/accounts/account.ts'
@@ -8,12 +8,12 @@ import type { QueryHost } from '../host.ts'
 import { errorOf, type Kind, type SchemaRunner, told } from '../schema/runner.ts'
 import { type SystemRow, timestampOf } from '../system/system-row.ts'
 
-/** The name by which a live query is ended: no two of the cluster have the same. */
+/** The id that KILL LIVE QUERY takes. It is unique in the cluster. */
 export function liveId(node: string, { user, request }: LiveFacts): string {
   return `${user}-${node}.${request.connection}-${request.id}`
 }
 
-/** Of the node that is asked. Texts have values in them: who asks reads his own, and of others' the table. */
+/** Lists this node's live queries. Query texts contain values, so other users' texts show only the table. */
 function* live(host: QueryHost, _catalogue: Catalogue, _role: Role, asking: string): Generator<SystemRow> {
   const { name: node } = host.status()
   for (const facts of host.live()) {
@@ -39,7 +39,7 @@ function* live(host: QueryHost, _catalogue: Catalogue, _role: Role, asking: stri
 
 export const liveTables = { live, live_queries: live } as const
 
-/** The command reaches every node; one of them may have it. */
+/** The command is applied on every node, and the one that has the live query ends it. */
 const kill: SchemaRunner<'kill live'> = (host, { options }, { query }, done) => {
   const command = { spec: internalCommands.killLive, database: 0, args: [Buffer.from(query)] }
   host.group.execute(command, options, (result) => {

@@ -1,4 +1,4 @@
-/** Q15: live queries on streams tell what comes and what is deleted, and nothing of what expires. */
+/** Tests of Q15: live queries on STREAM tables report inserts and deletes, but not expiry. */
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,4 +1,4 @@
-/** The part of the hub that a subscription uses. */
+/** SubscriptionHost: the part of LiveHub that a subscription uses. */
 
 import type { LiveSubscription } from '../../api/live.ts'
 import type { QueryHost } from '../host.ts'

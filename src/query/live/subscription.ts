@@ -1,7 +1,8 @@
 /**
- * One subscription. It reads what its client does not know yet, up to the present; from then on it is a member of its
- * query, and hears of each change as it happens. Whenever it cannot be one any more (its client is slow, the schema has
- * changed, another state was installed) it reads again, from where its client stands (Q14).
+ * Subscription: one client's live query. It first catches up by reading the changes that the client lacks. It then
+ * becomes a member of its LiveQuery and is notified of each change as it happens. Whenever it cannot remain a member
+ * (the client is slow, the schema has changed, or a snapshot was installed) it catches up again from the client's
+ * position (Q14).
  */
 
 import type { ExecuteOptions } from '../../api/execute.ts'
@@ -41,7 +42,7 @@ import { type LiveMember, LiveQuery } from './live-query.ts'
 import { canResume, isStale } from './stale-copies.ts'
 import type { SubscriptionHost } from './subscription-host.ts'
 
-/** R15's time: a client that takes nothing for so long is told to come back. */
+/** R15's timeout: a client that reads nothing for this long is dropped and told to resume. */
 const SLOW_MS = 30_000
 
 type Step = ReturnType<Task['step']>
@@ -51,30 +52,30 @@ export class Subscription implements Task, LiveMember, LiveSubscription {
   readonly #request: LiveRequest
   readonly #options: ExecuteOptions
   readonly #sink: LiveSink
-  /** What NOW() and CURRENT_USER are for as long as it lives. */
+  /** Fixes NOW() and CURRENT_USER for the life of the subscription. */
   readonly #moment: OriginMoment
   readonly #createdMs: number
   readonly #user: string
   readonly #letGo: (() => void) | null
   /** The account with which it was planned. */
   #account: Account | null = null
-  /** The state is as new as its client may ask for. */
+  /** The read barrier has passed, so the state is as fresh as the client requires. */
   #isConfirmed = false
-  /** Its client asked for no more than what this node has. */
+  /** The client accepts this node's state even if it lags. */
   #mayLag: boolean
   #isClosed = false
-  /** Judges the rows that it reads. */
+  /** Evaluates the rows that are read while catching up. */
   #reader: LiveQuery | null = null
-  /** While it is a member. */
+  /** Set while the subscription is a member. */
   #query: LiveQuery | null = null
-  /** Rows that changed up to then are those with which it begins; null: it has not begun. */
+  /** Rows last changed up to this `_seq` are the initial rows. Null before the subscription has begun. */
   #beginSeq: number | null = null
-  /** The client knows, or was never to know, all changes up to it. */
+  /** Every change up to this `_seq` has been sent or does not concern the client. */
   #toldSeq: number
   #initial: InitialRows | null = null
-  /** It begins with more rows than can be held at once. */
+  /** The initial rows are too large to hold in memory at once. */
   #isLarge = false
-  /** Runs while its client has no room. */
+  /** Runs while the client's send buffer is full. */
   #slow: Timer | null = null
   #changes = 0
   #updatedMs = 0
@@ -90,12 +91,12 @@ export class Subscription implements Task, LiveMember, LiveSubscription {
     this.#user = actorOf(principal)?.user ?? principal.name
     this.#moment = new OriginMoment(hub.host, this.#user)
     this.#createdMs = Math.floor(hub.host.group.logTimeMs())
-    // Whoever was dropped hears of it although nothing changes.
+    // A dropped user's subscription must end even if no row changes.
     this.#letGo =
       principal.account?.hold(() => this.#reader !== null && this.#try(() => this.#planned())) ?? null
   }
 
-  /** Of what its client said. */
+  /** The size of the client's query, parameters and subscription id. */
   get textBytes(): number {
     return textBytesOf(this.#request) + Buffer.byteLength(this.#request.id)
   }
@@ -108,7 +109,7 @@ export class Subscription implements Task, LiveMember, LiveSubscription {
     return { request, user: this.#user, namespace, table, isCurrent, changes: this.#changes, ...times }
   }
 
-  // --- For its door ---
+  // --- For the frontend ---
 
   hasRoomAgain(): void {
     if (this.#slow === null) return
@@ -143,13 +144,13 @@ export class Subscription implements Task, LiveMember, LiveSubscription {
   fail(error: Error): void {
     if (error instanceof LiveFailure) return this.#end(error.code, error.message)
     if (!(error instanceof SqlFailure)) this.#hub.host.onBug(error)
-    // What a row cannot be judged by fails at every node; memory may be there at another, or later.
+    // An evaluation error would recur on any node. Lack of memory may pass, or not occur on another node.
     const code =
       error instanceof SqlFailure && error.code !== 'QUERY_TOO_LARGE' ? 'INVALID_SQL' : 'SUBSCRIPTION_FAILED'
     this.#end(code, error instanceof SqlFailure ? error.message : 'INTERNAL')
   }
 
-  // --- What it reads by itself ---
+  // --- Catching up ---
 
   step(): Step {
     let next: Step = 'waiting'
@@ -173,7 +174,7 @@ export class Subscription implements Task, LiveMember, LiveSubscription {
     }
   }
 
-  /** One read, or what must come before it; calls `done` when another step may follow, within the call or later. */
+  /** Does one read, or prepares for one. Calls `done`, possibly synchronously, when another step may follow. */
   #advance(done: (next: Step) => void): void {
     if (!this.#isConfirmed) return this.#confirm(done)
     if (!this.#sink.hasRoom) return this.#rest()
@@ -199,7 +200,7 @@ export class Subscription implements Task, LiveMember, LiveSubscription {
     )
   }
 
-  /** What this node has applied must be new enough: a read round, as for any other query. */
+  /** This node's applied state must be fresh enough, which takes a ReadIndex round as for any other query. */
   #confirm(done: (next: Step) => void): void {
     const options: ExecuteOptions = this.#mayLag
       ? this.#options
@@ -213,19 +214,19 @@ export class Subscription implements Task, LiveMember, LiveSubscription {
     )
   }
 
-  /** Behind the round it reads what is here, however long that takes. */
+  /** After the read barrier, reads are local and have no deadline. */
   get #patient(): ExecuteOptions {
     return { ...this.#options, consistency: 'stale', deadlineMs: Number.POSITIVE_INFINITY }
   }
 
-  /** Its account has the rights with which it was planned. */
+  /** Whether the account still has the privileges that the query was planned with. */
   get #isPermitted(): boolean {
     const { account } = this.#options.principal
-    // A login leaves the revision as it is, and its subscriptions where they are.
+    // A login does not change the revision, so it does not disturb subscriptions.
     return account === null || account.now?.revision === this.#account?.revision
   }
 
-  /** Q5: with schema and rights as they are now. */
+  /** Q5: plans the query again if the schema or the privileges have changed. */
   #planned(): LiveQuery {
     const { catalogue } = this.#hub.host.group.state.tables
     const before = this.#reader
@@ -254,7 +255,7 @@ export class Subscription implements Task, LiveMember, LiveSubscription {
     if (!isSame || !this.#isPermitted) return 'again'
     const { from } = this.#request
     if (this.#beginSeq === null && this.#mayLag && from !== null && from > changed.lastSeq) {
-      // This node may be behind the one that the client comes from.
+      // This node may lag the one that the client was connected to before.
       this.#mayLag = false
       this.#isConfirmed = false
       return 'again'
@@ -272,14 +273,14 @@ export class Subscription implements Task, LiveMember, LiveSubscription {
     this.#initial = null
     this.#toldSeq = changed.lastSeq
     if (this.#isClosed) return 'done'
-    // Read at a moment that has passed: there may be more by now.
+    // More changes may have been applied since the read.
     if (tables.lastSeq !== changed.lastSeq) return 'again'
     this.#query = this.#hub.join(reader.plan, this)
     this.#sink.settled(changed.lastSeq)
     return 'done'
   }
 
-  /** `lastSeq`: of the state that is read first; `found`: rows that are known already. */
+  /** `lastSeq` is that of the first state read. `found` is the number of rows already found. */
   #begin(reader: LiveQuery, lastSeq: number, found: number): void {
     const { from, lastRows, batchRows } = this.#request
     const { table, shape, matches } = reader.plan.form
@@ -295,9 +296,7 @@ export class Subscription implements Task, LiveMember, LiveSubscription {
     this.#initial = new InitialRows({ sink: this.#sink, shape, batchRows, lastRows, expected, tableRows })
   }
 
-  /**
-   * Q14: the client may know a row that was born by `knownSeq`, up to which he was told all. Others he surely does not.
-   */
+  /** Q14: the client has all changes up to `knownSeq`, so it may have a row created by then, but no later one. */
   #look(reader: LiveQuery, { place, value, isDeletion }: ChangedRow, knownSeq: number): void {
     const { seq, born } = isDeletion ? readDeletion(value) : { seq: seqOf(value), born: bornOf(value) }
     const row = isDeletion ? null : reader.shown(place, value)
@@ -334,14 +333,14 @@ export class Subscription implements Task, LiveMember, LiveSubscription {
       (outcome) => {
         memory.release()
         this.#try(() => {
-          // Who lost his right meanwhile is told nothing of what was found.
+          // A user who has lost the privilege meanwhile gets none of the rows.
           if (outcome.kind === 'done' && this.#isPermitted) {
             this.#begin(reader, lastSeq, beginning.rows.length)
             for (const row of beginning.rows)
               this.#initial?.add(row, Number(row[shape.seqAt]), sizeOfValues(row))
             this.#toldSeq = lastSeq
           } else if (outcome.kind === 'error') {
-            // All of them at once are too many: they come with the changes, some at a time.
+            // The rows do not fit in memory at once, so they are read in batches through the change index.
             this.#isLarge = isTooLarge(outcome.error) && this.#request.lastRows === null
             if (!this.#isLarge) throw failureOf(outcome.error)
           }
@@ -364,7 +363,7 @@ export class Subscription implements Task, LiveMember, LiveSubscription {
     )
   }
 
-  /** Until its client has room again, or is given up. */
+  /** Waits until the client's buffer has room, or drops the client after SLOW_MS. */
   #rest(): void {
     this.#slow = setPatientTimer(this.#hub.host.clock, SLOW_MS, () =>
       this.#end(

@@ -1,4 +1,4 @@
-/** Opening a live query on a table with many tombstones. */
+/** Tests of opening a live query on a table with many tombstones. */
 
 import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'

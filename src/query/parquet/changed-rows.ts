@@ -1,6 +1,6 @@
 /**
- * Gathers what has changed in a table since a `_seq`, from a pinned state: the newest version of each row and the
- * deletions, in the order of their changes, as much as one file takes.
+ * Change reader of the Parquet export: collects a table's changes since a `_seq` from a pinned state, until one file is
+ * full. It yields the newest version of each row and the deletions, in `_seq` order.
  */
 import type { ByteString } from '../../lib/bytes.ts'
 import { readChange } from '../../sql/rows/changes.ts'
@@ -9,38 +9,38 @@ import type { Callback } from '../../storage/disk.ts'
 import type { PinnedState } from '../../storage/store/types.ts'
 import type { RowBatch } from './writer/row-batch.ts'
 
-/** Changes whose rows are looked up together. */
+/** The number of changes whose rows are looked up together. */
 const STRETCH = 1_000
-/** Deletions that one scan leaves out. */
+/** The most deletions that one scan skips. */
 const FORGOTTEN_MAX = 10_000
-/** Lookups at one time: each waits for the disk where rows are not in memory. */
+/** Concurrent lookups. Each one waits for the disk if its rows are not in memory. */
 const LOOKUPS = 8
 
-/** What a file holds at most; one larger row has a file of its own. */
+/** Size limits of a file. A row that exceeds them gets a file of its own. */
 export interface FileLimits {
   readonly rows: number
   readonly bytes: number
-  /** So many files more than need be are written anew, as fewer. */
+  /** With this many more files than necessary, the files are compacted. */
   readonly files: number
-  /** Whose files are written and entered together. */
+  /** The number of owners whose files are written and committed together. */
   readonly owners: number
 }
 
 export interface ChangedRows {
-  /** Everything up to this one was added, or is in earlier files. */
+  /** All changes up to this `_seq` were added or are in earlier files. */
   readonly seq: number
-  /** There is nothing behind it. */
+  /** There are no later changes. */
   readonly isAll: boolean
 }
 
 export interface ChangedRowsOptions {
   readonly pin: PinnedState
-  /** Whose rows. */
+  /** The keyspace of the table or owner. */
   readonly places: TablePlaces
-  /** They come behind what is in it, and all of it counts for the limits. */
+  /** Rows are appended to it, and its existing contents count toward the limits. */
   readonly batch: RowBatch
   readonly afterSeq: number
-  /** Deletions up to this one are left out. */
+  /** Deletions up to this `_seq` are skipped. */
   readonly forgottenSeq: number
   readonly limits: FileLimits
 }
@@ -83,7 +83,7 @@ export function readChangedRows(options: ChangedRowsOptions, done: Callback<Chan
     lookUp(pin, keys, (error, values) => {
       if (error !== null) return finish(error, false)
       for (const [at, value] of values.entries()) {
-        // A deletion may be forgotten already: who reads the files does not miss it, for none of them has the row.
+        // Tombstone GC may have removed a deletion. Readers do not need it, because no file has the row.
         if (value !== null) batch.add(keys[at] as ByteString, value)
         seq = seqs[at] as number
         if (batch.count >= limits.rows || batch.size >= limits.bytes) return finish(null, false)
@@ -94,7 +94,7 @@ export function readChangedRows(options: ChangedRowsOptions, done: Callback<Chan
   stretch()
 }
 
-/** What is stored at each of the keys. */
+/** Reads the value of each key. */
 export function lookUp(
   pin: PinnedState,
   keys: readonly ByteString[],

@@ -1,6 +1,6 @@
 /**
- * Fetches several files at once, those of each lane one after the other: most of what a small file takes is waiting for
- * the disk. The lanes are few, for the store's reads wait in the same line.
+ * FetchLanes: fetches several files concurrently, one for each lane, because a small file's time is mostly spent
+ * waiting for the disk. There are few lanes, since the store's reads share the same I/O queue.
  */
 
 import { crc32 } from '../../lib/crc32.ts'
@@ -28,7 +28,7 @@ export class FetchLanes implements Pick<FileFetcher, 'fetch' | 'chunk' | 'tick'>
     for (const lane of this.#lanes) lane.tick(nowMs)
   }
 
-  /** The same one for whatever is said of a file. */
+  /** All messages about one file go to the same lane. */
   #laneOf(place: FilePlace): FileFetcher {
     return this.#lanes[crc32(Buffer.from(placeName(place))) % LANES] as FileFetcher
   }

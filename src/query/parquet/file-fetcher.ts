@@ -1,6 +1,7 @@
 /**
- * Brings files of tables to this node, one at a time: one that is here already with the right checksum counts, as in a
- * folder that nodes share; others are read from a node that has them. A file gets its name when all of it is synced.
+ * FileFetcher: copies Parquet files to this node, one at a time. A file that is already present with the right checksum
+ * is accepted, as happens in a directory that nodes share. Others are read from a peer that has them. A file gets its
+ * final name only after it is complete and synced.
  */
 
 import type { FileFacts } from '../../engine/tables/parquet/job-steps.ts'
@@ -22,7 +23,7 @@ import { UNFINISHED } from './writer/write-spec.ts'
 
 const STILL_MS = 2_000
 const ATTEMPTS = 3
-/** Of files that are read here, so that no turn takes long. */
+/** Local files are checksummed in chunks of this size, so that the event loop is not blocked. */
 const LOOK_BYTES = 1024 * 1024
 
 export interface FileFetcherOptions {
@@ -31,7 +32,7 @@ export interface FileFetcherOptions {
   readonly root: StorageRoot
   readonly transport: Pick<Transport, 'rttMs'>
   readonly send: (to: PeerId, message: FileMessage) => void
-  /** Nodes that may have a file, the likeliest first. */
+  /** Peers that may have a file, the most likely first. */
   readonly sources: () => readonly PeerId[]
 }
 
@@ -55,7 +56,7 @@ interface Receiving {
 export class FileFetcher {
   readonly #options: FileFetcherOptions
   readonly #pace = new ChunkPace()
-  /** By their places; the first one is under way. */
+  /** Keyed by fileKey(). The first one is in progress. */
   readonly #wanted = new Map<string, Wanted>()
   #isBusy = false
   #receiving: Receiving | null = null
@@ -65,7 +66,7 @@ export class FileFetcher {
     this.#options = options
   }
 
-  /** `from`: who offers it; 0 = nobody in particular. */
+  /** `from` is the peer that offers the file, or 0 if there is none. */
   fetch(place: FilePlace, file: FileFacts, from: PeerId, done: Callback): void {
     const name = placeName(place)
     const wanted = this.#wanted.get(name)
@@ -157,7 +158,7 @@ export class FileFetcher {
     })
   }
 
-  /** From the first byte on, with the first of the sources that are left. */
+  /** Starts again at the first byte, with the first remaining source. */
   #restart(receiving: Receiving): void {
     if (this.#first.sources.length === 0) {
       return this.#close(receiving, codedError('UNAVAILABLE', `no node can provide ${receiving.path}`))
@@ -222,7 +223,7 @@ export class FileFetcher {
   }
 }
 
-/** Serves a chunk of a file that is here; nothing when it cannot be read. */
+/** Serves a chunk of a local file. The chunk is empty if the file cannot be read. */
 export function readChunk(
   { disk, root }: Pick<FileFetcherOptions, 'disk' | 'root'>,
   { folder, number, offset, bytes }: FileMessage & { kind: 'read' },

@@ -1,4 +1,7 @@
-/** Keeps the folders of shared tables on this node in line with the replicated state (folder-order.ts). */
+/**
+ * SharedReconciler: keeps this node's export directories of shared tables consistent with the replicated state
+ * (folder-order.ts).
+ */
 
 import type { Group } from '../../api/group.ts'
 import { isOfOwners } from '../../engine/tables/parquet/folders.ts'
@@ -11,9 +14,9 @@ import type { Callback } from '../../storage/disk.ts'
 import { bringInOrder, type OrderHost } from './folder-order.ts'
 import { manifestText } from './manifest.ts'
 
-/** Of one table that are looked at. */
+/** The most files of one table that are considered. */
 const FILES_MAX = 1_000_000
-/** Folders that could not be brought in order are looked at again. */
+/** The delay before a directory that could not be reconciled is tried again. */
 const REST_MS = 10_000
 
 export interface FileKeeperOptions extends OrderHost {
@@ -24,18 +27,18 @@ export interface FileKeeperOptions extends OrderHost {
 
 export class FileKeeper {
   readonly #options: FileKeeperOptions
-  /** By their folders: the versions that this node has brought about. */
+  /** For each directory, the version that this node has reconciled. */
   readonly #settled = new Map<string, number>()
   readonly #failed = new Map<string, number>()
-  /** In these something may have come that belongs to nobody. */
+  /** Directories that may contain orphaned files. */
   readonly #again = new Set<string>()
-  /** When the first of them is tried again; Infinity without any. */
+  /** When the first failed directory is retried; Infinity if there is none. */
   #retryMs = Number.POSITIVE_INFINITY
-  /** What manifest.json says of recent folders, for system.manifest. */
+  /** The manifest.json of recently reconciled directories, for system.manifest. */
   readonly #texts = new Map<string, string>()
   #textBytes = 0
   #isBusy = false
-  /** The state when all folders were in order. */
+  /** The epoch of the export state when all directories were last reconciled. */
   #epoch = -1
 
   constructor(options: FileKeeperOptions) {
@@ -47,7 +50,7 @@ export class FileKeeper {
     return archive === null || this.#settled.get(folder) === archive.version
   }
 
-  /** '' when it is not known here; the file is. */
+  /** Returns '' if the text is not cached, even though the file exists. */
   manifestOf(folder: string): string {
     return this.#texts.get(folder) ?? ''
   }
@@ -56,7 +59,7 @@ export class FileKeeper {
     return this.#failed.has(folder)
   }
 
-  /** Something has come into the folder that may have lost its use meanwhile. */
+  /** A file was added to the directory and may have become an orphan. */
   lookAgain(folder: string): void {
     this.#again.add(folder)
     this.#epoch = -1
@@ -113,7 +116,7 @@ export class FileKeeper {
     })
   }
 
-  /** `files` are the folder's if the table still is. */
+  /** `files` are valid only if the directory still belongs to the table. */
   #compare(folder: string, tableId: number, files: readonly FileFacts[], done: Callback): void {
     const { tables } = this.#options
     const archive = tables.cold.archive(folder)

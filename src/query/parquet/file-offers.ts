@@ -1,6 +1,7 @@
 /**
- * The leader's side of new files: offers them to the other members until a majority of the voters has each (Q17), and
- * waits a moment more for the rest, so that a healthy cluster has them everywhere when their job ends.
+ * FileOffers: the leader's side of file replication. It offers new files to the other members until a majority of
+ * voters has each one (Q17). It then waits briefly for the rest, so that in a healthy cluster every node has the files
+ * when the job ends.
  */
 import type { FileFacts } from '../../engine/tables/parquet/job-steps.ts'
 import { must } from '../../lib/assert.ts'
@@ -10,9 +11,9 @@ import { type FileMessage, placeName } from './file-frames.ts'
 
 const REPEAT_MS = 1_000
 const REST_MS = 1_000
-/** So long nobody came to have one. */
+/** An offer fails after this long without progress. */
 const GIVE_UP_MS = 60_000
-/** Files that one member is offered and has not taken yet. */
+/** The most unacknowledged offers to one member. */
 const AT_ONCE = 64
 
 export interface FileOffersOptions {
@@ -26,14 +27,14 @@ export interface OfferedFile {
   readonly file: FileFacts
 }
 
-/** `holders` have all files that a majority has, this node included; `missing` are the places of the others. */
+/** `holders`, including this node, have every file that reached a majority. `missing` has the others' keys. */
 type Done = (holders: readonly PeerId[], error: Error | null, missing: ReadonlySet<string>) => void
 
-/** What one member does not have yet, by its place. */
+/** The files that one member still lacks, by fileKey(). */
 interface Missing {
-  /** When they were offered last. */
+  /** When each was last offered. */
   readonly offered: Map<string, number>
-  /** Those that come next: what nobody took goes behind the others. */
+  /** The files to offer next. Unacknowledged ones go to the back. */
   readonly waiting: Set<string>
 }
 
@@ -46,7 +47,7 @@ interface Offer {
 
 export class FileOffers {
   readonly #options: FileOffersOptions
-  /** One at a time: flushes are. */
+  /** There is at most one, because flushes run one at a time. */
   #offer: Offer | null = null
   #hasGrown = false
 
@@ -71,7 +72,7 @@ export class FileOffers {
     this.#hasGrown = true
   }
 
-  /** Nobody waits for it any more. */
+  /** Cancels the offer without calling its callback. */
   withdraw(): void {
     this.#offer = null
   }

@@ -1,4 +1,4 @@
-/** Flushes on simulated nodes, which die wherever they are. */
+/** Tests of flushes on simulated nodes that crash at any step. */
 
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
@@ -21,7 +21,7 @@ function bytesOf(machine: Machine, name: string): Buffer {
   return bytesIn(machine, `${TABLE}/${name}`)
 }
 
-/** The table as other programs see it: the newest version of each key, without deleted ones. */
+/** The table as external readers see it: the newest version of each key, without deleted rows. */
 async function rowsInFiles(machine: Machine): Promise<[number, string][]> {
   const newest = new Map<number, { seq: bigint; name: string; isDeleted: boolean }>()
   const { segments } = JSON.parse(bytesOf(machine, 'manifest.json').toString())
@@ -64,14 +64,14 @@ class Flushing {
     return must(engine.tables.cold.jobs.at(-1) ?? null, 'job')
   }
 
-  /** Waits until no job is under way and every node has the same files. */
+  /** Waits until no job is running and every node has the same files. */
   settle(): void {
     settleFlushes(this.cluster, stateOf)
     assert.notEqual(stateOf(must(this.cluster.machines[0], 'machine')), '')
   }
 }
 
-/** What a machine has in the folder; its own name when that is not what its manifest says. */
+/** A machine's files in the directory, or the machine's name if they do not match its manifest. */
 function stateOf(machine: Machine): string {
   const files = filesOf(machine)
   if (!files.includes('manifest.json')) return machine.name
@@ -112,7 +112,7 @@ describe('a flush', () => {
       flushing.insert(1, 40)
       flushing.run('FLUSH TABLE items')
       if (at % 3 === 0) flushing.settle()
-      // The flush that somebody dies in writes everything anew.
+      // Makes the flush that the crash interrupts a full rewrite.
       for (let i = 0; i < 3 && at % 3 === 0; i++) {
         flushing.run(`UPDATE items SET name = 'version ${i}' WHERE id > 0; FLUSH TABLE items`)
         flushing.settle()

@@ -1,7 +1,7 @@
 /**
- * One flush on the node that leads (Q17): file by file, each from a state that is pinned for it, written and read back
- * by a job, brought to a majority, and only then entered. Whatever ends it in between, no file counts that was not
- * entered, and the rows are in the store as before.
+ * SharedFlush: one Parquet export of a shared table, run on the leader (Q17). Each file is read from its own pinned
+ * state, written and verified by a worker job, replicated to a majority, and only then committed to the replicated
+ * state. If the flush is interrupted, uncommitted files are ignored and the rows in the store are unaffected.
  */
 
 import type { Group } from '../../api/group.ts'
@@ -31,7 +31,7 @@ import { WRITE_JOB, type WriteSpec, type WrittenFile } from './writer/write-spec
 
 const LOST_MAX = 5
 
-/** What a flush needs of its node. */
+/** What a flush needs from its node. */
 export interface FlushHost {
   readonly clock: Clock
   readonly logger: Logger
@@ -44,13 +44,13 @@ export interface FlushHost {
   /** R12: log time, in ms. */
   readonly stampMs: () => number
   readonly nameOf: (peer: PeerId) => string
-  /** `done` gets false when the job is not what the step was made from, or the command is lost. */
+  /** `done` gets false if the job has changed since the step was made, or the command was lost. */
   readonly submit: (step: JobStep, done: (isDone: boolean) => void) => void
-  /** What was written into the folder may belong to nobody. */
+  /** Reports that the directory may contain orphaned files. */
   readonly lookAgain: (folder: string) => void
 }
 
-/** A table at one entry. */
+/** A table as of one log entry. */
 interface Moment {
   readonly pin: PinnedState
   readonly table: TableDefinition
@@ -60,11 +60,11 @@ interface Moment {
   readonly changes: number
 }
 
-/** All living rows go into new files, and the old ones go when these are complete. */
+/** A compaction: all live rows go into new files, and the old files are removed when those are complete. */
 interface Rewriting extends FilesLeft {
-  /** Up to which `_seq` the new files have them. */
+  /** The new files contain the rows up to this `_seq`. */
   seq: number
-  /** Deletions up to this one concern old files alone. */
+  /** Deletions up to this `_seq` affect only the old files. */
   readonly forgottenSeq: number
   files: number
   rows: number
@@ -74,16 +74,16 @@ export class Flush {
   readonly #host: FlushHost
   readonly #number: number
   readonly #done: () => void
-  /** What the table was when it began: the flush ends there, however much is written meanwhile. */
+  /** The table's position when the flush began. The flush ends there, however much is written meanwhile. */
   #target: Pick<Moment, 'seq' | 'changes'> | null = null
-  /** Null: only what has changed is written; undefined: not decided yet. */
+  /** Null for an incremental flush; undefined until that is decided. */
   #rewriting: Rewriting | null | undefined = undefined
-  /** Pinned states that ended under it. */
+  /** The number of pinned states that were evicted during the flush. */
   #lost = 0
   #handle: JobHandle | null = null
   #isStopped = false
 
-  /** The job was taken by this node; `done`: there is nothing more to do here. */
+  /** This node must have taken the job. `done` is called when this flush has nothing more to do. */
   constructor(host: FlushHost, number: number, done: () => void) {
     this.#host = host
     this.#number = number
@@ -99,7 +99,7 @@ export class Flush {
     return this.#number
   }
 
-  /** This node leads no more, or the job was ended. */
+  /** Called when this node loses leadership or the job is ended. */
   stop(): void {
     this.#isStopped = true
     this.#host.offers.withdraw()
@@ -109,7 +109,7 @@ export class Flush {
   #nextFile(): void {
     const { group, tables } = this.#host
     group.snapshot(group.ownReadOptions('stale'), (pin) => {
-      // The flusher takes the job again.
+      // The export job will take this flush again.
       if (typeof pin === 'string') return this.#done()
       const job = this.#job
       const table = tables.catalogue.tableById(job?.tableId ?? 0)
@@ -134,8 +134,8 @@ export class Flush {
   }
 
   /**
-   * Files are written anew when they tell of other columns than the table has; and beyond some, for they grow in number
-   * and hold versions that later ones replaced.
+   * Files are rewritten when their columns differ from the table's, when there are too many of them, or when they hold
+   * too many superseded row versions.
    */
   #begin({ table, archive, file }: Moment): Rewriting | null {
     const { tables, fileLimits: limits } = this.#host
@@ -146,7 +146,7 @@ export class Flush {
     return isAnew ? { first: file, files: 0, rows: 0, seq: 0, forgottenSeq: archive.seq } : null
   }
 
-  /** The job while it is this flush's; null: somebody ended it, or took it over. */
+  /** The job while this flush owns it; null once it was ended or taken over. */
   get #job(): Job | null {
     const job = this.#isStopped ? null : this.#host.tables.cold.job(this.#number)
     return job?.state === 'running' && job.file >= 0 ? job : null
@@ -168,7 +168,7 @@ export class Flush {
     const options = { pin, places, batch, afterSeq, forgottenSeq, limits: fileLimits }
     readChangedRows(options, (error, rows) => {
       pin.release()
-      // Writes may have needed the memory that the pin held.
+      // The pin may have been evicted because writes needed its memory.
       if (errorCode(error) === 'GONE' && ++this.#lost < LOST_MAX) return this.#nextFile()
       if (error !== null) return this.#fail(moment, error)
       if (batch.count === 0) this.#writeNothing(moment, false)
@@ -215,7 +215,7 @@ export class Flush {
     const { submit, nameOf } = this.#host
     const target = isAll ? moment : must(this.#target, 'end of the flush')
     const rewriting = this.#rewriting ?? null
-    // New files stand for the old ones when they have every row, those that were changed meanwhile included.
+    // New files replace the old ones only when they have every row, including those changed meanwhile.
     const isDone = isAll || (rewriting === null && seq >= target.seq)
     const reached = isAll ? moment.seq : seq
     if (rewriting !== null) {
@@ -235,7 +235,7 @@ export class Flush {
     submit(step, (isEntered) => (isEntered && !isDone ? this.#nextFile() : this.#done()))
   }
 
-  /** What the end of this flush leaves of the files. */
+  /** The files that remain when this flush ends. */
   get #left(): FilesLeft {
     return this.#rewriting ?? ALL_LEFT
   }

@@ -66,7 +66,7 @@ export class Flusher implements LeaderJob {
     const { tables, self, clock, isSettled } = this.#options
     const { number, folder } = job
     if (job.state === 'running' && job.file < 0) {
-      // Everything is written. The wait lets whoever sees the job completed find a manifest.json that agrees with it.
+      // Everything is written. Waiting ensures that manifest.json is up to date when the job shows as completed.
       const waitMs = isOfOwners(folder) ? FOLDERS_MS : FOLDER_MS
       if (isSettled(folder) || pass.nowMs() - job.updatedMs >= waitMs) yield* complete(pass, job, '')
       return 0
@@ -109,7 +109,7 @@ export class Flusher implements LeaderJob {
     const archive = tables.cold.archiveOf(id)
     const changes = tables.cold.unwritten(id, tables.changesOf(id))
     if (changes === 0) return false
-    // Where each owner has his own, he waits by himself.
+    // In a USER table, the row threshold applies to each owner separately.
     if (flushRows > 0 && kind !== 'user' && changes >= flushRows) return true
     const sinceMs = stampMs() - (archive?.updatedMs ?? createdMs)
     return flushSeconds > 0 && sinceMs >= flushSeconds * 1_000
@@ -151,7 +151,7 @@ export function isStepDone(reply: Buffer): boolean {
   return reply.toString('latin1') === ':1\r\n'
 }
 
-/** The command that begins flushes of these tables; `isOnlyDue`: of owners who have as much as the policy says. */
+/** The command that begins flushes of these tables. `isOnlyDue` limits them to owners at the row threshold. */
 export function flushCommand(tables: readonly number[], isOnlyDue = false): OwnCommand {
   const ids = Buffer.allocUnsafe(4 * tables.length)
   for (const [i, id] of tables.entries()) writeU32(ids, 4 * i, id)

@@ -1,8 +1,8 @@
 /**
- * Brings one folder of this node in line with the replicated state: removes files that no table has, fetches those that
- * are missing, and writes manifest.json. A file goes only when its number was given out and it is neither entered nor
- * being written (Q17): what a node that lags behind, or one that shares the folder, does not know yet, stays. Behind a
- * link that leads out of the storage nothing is removed.
+ * Reconciliation of one export directory with the replicated state: removes orphaned files, fetches missing ones, and
+ * writes manifest.json. A file is removed only if its number has been allocated and it is neither committed nor being
+ * written (Q17). A lagging node, or one that shares the directory, therefore keeps files that it does not know of yet.
+ * Nothing is removed through a symbolic link that leads out of the storage.
  */
 
 import type { FileFacts } from '../../engine/tables/parquet/job-steps.ts'
@@ -21,16 +21,16 @@ export interface OrderHost {
   readonly fetcher: Pick<FileFetcher, 'fetch'>
 }
 
-/** What is to be in a folder. */
+/** What a directory should contain. */
 export interface FolderOrder {
-  /** Below the storage root. */
+  /** Relative to the storage root. */
   readonly folder: string
-  /** Numbers below it were given out. */
+  /** All lower file numbers have been allocated. */
   readonly next: number
-  /** The number of the file that is written now; -1 = none. */
+  /** The number of the file being written, or -1. */
   readonly writing: number
   readonly files: readonly FileFacts[]
-  /** Null: there is to be none. 'any': it is somebody else's. */
+  /** Null if there should be no manifest; 'any' if it belongs to another table. */
   readonly manifest: Manifest | null | 'any'
 }
 
@@ -58,7 +58,7 @@ export function bringInOrder(host: OrderHost, order: FolderOrder, finished: Call
     steps(
       [
         (after) => (unwanted.length === 0 ? after(null) : root.folder(folder, (failure) => after(failure))),
-        // Another node that shares the folder may have been quicker.
+        // Another node that shares the directory may have removed them already.
         ...unwanted.map(
           (name): Step =>
             (after) =>
@@ -79,7 +79,7 @@ export function bringInOrder(host: OrderHost, order: FolderOrder, finished: Call
   })
 }
 
-/** A file, or a link that leads away, where a folder of ours might be. */
+/** Whether a file, or a link that leads outside, is where our directory would be. */
 function isForeign(error: Error | null): boolean {
   return ['ENOTDIR', 'LINK'].includes(errorCode(error) ?? '')
 }
@@ -95,7 +95,7 @@ function describe(
     const path = `${folder}/${MANIFEST}`
     readFileIfPresent(disk, path, (failure, bytes) => {
       if (failure !== null) return done(failure)
-      // In a folder that nodes share, another one may know more.
+      // In a shared directory, another node may have written a newer version.
       const known = parseJsonObject<{ version: number }>(bytes?.toString() ?? '')?.version ?? -1
       if (known >= version) return done(null)
       root.write(path, Buffer.from(text), done)

@@ -1,4 +1,4 @@
-/** manifest.json: what the files of a folder hold, for other programs. Kvorum never reads it. */
+/** manifest.json: describes the Parquet files of a directory for external readers. Kvorum does not depend on it. */
 import type { FileFacts } from '../../engine/tables/parquet/job-steps.ts'
 import { fileName } from './paths.ts'
 
@@ -6,7 +6,7 @@ const MICROS = 1_000
 
 export interface Described {
   readonly table: { readonly namespace: string; readonly name: string }
-  /** Whose rows; null: everybody's. */
+  /** The owner of the rows; null for a shared table. */
   readonly user: string | null
   readonly version: number
   readonly createdMs: number
@@ -15,7 +15,7 @@ export interface Described {
   readonly seq: number
 }
 
-/** The same text on every node that knows the same files. */
+/** Deterministic: every node that knows the same files produces the same text. */
 export function manifestText(folder: Described, files: readonly FileFacts[]): string {
   const { table, user, version, createdMs, updatedMs, seq } = folder
   const manifest = {

@@ -1,4 +1,4 @@
-/** Whatever is named, paths stay where they belong. */
+/** Tests that no name or template leads to a path outside its storage. */
 
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
@@ -44,7 +44,7 @@ describe('paths of table files', () => {
       assert.ok(folder.startsWith('cold/') && !folder.includes('..'))
     }
     assert.equal(tableFolder(storage, { namespace: 'App', name: 'Items', kind: 'shared' }), 'cold/app/items')
-    // Its rows are nobody's.
+    // The rows of a shared table have no owner.
     const others = { ...storage, sharedTemplate: '{userId}/{tableName}' }
     assert.equal(tableFolder(others, { namespace: 'App', name: 'Items', kind: 'shared' }), 'cold/_/items')
   })

@@ -1,16 +1,16 @@
 /**
- * Where files are, below the storage root of each node. Whatever a name or a template holds, it becomes parts of a path
- * that stay below the folder of their storage.
+ * Paths of exported files, relative to each node's storage root. Names and templates are encoded so that a path can
+ * never leave the directory of its storage.
  */
 import { createHash } from 'node:crypto'
 import type { StorageDefinition } from '../../engine/tables/parquet/definitions.ts'
 import { OWNER } from '../../engine/tables/parquet/folders.ts'
 import { isOwned, type TableDefinition } from '../../sql/schema/definition.ts'
 
-/** What a folder that operators name may be made of. */
+/** A valid segment of a directory that an operator names. */
 const PART = /^[A-Za-z0-9_-][A-Za-z0-9_.-]*$/
 const FOLDER_LENGTH_MAX = 500
-/** Of a name in a path; systems take some more. */
+/** The longest name in a path. File systems allow slightly more. */
 const PART_LENGTH_MAX = 200
 const PATH_LENGTH_MAX = 4_000
 const PLACEHOLDERS: readonly string[] = ['{namespace}', '{tableName}', OWNER]
@@ -18,8 +18,8 @@ const FILE = /^batch-(\d{1,15})\.parquet(\.tmp)?$/
 export const MANIFEST = 'manifest.json'
 
 /**
- * A name as one part of a path: small letters, digits, _ and - stand for themselves, every other byte as %XX. For one
- * that would be too long its SHA-256 stands, behind a dot that no other has.
+ * Encodes a name as one path segment. Lowercase letters, digits, _ and - are kept, and every other byte becomes %XX. A
+ * name that would be too long is replaced by its SHA-256, after a dot that no other segment contains.
  */
 export function encodePart(name: string): string {
   let part = ''
@@ -32,8 +32,8 @@ export function encodePart(name: string): string {
 }
 
 /**
- * The folder of a table; where each owner has his own, {userId} stands for him. Names of tables match in any case, and
- * so do their folders.
+ * The directory of a table, with {userId} as a placeholder if it has owners. Table names are case-insensitive, so they
+ * are lowercased.
  */
 export function tableFolder(
   storage: StorageDefinition,
@@ -46,12 +46,12 @@ export function tableFolder(
   return storage.folder === '' ? filled : `${storage.folder}/${filled}`
 }
 
-/** The folder of one owner; `folder` is that of the table. */
+/** The directory of one owner. `folder` is the table's directory. */
 export function ownerFolder(folder: string, owner: string): string {
   return folder.replaceAll(OWNER, encodePart(owner))
 }
 
-/** True when a folder that another node names lies below the root. */
+/** Whether a directory that a peer names is inside the storage root. */
 export function isInside(folder: unknown): folder is string {
   if (typeof folder !== 'string' || folder.length > PATH_LENGTH_MAX) return false
   return folder.split('/').every((part) => PART.test(part.replaceAll('%', '_')))
@@ -61,13 +61,13 @@ export function fileName(number: number): string {
   return `batch-${number}.parquet`
 }
 
-/** The number in the name of a file of ours, whole or not; -1 = it is none. */
+/** The number in the name of an exported file, finished or temporary; -1 for any other name. */
 export function fileNumber(name: string): number {
   const match = FILE.exec(name)
   return match === null ? -1 : Number(match[1])
 }
 
-/** What is wrong with a folder that was named, relative to the root; null = nothing. */
+/** Validates a directory that is relative to the root. Returns the problem, or null. */
 export function folderProblem(folder: string): string | null {
   if (folder.length > FOLDER_LENGTH_MAX) return `it has more than ${FOLDER_LENGTH_MAX} characters`
   const part = folder.split('/').find((each) => !PART.test(each))
@@ -75,7 +75,7 @@ export function folderProblem(folder: string): string | null {
   return `'${part}' is no name of a folder: letters, digits, '_', '-' and '.' are, and the first is no '.'`
 }
 
-/** The same of a template; `wanted` must be in it. */
+/** Validates a path template, which must contain `required`. */
 export function templateProblem(template: string, wanted: string): string | null {
   if (!template.includes(wanted)) return `it must hold ${wanted}`
   let rest = template
@@ -83,7 +83,7 @@ export function templateProblem(template: string, wanted: string): string | null
   return folderProblem(rest)
 }
 
-/** `path` relative to `root`, without slashes around it or './' before it; null when it does not lie there. */
+/** Makes `path` relative to `root`, without outer slashes or a leading './'. Null if it is outside `root`. */
 export function below(root: string, path: string): string | null {
   const clean = path.replace(/\/+$/, '')
   if (!path.startsWith('/')) return clean.replace(/^\.\//, '')

@@ -1,6 +1,6 @@
 /**
- * Finds the owners in a USER table whose files are to be written, in the order of their names and a stretch at a time:
- * from lists that writes keep, so that nobody else is looked at.
+ * Finds the owners in a USER table whose files must be written, in batches and in name order. It reads lists that
+ * writes maintain, so other owners are never visited.
  */
 
 import type { Archive } from '../../../engine/tables/parquet/definitions.ts'
@@ -18,12 +18,12 @@ import type { Callback } from '../../../storage/disk.ts'
 import type { PinnedState } from '../../../storage/store/types.ts'
 import { lookUp } from '../changed-rows.ts'
 
-/** `folder`: those whose files tell of other columns than the table has. */
+/** 'folder' lists the owners whose files have other columns than the table. */
 export type OwnerList = 'folder' | 'unwritten' | 'due'
 
 export interface PendingOwner {
   readonly name: string
-  /** Where the list goes on with him. */
+  /** The owner's key in the list. */
   readonly place: ByteString
   readonly folder: OwnerFolder | null
   readonly counts: OwnerCounts
@@ -31,7 +31,7 @@ export interface PendingOwner {
 
 export interface NextOwners {
   readonly owners: readonly PendingOwner[]
-  /** Where the list goes on behind them; null: it ends there. */
+  /** The key at which the list continues; null at its end. */
   readonly next: ByteString | null
 }
 
@@ -39,7 +39,7 @@ export interface OwnerSearch {
   readonly pin: PinnedState
   readonly archive: Archive
   readonly list: OwnerList
-  /** '' = the first. */
+  /** '' starts at the beginning. */
   readonly from: ByteString
   readonly most: number
 }

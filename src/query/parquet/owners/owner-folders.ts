@@ -1,4 +1,4 @@
-/** Folders of owners as the disk has them: who has one, also of those whom the state does not know any more. */
+/** Finds the owners' directories on disk, including those of owners that the replicated state no longer has. */
 
 import { OWNER } from '../../../engine/tables/parquet/folders.ts'
 import { fromByteString } from '../../../lib/bytes.ts'
@@ -8,10 +8,10 @@ import { inTurn } from '../../../storage/steps.ts'
 import { encodePart } from '../paths.ts'
 import type { StorageRoot } from '../storage-root.ts'
 
-/** What encodePart() makes of a name. */
+/** Matches the output of encodePart(). */
 const PART = '((?:[a-z0-9_-]|%[0-9A-F]{2})+|sha256\\.[0-9a-f]{64})'
 
-/** `folder`: that of a table, with {userId} for its owners. `done` gets those below the root that it may stand for. */
+/** `folder` is a table's directory, with {userId} for the owner. `done` gets the existing paths that match. */
 export function findFolders(root: StorageRoot, folder: string, done: Callback<readonly string[]>): void {
   const parts = folder.split('/')
   const isMeant = patternOf(folder)
@@ -33,13 +33,13 @@ export function findFolders(root: StorageRoot, folder: string, done: Callback<re
   search([], (error) => done(error, found))
 }
 
-/** True when `path` is the folder of one of the owners in the table. */
+/** Whether `path` is the directory of one of the table's owners. */
 export function isFolderOf(folder: string, path: string): boolean {
-  // Most tables are told apart by what stands before the owner's part.
+  // The prefix before the owner's segment rules out most tables cheaply.
   return path.startsWith(folder.slice(0, folder.indexOf(OWNER))) && patternOf(folder).test(path)
 }
 
-/** Whose folder it is; null when it tells only the SHA-256 of a name, or none. */
+/** Returns null if the path has only the SHA-256 of a name, or no valid name. */
 export function ownerOfFolder(folder: string, path: string): string | null {
   const part = patternOf(folder).exec(path)?.[1] ?? ''
   const bytes = part.replace(/%(..)/g, (_, digits: string) =>

@@ -1,6 +1,6 @@
 /**
- * Reads what goes into files of some owners, from one pinned state, as much as one file of a table takes. An owner who
- * has more goes on with the next ones.
+ * OwnerReader: reads the rows to export for several owners from one pinned state, up to the size limits of one file. An
+ * owner with more rows continues in the next batch.
  */
 
 import { ALL_LEFT, type FileFacts, type FilesLeft } from '../../../engine/tables/parquet/job-steps.ts'
@@ -12,24 +12,24 @@ import { type BatchChunk, RowBatch } from '../writer/row-batch.ts'
 import type { PendingOwner } from './next-owners.ts'
 import type { OwnersMoment } from './owners-flush.ts'
 
-/** All that an owner has goes into new files, and the old ones go when these are complete. */
+/** A compaction: all of an owner's rows go into new files, and the old ones are removed afterward. */
 interface Rewriting extends FilesLeft {
-  /** Up to which `_seq` the new files have it. */
+  /** The new files contain the rows up to this `_seq`. */
   readonly seq: number
-  /** Deletions up to this one concern old files alone. */
+  /** Deletions up to this `_seq` affect only the old files. */
   readonly forgottenSeq: number
 }
 
-/** What was read of one owner. */
+/** What was read for one owner. */
 export interface OwnerRead {
   readonly owner: PendingOwner
   readonly count: number
   readonly chunks: readonly BatchChunk[]
-  /** Up to which `_seq` his changes are in it or in earlier files. */
+  /** The owner's changes up to this `_seq` are in this batch or in earlier files. */
   readonly seq: number
-  /** All that he had. */
+  /** The owner has no later changes. */
   readonly isAll: boolean
-  /** The flush has no more to do with him. */
+  /** The flush is finished with this owner. */
   readonly isDone: boolean
   readonly rewriting: Rewriting | null
 }
@@ -43,21 +43,21 @@ export interface OwnersRead {
 export interface OwnerReading {
   readonly pin: PinnedState
   readonly moment: OwnersMoment
-  /** A flush writes what was there when it began. */
+  /** A flush need only write the changes that existed when it began. */
   readonly targetSeq: number
   readonly owners: readonly PendingOwner[]
 }
 
 export class OwnerReader {
   readonly #limits: FileLimits
-  /** Who has new files and is not through with them. */
+  /** The owner whose compaction is in progress. */
   #unfinished: { readonly name: string; readonly rewriting: Rewriting } | null = null
 
   constructor({ fileLimits }: { readonly fileLimits: FileLimits }) {
     this.#limits = fileLimits
   }
 
-  /** `done` gets the first of them, at least one. */
+  /** `done` gets a prefix of `owners`, with at least one of them. */
   read({ pin, moment, targetSeq, owners }: OwnerReading, done: Callback<OwnersRead>): void {
     const { rows, bytes } = this.#limits
     const batch = new RowBatch()
@@ -89,14 +89,14 @@ export class OwnerReader {
           isDone: isAll || (rewriting === null && seq >= targetSeq),
           rewriting,
         })
-        // An unfinished one is the last: the batch is full.
+        // An unfinished owner is the last one, because the batch is full.
         next()
       })
     }
     next()
   }
 
-  /** His files are on a majority of the nodes; what is left of the older ones. */
+  /** Called when the owner's file is on a majority of the nodes. Returns the files that remain. */
   written(
     { owner, count, seq, isDone, rewriting }: OwnerRead,
     file: FileFacts | null,
@@ -114,8 +114,8 @@ export class OwnerReader {
   }
 
   /**
-   * Files are written anew when they tell of other columns than the table has; and beyond some, for they grow in number
-   * and hold versions that later ones replaced.
+   * Files are rewritten when their columns differ from the table's, when there are too many of them, or when they hold
+   * too many superseded row versions.
    */
   #rewritingOf({ name, folder, counts }: PendingOwner, { archive, file }: OwnersMoment): Rewriting | null {
     if (this.#unfinished?.name === name) return this.#unfinished.rewriting

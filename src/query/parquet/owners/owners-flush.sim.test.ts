@@ -1,4 +1,4 @@
-/** Files of USER tables on simulated nodes: a folder for each owner, whoever dies and whatever is in the way. */
+/** Tests of the export of USER tables on simulated nodes, with crashes and obstructed directories. */
 
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
@@ -51,7 +51,7 @@ class UserFiles {
     return must(this.cluster.leader.node, 'node').engine.tables.cold.jobs
   }
 
-  /** Waits until no job is under way and every node has its folders in order. */
+  /** Waits until no job is running and every node has reconciled its directories. */
   settle(): void {
     settleFlushes(this.cluster, stateOf)
   }
@@ -75,7 +75,7 @@ function bytesOf(machine: Machine, path: string): Buffer {
   return bytesIn(machine, `${TABLE}/${path}`)
 }
 
-/** Its files with their manifests; the machine's own name while a manifest tells of others. */
+/** A machine's files and manifests, or the machine's name while a manifest does not match its files. */
 function stateOf(machine: Machine): string {
   const paths = pathsOf(machine)
   const manifests = paths.filter((path) => path.endsWith('manifest.json'))
@@ -88,7 +88,7 @@ function folderOf(user: string): string {
   return { Ann: '%41nn', 'x/../y': 'x%2F%2E%2E%2Fy' }[user] ?? user
 }
 
-/** What other programs find of a user's rows. */
+/** A user's rows as external readers see them. */
 async function rowsInFiles(machine: Machine, user: string): Promise<Rows> {
   const newest = new Map<number, { seq: bigint; text: string; isDeleted: boolean }>()
   const folder = folderOf(user)
@@ -304,7 +304,7 @@ describe('files of a USER table', () => {
     for (const machine of machines) {
       cluster.until('its files to go', () => pathsOf(machine).join() === 'readme')
     }
-    // As one that was offered before, and is here only now.
+    // Imitates a file that was offered earlier and arrives late.
     const { folders } = leader.sim.disk
     folders.makeFolder(`${STORAGE}${TABLE}/bob`)
     folders.create(`${STORAGE}${TABLE}/bob/batch-0.parquet`)

@@ -1,7 +1,8 @@
 /**
- * One flush of a USER table on the node that leads (Q17): owner after owner, some of them at a time, each with files in
- * a folder of his own. Theirs count from the command on that enters them, and an owner whose folder is in trouble stops
- * nobody behind him. Whoever takes the job over finds in the lists who is left.
+ * OwnersFlush: one Parquet export of a USER table, run on the leader (Q17). It works through the owners in batches, and
+ * each owner has a separate directory. Their files become valid with the command that commits them. A failure in one
+ * owner's directory does not block later owners. A node that takes over the job finds the remaining owners in the
+ * lists.
  */
 
 import { type Archive, type Job, ONLY_DUE, OUTDATED } from '../../../engine/tables/parquet/definitions.ts'
@@ -18,16 +19,16 @@ import { OwnerReader, type OwnersRead } from './owner-reader.ts'
 import { type WrittenOwner, writeOwners } from './write-owners.ts'
 
 const LOST_MAX = 5
-/** When so many files fail one after the other, and all that were written together, it is not for their owners. */
+/** After this many consecutive failures, including a whole batch, the cause is not specific to the owners. */
 const ALL_FAIL = 10
-/** Of one flush in the log of its node; the rest is counted. */
+/** The most failures that one flush logs. The rest are only counted. */
 const TOLD_MAX = 5
 
-/** The table when some owners are read. */
+/** The state of the table when a batch of owners is read. */
 export interface OwnersMoment {
   readonly table: TableDefinition
   readonly archive: Archive
-  /** The number of the files that are written now. */
+  /** The file number that this batch uses. */
   readonly file: number
   readonly seq: number
 }
@@ -37,24 +38,24 @@ export class OwnersFlush {
   readonly #number: number
   readonly #done: () => void
   readonly #reader: OwnerReader
-  /** What the table was when it began: the flush ends there, however much is written meanwhile. */
+  /** The table's position when the flush began. The flush ends there, however much is written meanwhile. */
   #target: { readonly seq: number; readonly changes: number } | null = null
-  /** What is left to be gone through, the first one from `#place` on. */
+  /** The lists that remain to be read. The first one continues at `#cursor`. */
   #lists: readonly OwnerList[] = []
   #place: ByteString = ''
   #lost = 0
   #failures = 0
-  /** Since the last file that was written, and why. */
+  /** The failures since the last file was written, and the latest reason. */
   #failuresInRow = 0
   #lastFailure = ''
-  /** Who has all files so far; null: there are none. */
+  /** The nodes that have all files so far; null while there are no files. */
   #holders: readonly PeerId[] | null = null
-  /** Folders with files that may never count. */
+  /** Directories with files that may never be committed. */
   #open: readonly string[] = []
   #handle: JobHandle | null = null
   #isStopped = false
 
-  /** The job was taken by this node; `done`: there is nothing more to do here. */
+  /** This node must have taken the job. `done` is called when this flush has nothing more to do. */
   constructor(host: FlushHost, number: number, done: () => void) {
     this.#host = host
     this.#number = number
@@ -70,7 +71,7 @@ export class OwnersFlush {
     return this.#number
   }
 
-  /** This node leads no more, or the job was ended. */
+  /** Called when this node loses leadership or the job is ended. */
   stop(): void {
     this.#isStopped = true
     this.#host.offers.withdraw()
@@ -82,7 +83,7 @@ export class OwnersFlush {
     for (const folder of this.#open) this.#host.lookAgain(folder)
   }
 
-  /** The job while it is this flush's; null: somebody ended it, or took it over. */
+  /** The job while this flush owns it; null once it was ended or taken over. */
   get #job(): Job | null {
     const job = this.#isStopped ? null : this.#host.tables.cold.job(this.#number)
     return job?.state === 'running' && job.file >= 0 ? job : null
@@ -91,7 +92,7 @@ export class OwnersFlush {
   #next(): void {
     const { group, tables, fileLimits } = this.#host
     group.snapshot(group.ownReadOptions('stale'), (pin) => {
-      // The flusher takes the job again.
+      // The export job will take this flush again.
       if (typeof pin === 'string') return this.#done()
       const job = this.#job
       const table = tables.catalogue.tableById(job?.tableId ?? 0)
@@ -112,7 +113,7 @@ export class OwnersFlush {
       findOwners({ pin, archive, list, from: this.#place, most }, (error, found) => {
         const end = (failure: Error | null, read: OwnersRead): void => {
           pin.release()
-          // Writes may have needed the memory that the pin held.
+          // The pin may have been evicted because writes needed its memory.
           if (errorCode(failure) === 'GONE' && ++this.#lost < LOST_MAX) this.#next()
           else if (failure === null) this.#write(moment, found, read)
           else this.#fail(failure.message)
@@ -170,7 +171,7 @@ export class OwnersFlush {
     })
   }
 
-  /** Who fails stays in his list: the next flush tries again. */
+  /** An owner whose file failed stays in the list, so the next flush tries again. */
   #isWhole({ table, archive }: OwnersMoment, { read, file, failure }: WrittenOwner): boolean {
     if (file !== null) this.#failuresInRow = 0
     if (failure === null) return true
@@ -191,11 +192,11 @@ export class OwnersFlush {
     return { owner: name, before: folder?.seq ?? 0, unwritten: counts.unwritten, file, seq, isAll, left }
   }
 
-  /** Moves on behind the first `count` of them. True: nobody is left. */
+  /** Moves the cursor past the first `count` owners. Returns true if none remain. */
   #goOn({ owners, next }: NextOwners, count: number): boolean {
     const last = owners[count - 1]
     if (last !== undefined) this.#place = `${last.place}\0`
-    // Others did not come to their turn, or have more rows than one file takes.
+    // The rest did not fit into the batch, or have more rows than one file holds.
     if (count < owners.length) return false
     if (next !== null) {
       this.#place = next
@@ -206,7 +207,7 @@ export class OwnersFlush {
     return this.#lists.length === 0
   }
 
-  /** '' = because of some owners, whom the log names. */
+  /** `reason` is '' if the flush failed only for some owners, whom the log names. */
   #fail(reason: string): void {
     const job = this.#job
     if (job === null) return this.#done()

@@ -1,7 +1,7 @@
 /**
- * Keeps the folders that owners of rows in USER tables have on this node in line with the replicated state
- * (folder-order.ts): those that commands have changed at once, and all of them when it begins, or when it was not told
- * what has changed. An owner who has no files any more has no folder either.
+ * OwnersReconciler: keeps this node's per-owner export directories of USER tables consistent with the replicated state
+ * (folder-order.ts). Directories that a command has changed are reconciled at once. All are reconciled at startup, and
+ * whenever the list of changes was lost. The directory of an owner without files is removed.
  */
 
 import type { Archive } from '../../../engine/tables/parquet/definitions.ts'
@@ -24,23 +24,23 @@ import { manifestText } from '../manifest.ts'
 import { ownerFolder } from '../paths.ts'
 import { findFolders, isFolderOf, ownerOfFolder } from './owner-folders.ts'
 
-/** Owners whose records are read together. */
+/** The number of owner records that are read together. */
 const STRETCH = 100
-/** Folders that could not be brought in order are looked at again. */
+/** The delay before a directory that could not be reconciled is tried again. */
 const REST_MS = 10_000
 
-/** The folders of one table, as this node has them. */
+/** The local state of one table's directories. */
 interface Folders {
   readonly tableId: number
-  /** Whose are to be looked at now. */
+  /** Owners whose directories must be reconciled now. */
   readonly owners: Set<string>
-  /** Those that could not be brought in order. */
+  /** Owners whose directories could not be reconciled. */
   readonly failed: Set<string>
-  /** All were looked at once. */
+  /** A full pass over all owners has completed. */
   isWhole: boolean
-  /** Troubles that the log has. */
+  /** The number of failures that have been logged. */
   told: number
-  /** It could not be gone through, which is tried again then. */
+  /** When a failed full pass is retried. */
   restMs: number
 }
 
@@ -50,13 +50,13 @@ export interface OwnersKeeperOptions extends FileKeeperOptions {
 
 export class OwnersKeeper {
   readonly #options: OwnersKeeperOptions
-  /** By the tables' folders. */
+  /** Keyed by the table's directory. */
   readonly #folders = new Map<string, Folders>()
-  /** In these something may have come that belongs to nobody. */
+  /** Directories that may contain orphaned files. */
   readonly #again = new Set<string>()
   #losses = -1
   #isBusy = false
-  /** The state when all was in order. */
+  /** The epoch of the export state when everything was last reconciled. */
   #epoch = -1
   #retryMs = Number.POSITIVE_INFINITY
 
@@ -64,7 +64,7 @@ export class OwnersKeeper {
     this.#options = options
   }
 
-  /** `folder`: that of a table, as in the state. */
+  /** `folder` is a table's directory, as the replicated state names it. */
   isSettled(folder: string): boolean {
     const { cold } = this.#options.tables
     const archive = cold.archive(folder)
@@ -78,7 +78,7 @@ export class OwnersKeeper {
     return (this.#folders.get(folder)?.failed.size ?? 0) > 0
   }
 
-  /** Something has come into the folder of an owner that may have lost its use meanwhile. */
+  /** A file was added to an owner's directory and may have become an orphan. */
   lookAgain(folder: string): void {
     this.#again.add(folder)
     this.#epoch = -1
@@ -98,7 +98,7 @@ export class OwnersKeeper {
       this.#settle(folder, folders, (error) => {
         this.#isBusy = false
         this.#epoch = -1
-        // The others have their turn first.
+        // Moves this table to the back, so that the others come first.
         this.#folders.delete(folder)
         this.#folders.set(folder, folders)
         if (error !== null) folders.restMs = nowMs + REST_MS
@@ -108,7 +108,7 @@ export class OwnersKeeper {
     }
   }
 
-  /** Once for each trouble. */
+  /** Logs each failure only once. */
   #tell(folder: string, folders: Folders, error: Error | null): void {
     const count = folders.failed.size + (error === null ? 0 : 1)
     if (count > folders.told) {
@@ -142,7 +142,7 @@ export class OwnersKeeper {
     for (const path of this.#again) this.#takeAgain(path)
   }
 
-  /** What a flush has brought is looked at when it is over: most of it counts by then. */
+  /** Files from a running flush are checked after it ends, when most of them are committed. */
   #takeAgain(path: string): void {
     const { cold } = this.#options.tables
     for (const [folder, folders] of this.#folders) {
@@ -166,7 +166,7 @@ export class OwnersKeeper {
     inTurn(owners.slice(0, STRETCH), settle, done)
   }
 
-  /** One owner's trouble is not that of the others. */
+  /** A failure for one owner does not affect the others. */
   #settleOwner(folder: string, folders: Folders, owner: string, done: Callback): void {
     const { group, tables } = this.#options
     const { tableId, failed } = folders
@@ -179,7 +179,7 @@ export class OwnersKeeper {
       }
       done(null)
     }
-    // A file may come when its table is gone.
+    // A file may arrive after its table was dropped.
     if (tableId === 0 && former?.tableId === 0) return this.#clear(former, path, former.next, end)
     const records = new OwnerRecords(tableId)
     const part = ownerPart(owner)
@@ -208,7 +208,7 @@ export class OwnersKeeper {
     })
   }
 
-  /** First those of all owners who have files, then those that are nobody's any more. */
+  /** Reconciles the directories of all owners with files, and then clears the orphaned directories. */
   #settleAll(folder: string, folders: Folders, done: Callback): void {
     const { root, group, tables } = this.#options
     const { cold, catalogue } = tables
@@ -216,7 +216,7 @@ export class OwnersKeeper {
     const archive = cold.archive(folder)
     if (archive === null) return done(null)
     const writing = cold.flushOf(tableId)?.file ?? -1
-    // What gets a file from now on has none below it.
+    // Any file that is written from now on has at least this number.
     const end = writing < 0 ? archive.next : Math.min(writing, archive.next)
     const left = new Set<string>()
     const { from, to } = new OwnerRecords(tableId).range('folder')
@@ -252,7 +252,7 @@ export class OwnersKeeper {
     })
   }
 
-  /** Removes files below number `end`: nobody had any there. Who got some meanwhile is looked at next. */
+  /** Removes the files numbered below `end`, which are orphans. An owner who got files meanwhile comes next. */
   #clear(archive: Archive, path: string, end: number, done: Callback): void {
     const { cold } = this.#options.tables
     const isShared = [...cold.archives].some(
@@ -271,7 +271,7 @@ export class OwnersKeeper {
     })
   }
 
-  /** It tells a name. While files come into the table's folders, one may be for it. */
+  /** Even an empty directory reveals a user name. It stays during a flush, which may be about to write to it. */
   #removeFolder({ tableId, folder }: Archive, path: string, done: Callback): void {
     const { root, tables } = this.#options
     if (tableId !== 0 && tables.cold.flushOf(tableId)?.state === 'running') {
@@ -281,7 +281,7 @@ export class OwnersKeeper {
     const parts = path.split('/')
     const named = parts.slice(folder.split('/').findIndex(isOfOwners))
     const paths = named.map((_, i) => parts.slice(0, parts.length - i).join('/'))
-    // What is not empty holds something of others.
+    // A directory that is not empty holds other data, and stays.
     inTurn(paths, (each, next) => root.removeFolder(each, () => next(null)), done)
   }
 }

@@ -1,4 +1,4 @@
-/** Writes the files of some owners, and brings them to a majority of the nodes. What fails of one stops no other. */
+/** Writes the files of a batch of owners and replicates them to a majority. Owners fail independently. */
 
 import type { FileFacts } from '../../../engine/tables/parquet/job-steps.ts'
 import type { PeerId } from '../../../protocol/members.ts'
@@ -12,35 +12,35 @@ import { type EachWritten, WRITE_EACH_JOB, type WriteEachSpec } from '../writer/
 import type { OwnerRead, OwnersRead } from './owner-reader.ts'
 import type { OwnersMoment } from './owners-flush.ts'
 
-/** What a small file takes beside its rows. */
+/** The disk overhead of a small file, in addition to its rows. */
 const FILE_BYTES = 4_096
 
 export interface OwnersWriting {
   readonly moment: OwnersMoment
   readonly read: OwnersRead
-  /** False: nobody wants them any more. */
+  /** Returns false once the flush has been stopped. */
   readonly isCurrent: () => boolean
-  /** Gets the job that writes, and null when it is over. */
+  /** Gets the handle of the worker job, and null when that has ended. */
   readonly hold: (handle: JobHandle | null) => void
 }
 
 export interface WrittenOwner {
   readonly read: OwnerRead
-  /** Null: he had nothing for a file, or it failed. */
+  /** Null if the owner had no rows to write, or writing failed. */
   readonly file: FileFacts | null
-  /** Why there is no file, though there should be. */
+  /** The reason why the file could not be written. */
   readonly failure: string | null
 }
 
 interface Target extends WrittenOwner {
   readonly folder: string
-  /** On this node. */
+  /** The local path. */
   path: string
   file: FileFacts | null
   failure: string | null
 }
 
-/** `holders` have all files; an error is one of the whole, like a full disk. */
+/** `holders` have all files. An error affects the whole batch, such as a full disk. */
 export function writeOwners(
   host: FlushHost,
   writing: OwnersWriting,

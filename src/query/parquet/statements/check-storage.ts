@@ -1,4 +1,4 @@
-/** STORAGE CHECK: what the asked node can do in a storage's folder, found out by doing it. */
+/** STORAGE CHECK: tests which operations the gateway node can perform in a storage's directory. */
 
 import type { ResultColumn } from '../../../api/sql.ts'
 import { SqlFailure } from '../../../sql/errors/failure.ts'

@@ -1,4 +1,4 @@
-/** FLUSH TABLE, STORAGE FLUSH TABLE and their ALL: begin jobs, and say which. KILL JOB ends one. */
+/** FLUSH TABLE, STORAGE FLUSH TABLE and their ALL forms, which start export jobs, and KILL JOB. */
 import { internalCommands } from '../../../engine/commands/command-table.ts'
 import { isUnfinished, jobId, jobNumber } from '../../../engine/tables/parquet/definitions.ts'
 import { encodeStep } from '../../../engine/tables/parquet/job-steps.ts'
@@ -35,7 +35,7 @@ export const flush: SchemaRunner<'flush'> = (host, call, statement, done) => {
   })
 }
 
-/** The table, or all of a namespace or of all of them. */
+/** The named table, or all tables of one namespace or of all namespaces. */
 function tablesOf(call: StatementCall, { table, namespace, at }: FlushSyntax): readonly TableDefinition[] {
   const { catalogue } = call
   if (table === null) {
@@ -54,7 +54,7 @@ function tablesOf(call: StatementCall, { table, namespace, at }: FlushSyntax): r
   return [found]
 }
 
-/** KILL JOB 'id': what it wrote so far and did not enter is removed. */
+/** KILL JOB 'id'. Files that the job has written but not committed are removed. */
 export const killJob: SchemaRunner<'kill job'> = (host, call, { job: id, at }, done) => {
   const job = host.group.state.tables.cold.job(jobNumber(id))
   if (job === null || jobId(job) !== id) throw new SqlFailure('JOB_NOT_FOUND', [id], at)
@@ -71,7 +71,7 @@ export const killJob: SchemaRunner<'kill job'> = (host, call, { job: id, at }, d
   submit(host, call, command, told(`Job ${id} killed: cancelled`), done)
 }
 
-/** Of the reply of `beginFlushes`: a string of u64. */
+/** Decodes the reply of `beginFlushes`, a string of u64. */
 function numbersOf(reply: Buffer): readonly number[] {
   const from = reply.indexOf(0x0a) + 1
   const count = (reply.length - 2 - from) / 8

@@ -1,4 +1,4 @@
-/** Who executes which statement about storages and jobs. */
+/** The dispatch table for statements about storages and jobs. */
 import type { QueryHost, RunStatement } from '../../host.ts'
 import { bindRunners, type Kind, type SchemaRunner } from '../../schema/runner.ts'
 import { checkStorage } from './check-storage.ts'

@@ -1,4 +1,4 @@
-/** Storages as statements see them, on simulated nodes. */
+/** Tests of the STORAGE statements on simulated nodes. */
 
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
