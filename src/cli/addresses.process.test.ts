@@ -1,6 +1,6 @@
 /**
- * Members come back at other addresses, as containers and machines with leased ones do: one alone, all at once, each
- * at the address that another had, and over IPv6. They find each other, and the cluster takes the new addresses.
+ * Tests of address changes, as with containers and leased addresses: one member, all at once, members swapping
+ * addresses, and IPv6. The members find each other and the cluster records the new addresses.
  */
 import assert from 'node:assert/strict'
 import { after, before, test } from 'node:test'
@@ -20,7 +20,7 @@ before(async () => {
 })
 after(() => cluster.close())
 
-/** Ends the nodes and starts them on their folders at these hosts, each told a list in which only they have moved. */
+/** Restarts the nodes on these hosts. Each gets a peer list in which only its own address has changed. */
 async function move(hosts: Readonly<Record<string, string>>): Promise<void> {
   const moving = cluster.nodes.filter(({ name }) => hosts[name] !== undefined)
   await Promise.all(moving.map((node) => node.kill()))
@@ -38,7 +38,7 @@ async function move(hosts: Readonly<Record<string, string>>): Promise<void> {
   await cluster.ready()
 }
 
-/** Every node knows every member at the address where it is now, for nodes and for clients. */
+/** Waits until every node knows the current peer and client addresses of every member. */
 async function isKnown(): Promise<void> {
   const expected = cluster.nodes.map(({ options: { name, host, peerPort, redisPort, httpPort } }) => {
     return [name, ...[peerPort, redisPort, httpPort].map((port) => formatHostPort(host, port))].join(' ')
@@ -86,7 +86,7 @@ test('all members come back over IPv6 at once, and tell clients addresses that t
   assert.ok(info.includes(`master_host:::1\r\nmaster_port:${leader.options.redisPort}\r\n`), info)
   const { redisPort, httpPort } = follower.options
   const write = { host: '::1', method: 'PUT', body: { value: 'eA==' } }
-  // A node that led lately executes instead of redirecting.
+  // A node that was leader recently executes the write instead of redirecting.
   const redirect = await until('a redirect', async () => {
     const answer = await httpRequest(httpPort, '/kv/a2V5', write)
     return answer.status === 307 ? answer.headers.location : null

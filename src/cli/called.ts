@@ -1,4 +1,4 @@
-/** What is called back below the doors, as a promise for a command. */
+/** Promise adapter for the callback-style functions of the lower layers. */
 import type { Callback } from '../storage/disk.ts'
 
 export function called<T = void>(start: (done: Callback<T>) => void): Promise<T> {

@@ -1,4 +1,4 @@
-/** `kvorum cert ...`: a small certificate authority for a cluster. Each verb says what to do next. */
+/** Definitions of `kvorum cert ...`: a small CA for a cluster. Each subcommand prints the next step. */
 import { hostname } from 'node:os'
 import { resolve } from 'node:path'
 import { type Command, InvalidArgumentError, Option } from 'commander'
@@ -11,7 +11,7 @@ const DEFAULT_FOLDER = './kvorum-certs'
 const CA_DAYS = 3_650
 const CERTIFICATE_DAYS = 365
 const DAYS_MAX = 36_500
-/** What every node's certificate covers besides its own name: the machine itself. */
+/** The loopback names that every node certificate covers in addition to the node's own name. */
 const OWN_HOSTS = ['localhost', '127.0.0.1', '::1']
 
 interface Options {
@@ -140,7 +140,7 @@ function hostList(text: string): readonly string[] {
   return hosts
 }
 
-/** '*.db.example.com': all names of one level below it. */
+/** A wildcard such as '*.db.example.com' matches all names one level below that domain. */
 function isPattern(host: string): boolean {
   return host.startsWith('*.') && hostName.parse(host.slice(2)) !== undefined
 }

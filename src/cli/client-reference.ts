@@ -1,6 +1,6 @@
 /**
- * The reference of the client, from the declarations that the package ships. Reading, not parsing: the compiler writes
- * them in one form.
+ * Generator of the client's API reference, from the package's type declarations. Regular expressions suffice because
+ * the compiler emits declarations in a fixed format.
  */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -8,9 +8,9 @@ import { projectRoot } from './project-root.ts'
 
 const EXPORTS = /^export (?:type )?\{ (.+) \} from '\.\/(.+)\.[jt]s';$/gm
 const COMMENT = String.raw`\/\*\*((?:(?!\*\/)[\s\S])*)\*\/`
-/** A comment, if there is one, and all up to the next line that stands as far to the left. */
+/** Matches an optional comment and everything up to the next line with the same indentation. */
 const MEMBERS = new RegExp(String.raw`^ {4}(?:${COMMENT}\n {4})?(\S.*(?:\n(?: {5,}| {4}[})]).*)*)`, 'gm')
-/** What a reader looks for first. */
+/** The most important exports, which are listed first. */
 const FIRST = [
   'connect',
   'Addresses',

@@ -1,4 +1,4 @@
-/** `kvorum cluster ...`: the definitions of its verbs; the work is done in cluster/. */
+/** Definitions of the `kvorum cluster` subcommands. The implementations are in cluster/. */
 import { type Command, Option } from 'commander'
 import { cleanCluster, killOne, removeEmptyFolder, showStatus, stopCluster } from './cluster/commands.ts'
 import { runInForeground } from './cluster/foreground.ts'
@@ -82,7 +82,7 @@ function addRestart(cluster: Command): void {
     async (nodeArguments: string[], _options: StartOptions, command: Command) => {
       const options: StartOptions = wishesOf(command)
       await withLock(options.data, async () => {
-        // As JSON it prints one value, that of the start.
+        // With --json, only the result of the start is printed.
         await stopCluster(options.data, (_json, line) => narrate(line))
         await launchCluster(options.data, options, nodeArguments)
       })
@@ -90,7 +90,7 @@ function addRestart(cluster: Command): void {
   )
 }
 
-/** --tls is an option of every command, too, and is found there. */
+/** --tls is also a global option, so it is parsed as one. */
 function wishesOf(command: Command): StartOptions {
   return command.optsWithGlobals()
 }

@@ -1,4 +1,4 @@
-/** `kvorum cluster` and the data verbs against stand-in nodes (testing/fake-node.ts): what is printed, what remains. */
+/** Tests of `kvorum cluster` and the data subcommands against fake nodes (testing/fake-node.ts). */
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -17,7 +17,7 @@ import { type CliResult, runCli, startCli } from './testing/run-cli.ts'
 
 const program = fileURLToPath(new URL('./testing/fake-node.js', import.meta.url))
 
-/** A folder with ports of its own; `run` appends both to a cluster verb. */
+/** A directory with its own ports. `run` appends both to a cluster subcommand. */
 class Place {
   readonly folder = mkdtempSync(join(tmpdir(), 'kvorum-cli-'))
   readonly data = join(this.folder, 'kvorum-data', 'cluster')
@@ -105,7 +105,7 @@ describe('kvorum cluster', () => {
     assert.match(ports.stderr, /Cannot change ports while nodes run/)
   })
 
-  /** `cluster status` is of a moment: a node that stands still for long is not there. Waits for the lines wanted. */
+  /** Polls `cluster status` until it shows the lines, because a stalled node is briefly reported as down. */
   function statusShows(...lines: string[]): Promise<unknown> {
     return until(lines.join(', '), async () => {
       const { status, stdout } = await place.run('cluster', 'status')
@@ -197,11 +197,11 @@ describe('kvorum cluster, when things go wrong', () => {
       const env = { ...place.env, FAKE_NODE_FAILS: 'node3' }
       const result = await runCli(['cluster', 'start', ...place.ports], { cwd: place.folder, env })
       assert.equal(result.status, 1)
-      // Said before anything is ready.
+      // These lines are printed before any node is ready.
       assert.match(result.stdout, /^Starting node1 .*\nStarting node2 .*\nStarting node3 .*\n$/)
       assert.match(result.stderr, /node3 ended while starting \(exit status 1\):\n.*cannot open the log/)
       const again = await place.start()
-      // The fake nodes have the last living one lead until somebody asks for another.
+      // Among fake nodes, the last live one leads until a leadership transfer is requested.
       const lines = again.stdout.replaceAll(/port \d+/g, 'port').split('\n')
       assert.deepEqual(lines, [
         'node1 is already running on port (SECONDARY)',
@@ -264,7 +264,7 @@ describe('kvorum cluster, when things go wrong', () => {
     await place.open()
     try {
       const script = join(projectRoot(), 'scripts', 'start.mjs')
-      // With a second command, so that the shell stays, as npm's does.
+      // The second command keeps the shell alive, like npm's shell.
       const line = `"${process.execPath}" "${script}" ${place.ports.join(' ')}; exit $?`
       const shell = spawn('sh', ['-c', line], {
         cwd: place.folder,

@@ -1,6 +1,6 @@
 /**
- * What COMMAND tells of each command, beside redis-server: arity, flags, keys, categories, key specifications, and in
- * RESP3 what is a set and what an array. Clients route by it, and tools sort by it.
+ * Tests that compare COMMAND INFO with redis-server: arity, flags, keys, categories, key specifications, and RESP3 sets
+ * versus arrays. Clients route by this metadata, and tools classify by it.
  */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -9,10 +9,10 @@ import { RespClient } from '../testing/clients/resp-client.ts'
 import { openFixture } from '../testing/frontends/door-fixture.ts'
 import { findRedisServer, startRedisServer } from '../testing/redis-server.ts'
 
-/** Of the ten facts of a command: words for humans and clusters, and the subcommands, which are asked for by name. */
+/** Two of a command's ten fields are not compared: the tips, and the subcommands, which are queried by name. */
 const TIPS = 7
 const SUBCOMMANDS = 9
-/** DEBUG's subcommands are in Redis' table as little as DEBUG is meant for users. */
+/** DEBUG is not meant for users, and Redis' command table omits its subcommands. */
 const OTHERWISE = new Set(['debug'])
 
 test('COMMAND tells the facts of each command as redis-server does', async (t) => {
@@ -42,7 +42,7 @@ test('COMMAND tells the facts of each command as redis-server does', async (t) =
   return undefined
 })
 
-/** As one line; null when the server has no such command. */
+/** The command's metadata as one line, or null if the server has no such command. */
 async function factsOf(client: RespClient, name: string): Promise<string | null> {
   const [facts] = parse(await client.command('COMMAND', 'INFO', name)) as [unknown[] | null]
   if (facts === null) return null
@@ -56,7 +56,7 @@ function parse(bytes: Buffer): unknown {
   return found[0]
 }
 
-/** Sets in no order, maps without the notes for humans. */
+/** Normalizes a reply: sorts sets and drops the human-readable notes from maps. */
 function plain(reply: Reply): unknown {
   switch (reply.kind) {
     case 'set':

@@ -1,6 +1,6 @@
 /**
- * docs/compatibility.md leaves no command of Redis out, its tables name only what there is, and pages and program name
- * one version and one set of limits.
+ * Tests of docs/compatibility.md: it covers every Redis command and names only existing ones, and the docs and the
+ * binary agree on the version and the limits.
  */
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
@@ -19,12 +19,12 @@ import { projectRoot } from './project-root.ts'
 const served = new Set(publicSpecs().map(({ name }) => name))
 const refused = new Set(refusedCommands.flatMap(({ names }) => names.split(' ')))
 
-/** Commands that Redis of the reported version has and Debian's 7.0 does not. */
+/** Commands that the reported Redis version has and Debian's 7.0 lacks. */
 const SINCE_7_0 =
   'client|no-touch client|setinfo waitaof hexpire hexpireat hexpiretime hpersist hpexpire hpexpireat hpexpiretime ' +
   'hpttl httl'
 
-/** Subcommands that mean nothing where their container is served otherwise. */
+/** Subcommands that do not apply, because their container command is implemented differently. */
 const ELSEWHERE = new Set(['pubsub|help', 'object|help'])
 
 test('every command of redis-server is either served or refused with a reason', async (t) => {

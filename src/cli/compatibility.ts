@@ -1,4 +1,4 @@
-/** The tables of docs/compatibility.md, made from the tables of commands and parameters that the doors execute. */
+/** Generator of the tables in docs/compatibility.md, from the frontends' command and parameter tables. */
 import { commandTable as remote } from '../engine/commands/command-table.ts'
 import { localCommands } from '../frontends/registry/local-commands.ts'
 import { refusedCommands } from '../frontends/registry/redis-commands.ts'
@@ -7,7 +7,7 @@ import { shownSyntax } from '../protocol/command-syntax.ts'
 import type { CommandSpec } from '../protocol/commands.ts'
 import { code, table } from './markdown.ts'
 
-/** One table per group, in the order of the groups' names. */
+/** One table per command group, sorted by group name. */
 export function supportedCommands(): string {
   const groups = new Map<string, CommandSpec[]>()
   for (const spec of publicSpecs()) groups.set(spec.group, [...(groups.get(spec.group) ?? []), spec])
@@ -20,7 +20,7 @@ export function supportedCommands(): string {
     .join('\n\n')
 }
 
-/** What is refused, by topic and reason. */
+/** Unsupported commands, by topic and reason. */
 export function refusedTable(): string {
   return table(
     ['Topic', 'Commands', 'Answer'],
@@ -62,7 +62,7 @@ function shownName(name: string): string {
   return name.replace('|', ' ').toUpperCase()
 }
 
-/** Every command and subcommand that is served; containers stand for nothing themselves. */
+/** Every supported command and subcommand. Container commands are not listed themselves. */
 export function publicSpecs(): CommandSpec[] {
   const local = localCommands
     .filter(({ refusal }) => refusal === null)

@@ -1,4 +1,6 @@
-/** `kvorum config check`: the effective configuration with its origins, no secret, all problems, nothing made. */
+/**
+ * Tests of `kvorum config check`: it shows each setting's source and all problems, hides secrets and creates nothing.
+ */
 import assert from 'node:assert/strict'
 import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'

@@ -1,4 +1,4 @@
-/** `kvorum config check`: what a node would be told, from where, and what is wrong with it. Changes nothing. */
+/** `kvorum config check`: prints a node's effective settings, their sources and any problems. It is read-only. */
 import type { Command } from 'commander'
 import { examineConfig, type ResolvedConfig } from '../server/config.ts'
 import { fileKey, settingRows } from '../server/config-settings.ts'
@@ -10,7 +10,7 @@ import { withExamples } from './verb.ts'
 
 interface Row {
   readonly value: unknown
-  /** For people. */
+  /** The human-readable value. */
   readonly text: string
   readonly from: string
 }
@@ -48,7 +48,7 @@ async function checkConfig(
   if (found.problems.length > 0) throw new CliError(exitCodes.usage, found.problems.join('\n'))
 }
 
-/** By the names that they have in the file. */
+/** The settings, keyed by their names in the configuration file. */
 function rowsOf({ config, origins }: ResolvedConfig): Record<string, Row> {
   const rows = settingRows().map(([name, { flag, kind, secret }]) => {
     const text = kind.format(config[name])
@@ -62,7 +62,7 @@ function tableOf(settings: Readonly<Record<string, Row>>): string {
   return formatTable(['SETTING', 'FROM', 'VALUE'], rows)
 }
 
-/** Control characters would be obeyed by a terminal. */
+/** Escapes control characters, which a terminal would interpret. */
 function oneLine(text: string): string {
   return JSON.stringify(text).slice(1, -1).replaceAll('\\"', '"').replaceAll('\\\\', '\\')
 }

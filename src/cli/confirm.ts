@@ -1,8 +1,8 @@
-/** Asks before something that cannot be taken back. */
+/** Confirmation prompt for irreversible operations. */
 import { createInterface } from 'node:readline/promises'
 import { CliError, exitCodes } from './exit.ts'
 
-/** Without a terminal nobody can answer: then it is an error. */
+/** Throws if standard input is not a terminal. */
 export async function confirm(question: string): Promise<boolean> {
   if (!process.stdin.isTTY) throw new CliError(exitCodes.usage, 'This needs a confirmation', 'add --yes')
   const lines = createInterface({ input: process.stdin, output: process.stderr })

@@ -1,4 +1,4 @@
-/** `kvorum get|set|del`: one command each, raw values in and out, exit statuses for scripts. */
+/** `kvorum get`, `set` and `del`: one Redis command each, with raw values and exit statuses for scripts. */
 import { type Command, Option } from 'commander'
 import type { Argument, Connection } from '../client/connection.ts'
 import { type Reply, replyText } from '../client/reply.ts'
@@ -80,7 +80,7 @@ function addDelete(program: Command): void {
   withExamples(withJson(del, 'deleted, the number'), ['kvorum del greeting', 'kvorum del a b c'])
 }
 
-/** One command on a connection of its own. */
+/** Runs one command on a new connection. */
 export async function ask(target: TargetOptions, name: string, ...args: Argument[]): Promise<Reply> {
   return withConnection(target, (connection) => connection.command(name, ...args))
 }

@@ -1,6 +1,6 @@
 /**
- * `kvorum demo`: first what this database is for, then what a primary/secondary cluster does, shown with KV-Store's
- * client class; every answer is checked.
+ * `kvorum demo`: a tour of the main features, followed by primary/secondary scenes that use KV-Store's client class.
+ * Every reply is checked.
  */
 import { Argument, type Command, Option } from 'commander'
 import { runInteractive } from './demo/interactive.ts'
@@ -42,7 +42,7 @@ interface Address {
   readonly port: number
 }
 
-/** The tour kills a node, so it never runs on a cluster that was found. */
+/** The tour kills a node, so it never runs on an existing cluster. */
 async function runDemo(scene: string, { host, port }: Address, chosen: boolean): Promise<void> {
   const hasTour = scene === 'tour' || scene === 'all'
   const found = scene === 'tour' ? null : await findStage(host, port, chosen)

@@ -1,4 +1,4 @@
-/** `kvorum demo` with real nodes: on a cluster of its own, and on one that `cluster start --compat s1` made. */
+/** Tests of `kvorum demo` with real nodes: on a temporary cluster, and on one from `cluster start --compat s1`. */
 import assert from 'node:assert/strict'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -12,7 +12,7 @@ const program = fileURLToPath(new URL('../testing/processes/node-main.js', impor
 
 describe('kvorum demo', () => {
   const folder = mkdtempSync(join(tmpdir(), 'kvorum-demo-test-'))
-  // Nodes that stand still, as on a busy machine any process may, are no reason to refuse what a scene does.
+  // Long timeouts, so that a stall on a busy machine does not fail a scene.
   const env = {
     KVORUM_NODE_PROGRAM: program,
     KVORUM_SILENCE_MS: '15000',
@@ -35,7 +35,7 @@ describe('kvorum demo', () => {
     let text = ''
     child.stdout?.on('data', (chunk) => {
       text += chunk
-      // A second one would end it at once.
+      // A second signal would end the process at once.
       if (/=== tour ===/.test(text) && !child.killed) child.kill('SIGINT')
     })
     const status = await new Promise((resolve) => child.once('close', resolve))

@@ -1,4 +1,4 @@
-/** Every command of the page of disasters does what it says. */
+/** Tests that run every command in the disaster recovery guide. */
 import { testPages } from '../testing/docs/page-tests.ts'
 import { projectRoot } from './project-root.ts'
 

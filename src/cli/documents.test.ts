@@ -1,4 +1,4 @@
-/** What the documents name exists, and their blocks say how they are to be read; *.docs.test.ts run them. */
+/** Static checks of the docs: what they name exists, and code blocks are annotated. *.docs.test.ts run the blocks. */
 import assert from 'node:assert/strict'
 import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -119,7 +119,7 @@ test('folders that the pages about the source name exist', () => {
   )
 })
 
-/** What `npm run NAME -- words --flags` names that is not there. */
+/** Returns whatever `npm run NAME -- words --flags` refers to that does not exist. */
 function checkoutProblems(command: string): string[] {
   const scripts = (JSON.parse(read('package.json')) as { scripts: Record<string, string> }).scripts
   const [npm, ...words] = command.replace(/\s+#.*$/, '').split(/\s+/)

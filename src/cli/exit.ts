@@ -1,6 +1,6 @@
 /**
- * What the command line says when it fails, and its exit status: one table, the same for every command
- * (docs/reference/cli.md). Data goes to stdout, everything else to stderr; a terminal gets nothing that it would obey.
+ * CLI output, error reporting and exit statuses, which all commands share (docs/reference/cli.md). Data goes to stdout
+ * and everything else to stderr. Control characters are escaped on a terminal.
  */
 import { ConnectionError } from '../client/connection.ts'
 import { KvorumError } from '../client/link/error.ts'
@@ -22,7 +22,7 @@ export const exitCodes = {
   interrupted: 130,
 } as const
 
-/** In Markdown. */
+/** Descriptions for the reference, in Markdown. */
 export const exitMeanings: Readonly<Record<keyof typeof exitCodes, string>> = {
   ok: 'Done.',
   failed: 'Failed for another reason; the message says which.',
@@ -37,14 +37,14 @@ export const exitMeanings: Readonly<Record<keyof typeof exitCodes, string>> = {
   interrupted: 'Interrupted by Ctrl-C.',
 }
 
-/** What a failed request left behind, unless that is nothing. */
+/** Descriptions of a failed request's outcome, for the cases in which it may have had an effect. */
 export const OUTCOME_TEXTS = {
   unknown: 'it may or may not have been applied',
   applied: 'it was applied',
   partial: 'the changes made before the error are committed',
 } as const
 
-/** A failure with its exit status and, where there is one, what to do about it. */
+/** An error with an exit status and an optional suggested fix. */
 export class CliError extends Error {
   override readonly name = 'CliError'
   readonly exitCode: number
@@ -57,7 +57,7 @@ export class CliError extends Error {
   }
 }
 
-/** What was typed cannot be done. */
+/** An error in the command's arguments. */
 export function usageError(message: string, remedy = ''): CliError {
   return new CliError(exitCodes.usage, message, remedy)
 }
@@ -71,7 +71,7 @@ export function exitCodeOf(error: unknown): number {
   return exitCodes.unreachable
 }
 
-/** Of a request over HTTP. One try that may have been applied outweighs whatever the last one was told. */
+/** Exit status for an HTTP request. An attempt that may have been applied takes precedence over the last error. */
 function requestExitCode({ code, outcome }: KvorumError): number {
   if (outcome === 'unknown' || code === 'TIMEOUT') return exitCodes.unknownOutcome
   if (outcome !== 'none') return exitCodes.failed
@@ -79,7 +79,7 @@ function requestExitCode({ code, outcome }: KvorumError): number {
   return (errors as Readonly<Record<string, ErrorRow>>)[code]?.exit ?? exitCodes.failed
 }
 
-/** By the whole text where the error table has it, else by its first word when that is not the general ERR. */
+/** Matches the full text against the error table, or else the first word unless it is the generic ERR. */
 function replyExitCode(text: string): number {
   const rows = Object.values(errors)
   const exact = rows.find((row) => text.startsWith(row.resp))
@@ -89,7 +89,7 @@ function replyExitCode(text: string): number {
   return rows.find((row) => row.resp.startsWith(`${word} `))?.exit ?? exitCodes.failed
 }
 
-/** That of the table of errors where a node has answered with one, else the name of the exit status. */
+/** The error table's code if a node replied with one, otherwise the name of the exit status. */
 function codeOf(error: unknown, status: number): string {
   if (error instanceof KvorumError) return error.outcome === 'unknown' ? 'UNKNOWN_OUTCOME' : error.code
   if (error instanceof ReplyError) {
@@ -107,7 +107,7 @@ function messageOf(error: unknown): string {
   return error instanceof Error ? error.message : String(error)
 }
 
-/** Writes the error to stderr in the form all commands share; with --json as one line. */
+/** Writes the error to stderr in the common format, or as one line with --json. */
 export function printError(error: unknown): void {
   const message = messageOf(error)
   const remedy = error instanceof CliError ? error.remedy : ''
@@ -120,30 +120,30 @@ export function printError(error: unknown): void {
   if (remedy !== '') note(`  try: ${remedy.replaceAll('\n', '\n       ')}`)
 }
 
-/** One line, or several, of data. */
+/** Prints one or more lines of data to stdout. */
 export function print(text: string): void {
   const shown = process.stdout.isTTY ? terminalText(speaksJson() ? terminalJson(text) : text) : text
   process.stdout.write(`${shown}\n`)
 }
 
-/** Data that is exact in a pipe, and as near to that as is safe on a terminal. */
+/** Prints bytes unchanged to a pipe, and with unsafe characters escaped to a terminal. */
 export function printBytes(bytes: Buffer, end = '\n'): void {
   process.stdout.write(
     process.stdout.isTTY ? terminalBytes(bytes) + end : Buffer.concat([bytes, Buffer.from(end)]),
   )
 }
 
-/** What a verb has found or done: one line of JSON with --json, else the lines for people. */
+/** Prints a subcommand's result: one line of JSON with --json, otherwise the human-readable lines. */
 export function printResult(json: object, ...lines: readonly string[]): void {
   for (const line of speaksJson() ? [JSON.stringify(json)] : lines) print(line)
 }
 
-/** A line for people that has no counterpart in JSON. */
+/** Prints a human-readable line that is omitted with --json. */
 export function narrate(text: string): void {
   if (!speaksJson()) print(text)
 }
 
-/** A message that is not data. */
+/** Prints a diagnostic message to stderr. */
 export function note(text: string): void {
   process.stderr.write(`${process.stderr.isTTY ? terminalText(text) : text}\n`)
 }

@@ -1,4 +1,4 @@
-/** Replies as redis-cli shows them. */
+/** Tests of redis-cli style reply formatting. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { type Reply, ReplyParser } from '../client/reply.ts'

@@ -1,4 +1,4 @@
-/** Replies as redis-cli prints them: typed and numbered for people, bare for programs. */
+/** Reply formatting in the style of redis-cli: typed and numbered for terminals, bare for pipes. */
 import type { Reply } from '../client/reply.ts'
 
 /** `(integer) 3`, `"text"`, `1) "a"`: the form for a terminal, without a line end. */

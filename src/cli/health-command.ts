@@ -1,6 +1,6 @@
 /**
- * `kvorum health`: asks a node over HTTP whether it is ready, and says so by the exit status; what health checks of
- * containers and services call. Finds the port as the node itself does, from KVORUM_* variables.
+ * `kvorum health`: a health check for containers and services. It probes a node over HTTP and reports through the exit
+ * status. It finds the port as the node does, from KVORUM_* variables.
  */
 import { readFileSync } from 'node:fs'
 import type { RequestOptions } from 'node:https'
@@ -57,7 +57,7 @@ function pageOf(server: string, path: string): URL {
   throw new CliError(exitCodes.usage, `Cannot use '${server}' for --http-url: wanted http[s]://host:port`)
 }
 
-/** Of the node that was started with this environment. */
+/** The configuration of a node started with this environment. */
 function ownConfig(): NodeConfig {
   try {
     return resolveConfig({ flags: {}, env: process.env, readFile: (path) => readFileSync(path) }).config
@@ -76,7 +76,7 @@ function speaksTls(config: NodeConfig): boolean {
   return config.tlsCert !== '' && config.tlsHttp === 'on'
 }
 
-/** The node's own files: it is asked for its health with the certificate that it shows. */
+/** Uses the node's own TLS files, presenting its certificate as the client certificate. */
 function tlsOf(config: NodeConfig | null): RequestOptions {
   const ca = process.env.KVORUM_CACERT ?? ''
   if (config === null || !speaksTls(config)) return ca === '' ? {} : { ca: pemIn(ca, 'KVORUM_CACERT') }
@@ -84,16 +84,16 @@ function tlsOf(config: NodeConfig | null): RequestOptions {
     cert: pemIn(config.tlsCert, '--tls-cert'),
     key: pemIn(config.tlsKey, '--tls-key', 'private key'),
     ...(config.tlsKeyPassphrase === '' ? {} : { passphrase: config.tlsKeyPassphrase }),
-    // A public authority is one that Node.js knows.
+    // Node.js already trusts public CAs.
     ...(config.tlsCa === '' ? {} : { ca: pemIn(config.tlsCa, '--tls-ca') }),
-    // It listens at an address of this machine that the certificate need not name.
+    // The node listens on a local address that its certificate need not cover.
     checkServerIdentity: () => undefined,
   }
 }
 
 function pemIn(path: string, setting: string, wanted: PemContent = 'certificate'): string {
   try {
-    // The node warns of what is damaged among its authorities, and goes on with the others.
+    // Skip corrupt CA certificates silently: the node warns about them and uses the rest.
     return readPem(path, setting, wanted, () => {}).join('')
   } catch (error) {
     throw new CliError(exitCodes.usage, (error as Error).message)

@@ -1,4 +1,4 @@
-/** docs/http.md leaves nothing out. */
+/** Tests that docs/http.md covers every route. */
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'

@@ -1,4 +1,4 @@
-/** What the findings of an inspection mean for the operator, and which command helps. */
+/** Operator advice for `kvorum inspect`: what each finding means and which command helps. */
 
 import type { Finding } from '../node/inspect/findings.ts'
 import type { NodeFacts } from '../node/inspect/node-inspection.ts'
@@ -6,7 +6,7 @@ import type { Member } from '../protocol/members.ts'
 import { type LogPosition, positionText } from '../replica/apply-trace.ts'
 import { shellWord } from './shell-word.ts'
 
-/** One clause, without a full stop. */
+/** Returns one clause, without a full stop. */
 export function meaningOf({ kind, part }: Finding, { log, store }: NodeFacts): string {
   if (kind === 'unfinished') return 'no node starts with it before that'
   if (kind === 'newer') return 'a later version of kvorum wrote it, and nothing is lost'
@@ -33,7 +33,7 @@ function lostAfter(entry: number): string {
     : `this node has lost what came after entry ${entry}`
 }
 
-/** Sentences, each with a command or none. */
+/** A piece of advice and its command, or '' if there is none. */
 export interface Advice {
   readonly text: string
   readonly command: string
@@ -107,7 +107,7 @@ function namesOf(members: readonly Member[]): string {
   return members.map(({ name }) => name).join(', ')
 }
 
-/** As the store knows them, else as the cluster was founded. */
+/** The members recorded in the store, or else the initial members. */
 export function membersOf({ store, formation }: NodeFacts): readonly Member[] {
   return store?.members ?? formation?.members ?? []
 }

@@ -1,4 +1,4 @@
-/** `kvorum inspect DIR`: says what a folder is, what it holds and what is wrong with it. Changes nothing. */
+/** `kvorum inspect DIR`: reports a data directory's contents and any corruption. It is read-only. */
 import { existsSync, readdirSync } from 'node:fs'
 import { resolve } from 'node:path'
 import type { Command } from 'commander'
@@ -28,7 +28,7 @@ export function addInspectCommand(program: Command): void {
 
 async function inspectFolder(folder: string, isJson: boolean): Promise<void> {
   const folders = nodesIn(folder)
-  // A command line that does something else does not load what reads a node's files.
+  // Imported lazily, so that other subcommands do not load the storage code.
   const { inspectOffline } = await import('./inspect-node.ts')
   const { reportOf, jsonOf } = await import('./inspect-report.ts')
   const found: NodeFacts[] = []
@@ -44,7 +44,7 @@ async function inspectFolder(folder: string, isJson: boolean): Promise<void> {
   process.exitCode = exitCodes.failed
 }
 
-/** The folders of nodes: this one, or those in it. Throws for anything else, and says what it is. */
+/** Returns this directory if it is a node's, or else the node directories in it. Throws if there are none. */
 function nodesIn(folder: string): readonly string[] {
   const names = namesIn(folder)
   const shown = visibleText(folder)
@@ -73,7 +73,7 @@ function namesIn(folder: string): readonly string[] {
   }
 }
 
-/** None where there is no folder that can be read. */
+/** Lists a directory, or returns nothing if it cannot be read. */
 function attempt(folder: string): readonly string[] {
   try {
     return readdirSync(folder)
@@ -82,7 +82,7 @@ function attempt(folder: string): readonly string[] {
   }
 }
 
-/** One file that is its own is enough: the others may be lost. */
+/** Any one of a node's files is enough, because the others may be lost. */
 function isNode(folder: string, names: readonly string[]): boolean {
   return (
     names.includes('IDENTITY') ||

@@ -1,4 +1,4 @@
-/** Files as `kvorum inspect` reads them: only regular ones are opened, and nothing can be changed. */
+/** Read-only disk for `kvorum inspect`. It opens only regular files. */
 import { readdirSync, statSync } from 'node:fs'
 import { codedError } from '../lib/coded-error.ts'
 import type { InspectedDisk } from '../node/inspect/findings.ts'
@@ -16,7 +16,7 @@ export class ReadOnlyDisk implements InspectedDisk {
   readonly syncFolder = refuse
 
   open(path: string): JobFile {
-    // To open a pipe would wait for its writer.
+    // Opening a pipe would block until it has a writer.
     if (!statSync(path).isFile()) throw codedError('CORRUPT', 'it is no file')
     return this.#files.open(path, 'read')
   }

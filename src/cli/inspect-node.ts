@@ -1,4 +1,4 @@
-/** Inspects the folder of one stopped node, in slices, with progress on a terminal. */
+/** Offline inspection of a stopped node's data directory, with a progress bar on a terminal. */
 import { readdirSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { inspectNode, type NodeFacts } from '../node/inspect/node-inspection.ts'
@@ -21,13 +21,13 @@ export async function inspectOffline(folder: string): Promise<NodeFacts> {
       continue
     }
     bar.clear()
-    // A node that was started meanwhile has changed what was read.
+    // A node that started in the meantime may have changed the files.
     await refuseRunning(folder)
     return step.value
   }
 }
 
-/** In the files of a folder; 0 where there is none. */
+/** Total size of the files in a directory, or 0 if it does not exist. */
 function bytesIn(folder: string): number {
   try {
     const sizes = readdirSync(folder).map((name) => statSync(join(folder, name)).size)
@@ -37,7 +37,7 @@ function bytesIn(folder: string): number {
   }
 }
 
-/** Files of a running node change while they are read: what is whole would look damaged. */
+/** A running node's files change while they are read, so intact ones could look corrupt. */
 async function refuseRunning(folder: string): Promise<void> {
   const holder = await folderUser(folder)
   if (holder === '') return

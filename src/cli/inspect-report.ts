@@ -1,4 +1,4 @@
-/** What `kvorum inspect` prints of a node's folder. Whatever comes from files stays text on a terminal. */
+/** Output of `kvorum inspect` for one data directory. Text read from files is escaped before it is printed. */
 import type { FolderPart } from '../node/inspect/findings.ts'
 import type { NodeFacts } from '../node/inspect/node-inspection.ts'
 import { adviceFor, meaningOf, membersOf } from './inspect-advice.ts'
@@ -7,7 +7,7 @@ import { visibleText } from './sql/text-width.ts'
 
 const LABEL_WIDTH = 9
 
-/** For people. */
+/** The human-readable report. */
 export function reportOf(facts: NodeFacts): string {
   const { identity, findings } = facts
   const lines = [`${facts.folder}: ${identity === null ? 'a node' : `the node ${identity.node}`}`]
@@ -68,7 +68,7 @@ function listed<T>(items: readonly T[], text: (item: T) => string): string {
   return items.length === 0 ? 'none' : items.map(text).join(', ')
 }
 
-/** For programs. */
+/** The report for --json. */
 export function jsonOf(facts: NodeFacts): object {
   const { folder, identity, formation, log, store, findings } = facts
   const { hardState, install, ...rest } = log

@@ -1,4 +1,4 @@
-/** `kvorum inspect` on folders of real nodes, killed ones too, and on whatever else a user may name. */
+/** Tests of `kvorum inspect` on the directories of real nodes, including killed ones, and on unrelated paths. */
 import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
@@ -14,7 +14,7 @@ import { until } from '../testing/processes/wait.ts'
 let cluster: TestCluster
 let folder: string
 
-/** Everything that a reader could have changed: names, times of changes, bytes. */
+/** Everything that an inspection could have changed: names, modification times and contents. */
 function stateOf(path: string): string[] {
   const { mtimeMs, ctimeMs } = statSync(path)
   const own = `${path} ${mtimeMs} ${ctimeMs}`
@@ -26,7 +26,7 @@ function stateOf(path: string): string[] {
   return [own, ...names.flatMap((name) => stateOf(join(path, name)))]
 }
 
-/** Runs it, and sees to it that nothing has changed. */
+/** Runs the command and asserts that it changed nothing. */
 async function inspect(path: string, ...flags: string[]): Promise<KvorumResult> {
   const before = stateOf(path)
   const result = await runKvorum(['inspect', path, ...flags])

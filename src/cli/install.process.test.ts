@@ -1,6 +1,6 @@
 /**
- * The ways to install that README.md shows, as they stand there, from a repository that has this one's package.json,
- * scripts and bin/, but a program of one line and no dependencies: npm asks no registry, and compiling takes no time.
+ * Tests of the install commands in README.md. They use a repository with this one's package.json, scripts and bin/, but
+ * one-line sources and no dependencies, so npm needs no registry and the build is fast.
  */
 import assert from 'node:assert/strict'
 import { execFileSync, spawnSync } from 'node:child_process'
@@ -16,7 +16,7 @@ const root = projectRoot()
 const manifest = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
 const { version } = manifest as { version: string }
 
-/** Bundled, it is what bin/kvorum.js starts, and what a program that imports the package gets. */
+/** The sources of what bin/kvorum.js runs and of what an application imports from the package. */
 const SOURCES = {
   'src/cli/main.ts': `export function runCli(words: string[]): void { console.log('runs', words.at(-1)) }\n`,
   'src/client/tsconfig.json': readFileSync(join(root, 'src/client/tsconfig.json'), 'utf8'),
@@ -28,7 +28,7 @@ const SOURCES = {
   'src/server/seams/read-ahead-worker.ts': 'export {}\n',
   'src/server/seams/read-watch-worker.ts': 'export {}\n',
 }
-/** Packages for development: compiler and bundler of this checkout, and as much of Node's types as the sources need. */
+/** Dev dependencies: this checkout's compiler and bundler, and the Node.js types that the sources need. */
 const TOOLS = { typescript: 'tools/typescript', rolldown: 'tools/rolldown', '@types/node': 'tools/types' }
 const BUNDLER = join(root, 'node_modules/rolldown/dist/index.mjs')
 const BUNDLER_EXPORTS = { '.': './index.js', './utils': './utils.js' }
@@ -129,7 +129,7 @@ function makeRepository(folder: string): void {
   git('-c', 'user.name=test', '-c', 'user.email=test@localhost', 'commit', '-qm', `kvorum ${version}`)
 }
 
-/** Settings of the npm that runs this test are not those of a user's. */
+/** Removes the settings of the npm that runs this test, which a user would not have. */
 function withoutNpm(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
   return Object.fromEntries(Object.entries(env).filter(([name]) => !/^npm_/i.test(name)))
 }

@@ -1,20 +1,20 @@
-/** The end of a command that is interrupted: what it has left with others goes first. */
+/** Interrupt handling: runs cleanup hooks, which release remote resources, before the process exits. */
 import { exitCodes } from './exit.ts'
 
-/** Who does not answer keeps nobody. */
+/** An unresponsive server must not delay the exit for longer than this. */
 const PATIENCE_MS = 2_000
 
 type Duty = (done: () => void) => void
 
 const duties = new Set<Duty>()
 
-/** `duty` comes before the end. The returned function takes it back. */
+/** Registers a cleanup hook. Returns a function that unregisters it. */
 export function beforeEnd(duty: Duty): () => void {
   duties.add(duty)
   return () => void duties.delete(duty)
 }
 
-/** For a signal's listener. `farewell` is what the process does last. */
+/** Call from a signal handler. Runs the hooks, then `beforeExit`, and exits. */
 export function endInterrupted(farewell: () => void = () => {}): void {
   const end = (): void => {
     farewell()

@@ -1,6 +1,6 @@
 /**
- * What deploy/kubernetes ships, as far as it shows without Kubernetes: its settings are ours, and what must agree does,
- * in the objects, in docs/kubernetes.md and in the program. Real servers judge and run it in npm run test:deploy.
+ * Static checks of deploy/kubernetes: its settings exist, and the manifests, docs/kubernetes.md and the binary agree.
+ * `npm run test:deploy` validates and runs the manifests on real servers.
  */
 import assert from 'node:assert/strict'
 import { existsSync, readFileSync } from 'node:fs'
@@ -31,7 +31,7 @@ const commands = blocksOfPage(ROOT, 'docs/kubernetes.md')
   .map(({ text }) => text)
   .join('')
 
-/** As Kubernetes reads it: 0440 is a number of eight digits. */
+/** Parses YAML 1.1, as Kubernetes does, so 0440 is an octal number. */
 function read<T>(name: string): T[] {
   const text = readFileSync(join(ROOT, 'deploy', 'kubernetes', name), 'utf8')
   return parseAllDocuments(text, { version: '1.1' }).map((document) => {
@@ -40,7 +40,7 @@ function read<T>(name: string): T[] {
   })
 }
 
-/** Where a volume is in the container. */
+/** The mount path of a volume in the container. */
 function mountOf(volume: string): string {
   const mount = container.volumeMounts.find(({ name }) => name === volume)
   assert.ok(mount !== undefined, `${volume} is mounted nowhere`)

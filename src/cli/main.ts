@@ -1,4 +1,4 @@
-/** The `kvorum` command: parses, runs one verb, turns every failure into a message on stderr and an exit status. */
+/** Entry point of `kvorum`: runs one subcommand and turns any failure into a message and an exit status. */
 import { basename } from 'node:path'
 import { CommanderError } from 'commander'
 import { packageVersion } from '../server/package-file.ts'
@@ -9,18 +9,18 @@ import { withCallVerb } from './redis/call-command.ts'
 import { startFlagNames } from './start-command.ts'
 import { withTwoDashes } from './start-flags.ts'
 
-/** Sets process.exitCode; returns when the verb is done (a running node goes on after that). */
+/** Sets process.exitCode and returns when the subcommand is done. A started node keeps running. */
 export async function runCli(argv: readonly string[]): Promise<void> {
   ignoreClosedPipe(process.stdout)
   ignoreClosedPipe(process.stderr)
-  // A password in a URL is not for everyone who lists the processes.
+  // Hide a password in a URL from the process list.
   if (argv.some((word) => /:\/\/[^/]*:[^/]*@/.test(word))) process.title = 'kvorum'
   try {
     if (isKalam(argv)) await runKalam(argv)
     else await runKvorum(argv)
   } catch (error) {
     if (error instanceof CommanderError) {
-      // Help and version are thrown as well, with 0; everything else it has printed already, but not as JSON.
+      // Help and version also throw, with code 0. Commander has already printed other errors, but not as JSON.
       if (error.exitCode !== 0 && speaksJson()) printError(usageError(mistakeIn(error)))
       process.exitCode = error.exitCode === 0 ? exitCodes.ok : exitCodes.usage
       return
@@ -46,16 +46,16 @@ async function runKalam(argv: readonly string[]): Promise<void> {
   await buildKalamProgram(packageVersion()).parseAsync(argv)
 }
 
-/** Was it called by its other name? */
+/** Whether the binary was invoked as kalam-cli. */
 function isKalam(argv: readonly string[]): boolean {
   return basename(argv[1] ?? '').startsWith('kalam-cli')
 }
 
-/** `kvorum logs | head` ends when head has seen enough: no error. */
+/** A closed pipe, as in `kvorum logs | head`, is not an error. */
 function ignoreClosedPipe(stream: NodeJS.WriteStream): void {
   stream.on('error', (error: NodeJS.ErrnoException) => {
     if (error.code === 'EPIPE') process.exit(exitCodes.ok)
-    // A terminal that was closed shows no progress any more; who cleans up at SIGHUP must get to the end.
+    // Ignore progress output to a closed terminal, so that cleanup after SIGHUP can finish.
     if (error.code === 'EIO' && stream === process.stderr && stream.isTTY) return
     throw error
   })

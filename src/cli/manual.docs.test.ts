@@ -1,4 +1,4 @@
-/** Every command of the manual does what it says. */
+/** Tests that run every command in the manual. */
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'

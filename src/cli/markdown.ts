@@ -1,4 +1,4 @@
-/** Pieces of Markdown that generated documents are made of. */
+/** Markdown helpers for generated documents. */
 
 export function row(cells: readonly (string | number)[]): string {
   return `| ${cells.map((cell) => String(cell).replaceAll('|', '\\|')).join(' | ')} |`

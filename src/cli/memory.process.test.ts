@@ -1,6 +1,6 @@
 /**
- * What a node takes of memory under writes, reads and clients that do not take their replies: the parts that it counts
- * against the process as the kernel sees it, and --memory against a load that takes more without it.
+ * Tests of a node's memory use under writes, reads and clients that do not read their replies. They compare its own
+ * accounting with the kernel's, and check --memory under a load that would otherwise exceed it.
  */
 import assert from 'node:assert/strict'
 import { connect } from 'node:net'
@@ -30,7 +30,7 @@ async function memoryOf(node: NodeProcess): Promise<Memory> {
   )
 }
 
-/** INFO memory of a node of its own behind the load. */
+/** Runs the load on a new node and returns its INFO memory. */
 function memoryAfterLoad(flags: Readonly<Record<string, number>>): Promise<Memory> {
   return withCluster({ size: 1, flags }, async (cluster) => {
     const node = await cluster.leader()
@@ -43,7 +43,7 @@ function memoryAfterLoad(flags: Readonly<Record<string, number>>): Promise<Memor
     await node.command('SETRANGE', 'large', String(LARGE_BYTES - 1), 'x')
     const silent = Array.from({ length: SILENT_CLIENTS }, () => {
       const socket = connect(redisPort, host).pause()
-      // Those that have most waiting are closed.
+      // The node closes the connections with the largest output buffers.
       socket.on('error', () => {})
       socket.write(Buffer.concat(Array(20).fill(getRequest('large'))))
       return socket
@@ -72,7 +72,7 @@ test('the parts of memory add up to the process, and what none of them counts is
     parts.reduce((sum, [, bytes]) => sum + bytes, 0),
     resident,
   )
-  // A flush may run, and clients leave copies that are not collected yet.
+  // Allow for a running flush, and for copies of client buffers that have not been collected yet.
   const most = PROGRAM_BYTES + 1.4 * limits.memtableBytes + 0.7 * (memory.kvorum_memory_clients ?? 0)
   assert.ok(program <= most, `${program / MiB} MiB are counted nowhere`)
   assert.ok(peak > MEMORY, `the load takes ${peak / MiB} MiB and proves nothing`)

@@ -1,9 +1,9 @@
-/** The generated part of docs/metrics.md: every family that /metrics serves, by group, from the table in the code. */
+/** Generator of the tables in docs/metrics.md: every metric family that /metrics serves, by group. */
 import { type FamilyGroup, familyGroups } from '../frontends/http/metrics/families.ts'
 import type { Family } from '../frontends/http/metrics/family.ts'
 import { code, table } from './markdown.ts'
 
-/** The unit that a name ends in, as Prometheus' conventions have it; '' = a count or a state. */
+/** Unit suffixes by Prometheus convention. A name without one is a count or a state. */
 const UNITS = ['seconds', 'bytes', 'ratio'] as const
 
 export function metricsSections(): string {

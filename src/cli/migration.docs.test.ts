@@ -1,4 +1,4 @@
-/** Every command of the pages for users of other systems does what it says. */
+/** Tests that run every command in the migration guides. */
 import { testPages } from '../testing/docs/page-tests.ts'
 import { projectRoot } from './project-root.ts'
 

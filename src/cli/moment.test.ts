@@ -1,6 +1,4 @@
-/**
- * What people type behind --until, on a machine in Calcutta: half an hour beside every zone that a test may be run in.
- */
+/** Tests of timestamp parsing for --until. They use Kolkata time, whose half-hour offset differs from common zones. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { parseMoment } from './moment.ts'

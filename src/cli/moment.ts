@@ -1,4 +1,4 @@
-/** A moment as people write it, by the clock on their wall or as so long ago, and as it is shown to them. */
+/** Parsing and formatting of command-line timestamps, absolute or relative ('20 minutes ago'). */
 
 const UNITS: Readonly<Record<string, number>> = { s: 1_000, m: 60_000, h: 3_600_000, d: 86_400_000 }
 const AGO = /^(\d{1,6}) ?(?:(s)(?:ec(?:ond)?s?)?|(m)(?:in(?:ute)?s?)?|(h)(?:ours?)?|(d)(?:ays?)?) ago$/i
@@ -8,8 +8,8 @@ const TIME = /^(\d\d?):?(\d\d)(?::?(\d\d)(?:[.,](\d{1,9}))?)? ?(Z|UTC|GMT|[+-]\d
 export const wantedMoment = "a time as 2026-12-24T14:03:00Z, '2026-12-24 14:03', 14:03 or '20 minutes ago'"
 
 /**
- * Milliseconds since 1970, or NaN. Without a zone it is this machine's time; without a date the last time that its
- * clock showed that.
+ * Returns milliseconds since 1970, or NaN. The zone defaults to local time. A time without a date means its most recent
+ * occurrence.
  */
 export function parseMoment(text: string, nowMs: number): number {
   const words = text.trim().replace(/\s+/g, ' ')
@@ -33,14 +33,14 @@ export function parseMoment(text: string, nowMs: number): number {
   return isDay ? momentOf([year, month, day], clock, zoneMs) : Number.NaN
 }
 
-/** To the millisecond, so that it can be given back as it is. */
+/** Formats with millisecond precision, so that the output can be passed back as an argument. */
 export function exactTime(ms: number): string {
   return new Date(ms).toISOString().replace('.000Z', 'Z')
 }
 
 type Clock = readonly [hour: number, minute: number, second: number, milliseconds: number]
 
-/** Null: the time of this machine. */
+/** The zone's offset in milliseconds, or null for local time. */
 function zoneOf(text: string): number | null {
   if (text === '') return null
   const match = /^([+-])(\d\d):?(\d\d)?$/.exec(text)

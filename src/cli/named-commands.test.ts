@@ -1,4 +1,4 @@
-/** Commands and flags that documents, help texts and messages name are those of the program. */
+/** Tests that the commands and flags named in docs, help texts and messages exist. */
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -16,7 +16,7 @@ const program = buildProgram()
 const settings = ['config', ...settingRows().map(([, setting]) => setting.flag)]
 const flagsOf = (command: Command): string[] => command.options.flatMap(({ long }) => long?.slice(2) ?? [])
 
-/** Those of npm, redis-cli, Prometheus and scripts/cluster.sh that documents name. */
+/** Flags of npm, redis-cli, Prometheus and scripts/cluster.sh that the docs mention. */
 const OTHER_FLAGS = [
   'ignore-scripts',
   'engine-strict',
@@ -30,12 +30,12 @@ const OTHER_FLAGS = [
   'wait',
 ]
 
-/** Every command of the program, itself included. */
+/** The command and all of its descendants. */
 function commandsOf(command: Command): Command[] {
   return [command, ...command.commands.flatMap(commandsOf)]
 }
 
-/** What is wrong with `kvorum ...`, in which words in capitals or brackets are placeholders; null when nothing is. */
+/** Returns the problem with a `kvorum ...` line, or null. Words in capitals or brackets are placeholders. */
 function problemOf(text: string): string | null {
   let command = program
   let isVerb = true
@@ -44,7 +44,7 @@ function problemOf(text: string): string | null {
     const isOfFlag = isValue
     isValue = command.options.some(({ long, required }) => required && long === word)
     if (isOfFlag) continue
-    // Behind it stands a command of Redis.
+    // What follows is a Redis command.
     if (word === '--' && command === program) return null
     const flag = /^--([\w-]+)/.exec(word)?.[1]
     if (flag !== undefined && !flagsFor(command).includes(flag)) return `${text}: no --${flag}`
@@ -58,13 +58,13 @@ function problemOf(text: string): string | null {
   return null
 }
 
-/** A command that starts nodes takes their settings as well. */
+/** A command that starts nodes also accepts their settings. */
 function flagsFor(command: Command): string[] {
   const startsNodes = ['start', 'restart'].includes(command.name())
   return [...flagsOf(program), ...flagsOf(command), 'help', ...(startsNodes ? settings : [])]
 }
 
-/** Whether it may stand before the verb: short flags and values of global ones do. */
+/** Whether the word may precede the subcommand, as short flags and the values of global flags may. */
 function isGlobalValue(word: string): boolean {
   return /^-|^node\d$|^\d+$|:\/\/|\.crt$/.test(word)
 }
@@ -146,7 +146,7 @@ describe('flags that are named', () => {
   })
 })
 
-/** All of it, examples and exit statuses included. */
+/** The full help text, including examples and exit statuses. */
 function helpOf(command: Command): string {
   let text = ''
   const write = (part: string): void => {

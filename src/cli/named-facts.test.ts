@@ -1,4 +1,4 @@
-/** Errors, commands, limits and levels that documents name are those of the tables in the source. */
+/** Tests that the errors, commands, limits and cluster versions in the docs match the tables in the source. */
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -55,7 +55,7 @@ test('words in capitals of runbooks are errors, commands, or what a node itself 
   )
 })
 
-/** How prose says some of the limits; the number is what the parentheses hold. */
+/** Patterns for limits that the docs repeat in prose. The capture group is the number. */
 const REPEATED: readonly (readonly [keyof typeof limits, RegExp])[] = [
   ['keyBytes', /\bkeys (?:of|have up to) (\d+ KiB)/gi],
   ['valueBytes', /\bvalues? (?:of up to|up to|of|over|beyond) (\d+ MiB)/gi],

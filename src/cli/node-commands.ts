@@ -1,4 +1,7 @@
-/** `kvorum status`, `kvorum node ...`, `kvorum leader ...`: what the cluster is, and changing its members. */
+/**
+ * `kvorum status`, `kvorum node ...` and `kvorum leader ...`: cluster status, membership changes and leadership
+ * transfer.
+ */
 
 import type { Command } from 'commander'
 import type { Argument } from '../client/connection.ts'
@@ -12,7 +15,7 @@ import { isTimeGiven, targetOf, withExamples, withJson } from './verb.ts'
 
 /** How long a membership change may take when no --timeout is given. */
 const CHANGE_LIMIT_MS = 600_000
-/** Waiting is silent for this long. */
+/** A "waiting" message is printed after this long. */
 const PATIENCE_MS = 3_000
 
 export function addNodeCommands(program: Command): void {
@@ -115,12 +118,12 @@ function addChanges(node: Command): void {
 }
 
 function peerAddress(text: string): string {
-  // A node without a port for the others is reached at its HTTP port.
+  // A node without a peer port is reached through its HTTP port.
   if (parseHostPort(text.replace(/^http:\/\//, '')) !== null) return text
   throw new CliError(exitCodes.usage, `Cannot use '${text}' as a peer address: wanted host:port`)
 }
 
-/** After a while it says that it waits for `whom`. */
+/** Runs the change. If it is slow, prints that it is waiting for `whom`. */
 async function change(command: Command, words: readonly Argument[], whom: string): Promise<void> {
   const target = targetOf(command)
   const timer = setTimeout(() => note(`waiting for ${whom}`), PATIENCE_MS)
@@ -132,7 +135,7 @@ async function change(command: Command, words: readonly Argument[], whom: string
   printResult({ ok: true }, 'OK')
 }
 
-/** Ends when the new member has learned all data, however long that takes. */
+/** Returns when the new member has caught up, however long that takes. */
 async function join(command: Command, words: readonly Argument[], member: NewMember): Promise<void> {
   const target = targetOf(command)
   await untilJoined(isTimeGiven(command) ? target : { ...target, timeout: 0 }, words, member)

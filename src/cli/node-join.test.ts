@@ -1,6 +1,4 @@
-/**
- * `kvorum node add` while the new node learns: it waits on, shows how much that has, and ends when the server says so.
- */
+/** Tests of `kvorum node add` while the learner catches up: it keeps waiting, shows progress and ends when told to. */
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { type AddressInfo, createServer } from 'node:net'
@@ -14,7 +12,7 @@ function news(unit: string, done: number, total: number): string {
   return `*3\r\n+${unit}\r\n:${done}\r\n:${total}\r\n`
 }
 
-/** Answers one request after the other, on whatever connection it comes; null breaks the connection. */
+/** The fake server sends the replies in order, across connections. A null closes the connection. */
 async function join(t: TestContext, answers: (string | null)[], timeout = 0) {
   const asked: string[] = []
   const server = createServer((socket) => {

@@ -1,6 +1,6 @@
 /**
- * `kvorum node add` and `node replace`: ask until the new node has learned all data, through lost connections and
- * changes of leader, and show on a terminal how much it has.
+ * Implementation of `kvorum node add` and `node replace`: polls until the learner has caught up, across lost
+ * connections and leader changes, and shows progress on a terminal.
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { type Argument, type Connection, ConnectionError } from '../client/connection.ts'
@@ -10,14 +10,14 @@ import { CliError, exitCodes, note } from './exit.ts'
 import { entriesText, ProgressBar } from './progress.ts'
 import type { TargetOptions } from './target.ts'
 
-/** How often the server tells how much the node has. */
+/** How often the server reports progress. */
 const NEWS_MS = 1_000
-/** A server answers within 80 s, also when the new node or the leader is lost. */
+/** A server replies within 80 s, even if the new node or the leader is lost. */
 const ANSWER_MS = 100_000
-/** Once the node learns, nobody may be reached for this long. */
+/** Once catch-up has started, the cluster may be unreachable for this long. */
 const LOST_MS = 30_000
 const AGAIN_MS = 500
-/** Waiting is silent for this long. */
+/** A "waiting" message is printed after this long. */
 const PATIENCE_MS = 3_000
 /** A server of an older version does not know WAIT. */
 const UNKNOWN = 'ERR wanted KVORUM NODE '
@@ -29,7 +29,7 @@ export interface NewMember {
 
 type Terminal = Pick<NodeJS.WriteStream, 'write' | 'isTTY' | 'columns'>
 
-/** `words` are those behind KVORUM. A timeout in `target` is one for all of it. */
+/** `words` are the arguments after KVORUM. A timeout in `target` applies to the whole operation. */
 export async function untilJoined(
   target: TargetOptions,
   words: readonly Argument[],
@@ -101,10 +101,10 @@ class LearningDisplay {
     return `${name} is still learning all data, and becomes a member by itself; the same command waits for that`
   }
 
-  /** `news`: 'bytes' or 'entries', how many it has, and of how many. */
+  /** `progress` holds the unit ('bytes' or 'entries'), the amount done and the total. */
   show(news: readonly Reply[]): void {
     const [unit = '', done = '', total = ''] = news.map((item) => replyText(item) ?? '')
-    // Elsewhere the bar is not seen.
+    // The bar is visible only on a terminal. Elsewhere the "waiting" message is still needed.
     if (this.#terminal.isTTY === true) clearTimeout(this.#timer)
     if (unit !== this.#unit || this.#bar === null) {
       this.#bar?.clear()

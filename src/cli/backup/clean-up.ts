@@ -1,4 +1,4 @@
-/** Removes old backups from a place for somebody who reads what comes of it. */
+/** Backup retention for the CLI: removes old backups from a destination and prints any warning. */
 import { type Removed, type RemoveOptions, removeOld } from '../../storage/backup/remove-old.ts'
 import { called } from '../called.ts'
 import { note } from '../exit.ts'

@@ -1,4 +1,4 @@
-/** Which time a backup gets when the clock of whoever takes it is wrong. */
+/** Tests of the timestamp that a backup gets when the local clock is wrong. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { RealClock } from '../../server/seams/real-clock.ts'

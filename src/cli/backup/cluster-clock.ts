@@ -1,11 +1,11 @@
-/** The time that a backup gets in its name: this machine's, unless the cluster knows that it is wrong. */
+/** The clock for backup names: local time, clamped to the range that the cluster's log time allows. */
 import { type Clock, withWallTime } from '../../lib/clock.ts'
 import type { BackupHead } from '../../storage/backup/types.ts'
 
-/** A cluster writes one entry an hour at least. */
+/** A cluster writes at least one entry per hour. */
 const HOUR_MS = 60 * 60 * 1000
 
-/** Backups go by their names: one of a time to come would be the newest for as long. */
+/** Backups are ordered by name, so one dated in the future would count as the newest until then. */
 export function clusterClock(clock: Clock, { timeMs }: Pick<BackupHead, 'timeMs'>): Clock {
   return withWallTime(clock, Math.min(Math.max(clock.wallMs(), timeMs), timeMs + HOUR_MS))
 }

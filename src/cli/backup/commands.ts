@@ -1,4 +1,4 @@
-/** `kvorum backup`: takes one; the verbs below it look at those that there are. */
+/** Definition of `kvorum backup`, which takes a backup. Its subcommands work on existing backups. */
 import { type Command, Option } from 'commander'
 import { CliError, exitCodes } from '../exit.ts'
 import { isTimeGiven, targetOf, wholeNumber, withExamples } from '../verb.ts'
@@ -6,7 +6,7 @@ import { addBackupList } from './list-command.ts'
 import { addBackupRemove } from './remove-command.ts'
 import { addBackupVerify } from './verify-command.ts'
 
-/** A node with much in memory writes that to its disk first. */
+/** A node with a large memtable flushes it to disk before it replies. */
 const ANSWER_MS = 90_000
 
 interface Options {

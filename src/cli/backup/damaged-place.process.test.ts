@@ -1,4 +1,7 @@
-/** Damaged and cut backups: each kind of file, plain and encrypted, is refused by its name, and nothing is restored. */
+/**
+ * Tests of corrupt and truncated backups: each kind of file, plain or encrypted, is reported by name, and nothing is
+ * restored.
+ */
 import assert from 'node:assert/strict'
 import { existsSync } from 'node:fs'
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
@@ -17,7 +20,7 @@ import { BACKUP_LEVEL } from '../../testing/released/backups.ts'
 import { readMade, unpack } from '../../testing/released/files.ts'
 import { called } from '../called.ts'
 
-/** What becomes of a file. */
+/** Ways to corrupt a file. */
 const DAMAGES: Readonly<Record<string, (bytes: Buffer) => Buffer>> = {
   'its first byte is another one': (bytes) => changed(bytes, 0),
   'a byte in the middle is another one': (bytes) => changed(bytes, bytes.length >> 1),
@@ -26,7 +29,7 @@ const DAMAGES: Readonly<Record<string, (bytes: Buffer) => Buffer>> = {
   'it is cut in half': (bytes) => bytes.subarray(0, bytes.length >> 1),
   'its last byte is missing': (bytes) => bytes.subarray(0, -1),
 }
-/** The commands are tried with it. */
+/** The corruption with which the commands are tested. */
 const CUT = 'it is cut in half'
 const KINDS = [/\.backup$/, /^tables\//, /^log\//]
 

@@ -1,4 +1,4 @@
-/** `kvorum backup list PLACE`: which backups there are, and how far the archived log goes. */
+/** Definition of `kvorum backup list`, which lists backups and the extent of the archived log. */
 import type { Command } from 'commander'
 import { withExamples } from '../verb.ts'
 import type { PlaceOptions } from './open-place.ts'

@@ -1,4 +1,4 @@
-/** Up to which moment `kvorum backup list` says that a place can be restored. */
+/** Tests of the latest recovery point that `kvorum backup list` reports. */
 import assert from 'node:assert/strict'
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'

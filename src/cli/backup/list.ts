@@ -1,4 +1,4 @@
-/** What `kvorum backup list` prints. Whatever comes from files stays text on a terminal. */
+/** Implementation of `kvorum backup list`. Text read from files is escaped before it is printed. */
 import { type BackupList, listBackups, type StoredBackup } from '../../storage/backup/list-backups.ts'
 import { type PieceSummary, shortClusterId } from '../../storage/backup/log-format.ts'
 import { endOfLog, type LogPiece, logPieces, readSummary } from '../../storage/backup/log-pieces.ts'
@@ -12,7 +12,7 @@ import { visibleText } from '../sql/text-width.ts'
 import { formatTable } from '../table.ts'
 import { openForReading, type PlaceOptions } from './open-place.ts'
 
-/** Archived log without a gap behind a backup: a restore can end anywhere in it. */
+/** Contiguous archived log after a backup. A point-in-time recovery can end anywhere in it. */
 interface LogStretch {
   readonly clusterId: string
   readonly firstEntry: number
@@ -21,7 +21,7 @@ interface LogStretch {
   readonly toMs: number
 }
 
-/** What a restore of the whole place gives back of a cluster. Entries tell which of several places has more of it. */
+/** The latest restorable state of a cluster. The entry index shows which of several destinations is ahead. */
 interface NewestState {
   readonly clusterId: string
   readonly entry: number
@@ -90,17 +90,17 @@ async function logStretches(target: BackupTarget, backups: readonly StoredBackup
     known.add(last)
     try {
       const { toMs } = await called<PieceSummary>((done) => readSummary(target, last, done))
-      // Of a history that ended when machines were put back.
+      // This log belongs to a history that ended when the machines were rolled back.
       if (toMs < timeMs) continue
       stretches.push({ clusterId, firstEntry: index + 1, lastEntry: last.last, fromMs: timeMs, toMs })
     } catch {
-      // Damaged, which `verify` tells, or removed meanwhile.
+      // The segment is corrupt, which `verify` reports, or has just been removed.
     }
   }
   return stretches
 }
 
-/** One for each cluster, the newest last: that of its last backup, or of the log that goes on from there. */
+/** One state per cluster, newest last: that of its last backup, or the end of the log that follows it. */
 function newestStates(backups: readonly StoredBackup[], log: readonly LogStretch[]): NewestState[] {
   const last = new Map(backups.map(({ head }) => [head.clusterId, head]))
   return [...last.values()]

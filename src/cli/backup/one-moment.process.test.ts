@@ -1,4 +1,4 @@
-/** Backups of a cluster that clients write to: each is one moment, whoever gives it. */
+/** Tests of backups under write load: each is a consistent snapshot, whichever node serves it. */
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import { after, before, test } from 'node:test'
@@ -24,7 +24,7 @@ before(async () => {
 })
 after(() => cluster.close())
 
-/** Increments its pair and what all share, in one transaction each time, until it is told to stop. */
+/** Increments its pair of keys and the shared counter, in one transaction each time, until aborted. */
 async function transfer(
   connection: Connection,
   pair: number,

@@ -1,4 +1,4 @@
-/** Opens a place for backups by the name that somebody typed, and tells in words what is wrong with that. */
+/** Opens the backup destination named on the command line, and turns failures into usage errors. */
 import { existsSync, statSync } from 'node:fs'
 import type { Clock } from '../../lib/clock.ts'
 import { openPlace, parseBackupName } from '../../server/backup-place.ts'
@@ -18,11 +18,11 @@ export interface PlaceOptions {
 
 export interface OpenedPlace {
   readonly target: BackupTarget
-  /** The backup that was named; null: all. */
+  /** The backup that was named, or null for all. */
   readonly id: string | null
 }
 
-/** It may be made by what is written there. */
+/** The destination need not exist yet: the first write creates it. */
 export async function openForWriting(
   place: string,
   keyFile: string | null,
@@ -36,7 +36,7 @@ export async function openForWriting(
   }
 }
 
-/** `text`: 'PLACE', which must be there, or 'PLACE/<id>.backup'. */
+/** `text` is 'PLACE' or 'PLACE/<id>.backup'. The destination must exist. */
 export async function openForReading(text: string, keyFile: string | null): Promise<OpenedPlace> {
   const { place, id } = parseBackupName(text)
   const target = await openForWriting(place, keyFile, new RealClock())

@@ -1,4 +1,4 @@
-/** What it means for who typed the name of a place for backups that the system refuses something there. */
+/** Error messages for file system failures at a backup destination. */
 import { errorCode } from '../../lib/coded-error.ts'
 import { FOLDER_REASONS } from '../../server/start-failure.ts'
 import { CliError, exitCodes, usageError } from '../exit.ts'
@@ -9,10 +9,10 @@ const REASONS: Readonly<Record<string, string>> = {
   ENOSPC: 'the disk is full; what was copied stays, and the next backup uses it',
   EDQUOT: 'this user may not store more there; what was copied stays, and the next backup uses it',
 }
-/** In what was typed; all others are the state of the machine. */
+/** Errors caused by the argument. All others are caused by the state of the machine. */
 const MISTAKES = new Set(['EEXIST', 'ENOTDIR', 'ENOENT', 'ENAMETOOLONG'])
 
-/** The error in words, with the place as it was typed; every other error as it is. */
+/** Describes a known system error, naming the destination as typed. Other errors are returned unchanged. */
 export function placeFailure(error: Error, place: string): Error {
   const code = errorCode(error)
   const reason = REASONS[code]

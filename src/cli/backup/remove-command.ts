@@ -1,4 +1,4 @@
-/** `kvorum backup remove PLACE --cluster ID`: lets go what a former cluster has in a place. */
+/** Definition of `kvorum backup remove`, which deletes a former cluster's backups and archived log. */
 import type { Command } from 'commander'
 import { usageError } from '../exit.ts'
 import type { TargetOptions } from '../target.ts'

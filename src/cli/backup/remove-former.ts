@@ -1,4 +1,7 @@
-/** Removes what a former cluster has in a place for backups. The one that runs is asked who it is: its own stay. */
+/**
+ * Implementation of `kvorum backup remove`. It asks the running cluster for its id and never removes that cluster's
+ * backups.
+ */
 import { type Clock, withWallTime } from '../../lib/clock.ts'
 import { RealClock } from '../../server/seams/real-clock.ts'
 import { RealRandom } from '../../server/seams/real-random.ts'
@@ -19,9 +22,9 @@ import { openForReading } from './open-place.ts'
 export interface RemoveWish {
   readonly place: string
   readonly keyFile: string | null
-  /** The first 8 digits of its id. */
+  /** The first 8 digits of the former cluster's id. */
   readonly former: string
-  /** Nobody has to be asked. */
+  /** Skip the confirmation. */
   readonly isSure: boolean
   readonly server: TargetOptions
 }
@@ -40,7 +43,7 @@ export async function removeFormer({ place, keyFile, former, isSure, server }: R
     .map((backup) => backup.id)
     .filter((one) => parseBackupId(one)?.cluster === former)
     .toSorted(compareIds)
-  // Names of log have more digits than those of backups.
+  // The names of log segments hold more digits of the cluster id than the names of backups.
   const pieces = await called<readonly LogPiece[]>((done) => logPieces(target, null, done))
   const clusterId = pieces.find(({ cluster }) => cluster.startsWith(former))?.cluster
   if (ids.length === 0 && clusterId === undefined)
@@ -65,12 +68,12 @@ function whatGoes(former: string, ids: readonly string[]): string {
   return `This removes all that cluster ${former} has there: ${counted(ids.length, 'backup')}${until}, and its log.`
 }
 
-/** Another one may live as well, and save to the same place. */
+/** Other clusters may also be running and backing up to the same destination. */
 function whoStays({ clusterId, name, redisAddress }: StatusReport): string {
   return `Only what is of cluster ${clusterId} surely stays: it runs, with ${name} at ${redisAddress}.`
 }
 
-/** What others have begun there goes by their clocks: one here that is ahead must not take it for abandoned. */
+/** Other writers date unfinished work by their own clocks. A fast local clock must not make it look abandoned. */
 function placeClock({ backups }: BackupList): Clock {
   const clock = new RealClock()
   const newestMs = backups.at(-1)?.madeMs ?? 0

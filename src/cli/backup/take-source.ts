@@ -1,6 +1,6 @@
 /**
- * A backup that a running node gives over the connection of a client (KVORUM BACKUP). The piece behind the one that is
- * asked for is on its way already, so that a distant node costs no round trip for each.
+ * A backup source that reads from a running node over a client connection (KVORUM BACKUP). It prefetches the next
+ * chunk, so that a distant node does not cost one round trip per chunk.
  */
 import type { Connection } from '../../client/connection.ts'
 import { type Reply, ReplyError } from '../../client/reply.ts'
@@ -24,7 +24,7 @@ export class RemoteSource implements BackupSource {
   #ahead: (Piece & { readonly bytes: Promise<Buffer> }) | null = null
   #failure: Error | null = null
 
-  /** The connection belongs to the source from now on. */
+  /** Takes ownership of the connection. */
   static async begin(connection: Connection): Promise<RemoteSource> {
     const reply = await connection.command('KVORUM', 'BACKUP', 'BEGIN')
     const [id, head, manifest] = reply.kind === 'array' ? reply.items : []
@@ -42,7 +42,7 @@ export class RemoteSource implements BackupSource {
     this.#sizes = new Map(manifestTables(decodeManifest(manifest)).map(({ name, size }) => [name, size]))
   }
 
-  /** Why the node gave something not; null while it gives all. */
+  /** The first error of a read from the node, or null. */
   get failure(): Error | null {
     return this.#failure
   }
@@ -62,7 +62,7 @@ export class RemoteSource implements BackupSource {
     )
   }
 
-  /** Ends the backup at the node, too, and closes the connection. */
+  /** Ends the backup on the node and closes the connection. */
   release(): void {
     const close = (): void => this.#connection.close()
     if (this.#failure === null)
@@ -76,7 +76,7 @@ export class RemoteSource implements BackupSource {
     if (left <= 0) return null
     const piece = { table, offset: from, length: Math.min(length, left) }
     const bytes = this.#ask(piece)
-    // Told to who asks for it.
+    // The error is reported when the chunk is read.
     bytes.catch(() => {})
     return { ...piece, bytes }
   }

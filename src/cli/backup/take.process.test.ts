@@ -1,4 +1,4 @@
-/** `kvorum backup` as a user types it, against doors over a store that does not change. */
+/** Tests of `kvorum backup` against real frontends over a store that does not change. */
 import assert from 'node:assert/strict'
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { connect, createServer, type Socket } from 'node:net'
@@ -22,7 +22,7 @@ import { type CliResult, runCli, startCli } from '../testing/run-cli.ts'
 
 const ENTRIES = 40
 
-/** Several tables that stay as they are. */
+/** Builds a fixed state of several SSTables. */
 function makeState(): Pick<BackupSource, 'head' | 'manifest'> & {
   readonly tables: ReadonlyMap<string, Buffer>
 } {
@@ -36,16 +36,16 @@ function makeState(): Pick<BackupSource, 'head' | 'manifest'> & {
   const tables = files.map(
     ({ name }) => [name, must(fixture.disk.peek(`${STORE_FOLDER}/${name}`), name)] as const,
   )
-  // The time in the name of a backup stays near this one.
+  // The timestamp in a backup's name stays close to this time.
   return { head: { ...TEST_HEAD, index, term, timeMs: Date.now() }, manifest, tables: new Map(tables) }
 }
 
 const state = makeState()
-/** Called before each piece is given. */
+/** Called before each chunk is served. */
 let onRead: (count: number) => void = () => {}
-/** Whose state is given. */
+/** The cluster whose state is served. */
 let clusterId = TEST_HEAD.clusterId
-/** Pieces wait while it is true. */
+/** Reads of chunks block while this is true. */
 let isHanging = false
 const folder = mkdtempSync(join(tmpdir(), 'kvorum-backup-'))
 let doors: DoorFixture
@@ -99,7 +99,7 @@ test('a backup is one line, files that nobody else reads, and copies only what i
   )
   assert.ok(state.tables.size > 1)
   for (const file of filesIn('my backups')) assert.equal(statSync(file).mode & 0o777, 0o600, file)
-  // Backups of one state that are made within a second are one.
+  // Backups of the same state within one second count as the same backup.
   const madeAt = secondNow()
   await until('the next second', () => secondNow() > madeAt)
   const again = await backup('--to', join(folder, 'my backups'), '--keep', '1', '--json')
@@ -141,7 +141,7 @@ test('what a former cluster has goes when somebody says so, and nothing of the o
 
 test('a node that goes away in the middle is named, and another one gives the backup', async (t) => {
   const sockets: Socket[] = []
-  // A node behind a way that breaks.
+  // A proxy to the node, whose connections will be cut.
   const port = await listen(t, (socket) => {
     const there = connect(doors.doors.redisPort, '127.0.0.1')
     sockets.push(socket, there)
@@ -180,7 +180,7 @@ test('Ctrl-C leaves no backup, and nothing that is half written', async () => {
   assert.deepEqual(filesIn('ended'), [])
 })
 
-/** A port of this test's own, which `use` gets each connection of. */
+/** Listens on a free port and passes each connection to `use`. */
 async function listen(t: TestContext, use: (socket: Socket) => void): Promise<number> {
   const server = createServer(use)
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))

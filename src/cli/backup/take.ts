@@ -1,6 +1,6 @@
 /**
- * `kvorum backup`: copies the state of one moment from a running node to a place. Of several nodes the first that can
- * gives it; when it fails on the way the next one does, and what the place has by then counts.
+ * Implementation of `kvorum backup`: copies a snapshot from a running node to a backup destination. It uses the first
+ * node that works. If that node fails midway, the next one takes over, and files already copied are reused.
  */
 import { constants, getPriority, setPriority } from 'node:os'
 import { type Connection, ConnectionError } from '../../client/connection.ts'
@@ -27,7 +27,7 @@ import { RemoteSource } from './take-source.ts'
 export interface TakeOptions {
   readonly to: string
   readonly keyFile: string | null
-  /** Older ones go; null: all stay. */
+  /** How many backups to keep, or null to keep all. */
   readonly keep: number | null
   readonly isJson: boolean
 }
@@ -36,20 +36,20 @@ interface Taking {
   readonly place: BackupTarget
   readonly random: Random
   readonly heed: (head: BackupHead) => void
-  /** Shows the time of the cluster that was heeded last. */
+  /** Follows the time of the cluster whose backup header was seen last. */
   readonly clock: Clock
   readonly interrupted: AbortSignal
 }
 
 export async function runBackup(server: TargetOptions, options: TakeOptions): Promise<void> {
-  // On a machine that nodes share, theirs goes first. Who runs this more nicely already may not take that back.
+  // Yield the CPU to nodes on this machine. A process that is already nicer may not raise its priority.
   const { PRIORITY_BELOW_NORMAL } = constants.priority
   if (getPriority() < PRIORITY_BELOW_NORMAL) setPriority(PRIORITY_BELOW_NORMAL)
   const { to, keyFile, keep, isJson } = options
   const nodes = candidates(server)
   const own = new RealClock()
   let shown: Clock = own
-  // What others clean up there goes by the cluster's time, so what is written must, too.
+  // Other processes prune the destination by the cluster's time, so new files must use that time too.
   const clock = { ...withWallTime(own, 0), wallMs: () => shown.wallMs() }
   const heed = (head: BackupHead): void => {
     shown = clusterClock(own, head)
@@ -83,9 +83,9 @@ async function takeFromAny(
         'Interrupted: there is no backup; the next one uses what was copied',
       )
     }
-    // All nodes have one password.
+    // All nodes share the same passwords, so trying another one is pointless.
     if (exitCodeOf(copy) === exitCodes.forbidden) throw copy
-    // Of several that are not there, the first is told at the end.
+    // If several nodes are unreachable, the first error is reported at the end.
     const wasThere = !(copy instanceof ConnectionError && copy.kind === 'connect')
     if (wasThere && node !== nodes.at(-1)) {
       note(`${formatServerUrl(node.server)} gives no backup: ${copy.message}\nTrying another node`)
@@ -97,7 +97,7 @@ async function takeFromAny(
   throw new CliError(exitCodes.unreachable, `There is no backup: ${failure.message}`, remedy)
 }
 
-/** An error that is given back is the node's: another one may do better. What the place refuses is thrown. */
+/** Returns errors of the node, because another node may succeed. Throws errors of the destination. */
 async function takeFrom(node: Candidate, server: TargetOptions, taking: Taking): Promise<Copy | Error> {
   const { place, clock, heed, interrupted } = taking
   const bar = new ProgressBar('Copying')

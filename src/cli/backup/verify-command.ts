@@ -1,4 +1,4 @@
-/** `kvorum backup verify PLACE`: whether backups are as they were written. */
+/** Definition of `kvorum backup verify`, which checks the integrity of backups. */
 import type { Command } from 'commander'
 import { withExamples } from '../verb.ts'
 import type { PlaceOptions } from './open-place.ts'

@@ -1,7 +1,4 @@
-/**
- * `kvorum backup list` and `verify` on folders as people have them: whole, damaged, encrypted, empty, or something
- * else.
- */
+/** Tests of `kvorum backup list` and `verify` on intact, corrupt, encrypted, empty and unrelated directories. */
 import assert from 'node:assert/strict'
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -29,7 +26,7 @@ before(() => {
 })
 after(() => rmSync(folder, { recursive: true }))
 
-/** Two backups of a store, from a simulated disk to a real one. */
+/** Takes two backups of a store on a simulated disk and writes them to the real disk. */
 function makePlace(name: string, isEncrypted: boolean): void {
   const world = new SimWorld(1)
   const place = new PlaceFixture(world)

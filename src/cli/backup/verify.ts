@@ -1,4 +1,4 @@
-/** What `kvorum backup verify` does and prints. Whatever comes from files stays text on a terminal. */
+/** Implementation of `kvorum backup verify`. Text read from files is escaped before it is printed. */
 import { errorCode } from '../../lib/coded-error.ts'
 import { type Damage, type Verified, verifyBackups } from '../../storage/backup/verify-backups.ts'
 import { called } from '../called.ts'

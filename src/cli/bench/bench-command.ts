@@ -1,4 +1,4 @@
-/** `kvorum bench`: its arguments. */
+/** Definition of `kvorum bench` and its flags. */
 import { type Command, Option } from 'commander'
 import { limits } from '../../protocol/limits.ts'
 import { targetOf, wholeNumber, withExamples, withJson } from '../verb.ts'

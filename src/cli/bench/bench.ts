@@ -1,4 +1,6 @@
-/** `kvorum bench`: prepares keys, runs the clients, tells what they saw, and removes the keys whatever has happened. */
+/**
+ * Implementation of `kvorum bench`: writes the keys, runs the clients, reports the results and always removes the keys.
+ */
 import { randomBytes } from 'node:crypto'
 import type { Connection } from '../../client/connection.ts'
 import { interruption } from '../cluster/foreground.ts'
@@ -28,13 +30,13 @@ export interface BenchOptions {
   /** In percent. */
   readonly reads: number
   readonly keys: number
-  /** In seconds; it does not count beside `requests`. */
+  /** In seconds. Ignored when `requests` is set. */
   readonly duration: number
   readonly requests?: number
   readonly prefix: string
 }
 
-/** Of values that all clients together have under way. */
+/** Limit on the value bytes that all clients together have in flight. */
 const UNDER_WAY_BYTES = 1024 * 1024 * 1024
 const PROGRESS_MS = 200
 
@@ -62,7 +64,7 @@ export async function runBench(target: TargetOptions, options: BenchOptions): Pr
     })
   } finally {
     connection.close()
-    // Not before: to print into a pipe whose reader has gone ends the process.
+    // Report only after the cleanup, because printing to a closed pipe ends the process.
     await keys.remove(nodes, target).finally(() => seconds !== undefined && report(options, tally, seconds))
   }
   if (interrupted.aborted) process.exitCode = exitCodes.interrupted
@@ -74,18 +76,18 @@ export async function runBench(target: TargetOptions, options: BenchOptions): Pr
     )
 }
 
-/** The node that is measured, then the other members, for when that one is lost. */
+/** Returns the node under test, followed by the other members as fallbacks. */
 async function nodesAround(connection: Connection, target: TargetOptions): Promise<readonly Candidate[]> {
   const first = candidateOf(connection, target)
   const status = await fetchStatus(connection).catch(() => null)
-  // Who may not ask for the members has those that he has named; what else runs on this machine may be another cluster.
+  // A user who may not list members gets only the named nodes: other local ports may be another cluster's.
   if (status === null) return target.url === undefined ? [first] : [first, ...candidates(target)]
   const others = status.peers.filter(({ member, voter }) => voter && member.name !== status.name)
   const places = others.flatMap(({ redisAddress }) => placeTold(redisAddress, first.server) ?? [])
   return [first, ...places.map((place) => ({ ...first, server: { ...first.server, ...place } }))]
 }
 
-/** The time that it took, in seconds. All clients are connected before that begins. */
+/** Returns the elapsed time in seconds. All clients connect before the timing starts. */
 async function measure(
   load: Omit<Load, 'next'>,
   { clients, pipeline, reads, duration, requests }: BenchOptions,

@@ -1,6 +1,6 @@
 /**
- * The clients of a run. Each sends its pipeline in one write and waits for all replies, as those of redis-benchmark do.
- * One that loses its node counts what was under way as failed, repeats nothing, and goes on at the next node.
+ * Load generator. Each client sends its pipeline in one write and waits for all replies, as in redis-benchmark. A
+ * client that loses its node counts the requests in flight as failed, retries none, and moves to the next node.
  */
 import { setTimeout as pause } from 'node:timers/promises'
 import { type Route, Wire } from '../redis/wire.ts'
@@ -12,20 +12,20 @@ export interface Request {
 }
 
 export interface Load {
-  /** The first is used while it answers. */
+  /** The first route is used as long as it responds. */
   readonly routes: readonly Route[]
   readonly value: Buffer
-  /** For a pipeline; 0 = no limit. */
+  /** Timeout for one pipeline; 0 means no limit. */
   readonly timeoutMs: number
   readonly tally: Tally
-  /** The next pipeline of a client; none ends it. */
+  /** Returns a client's next pipeline. An empty one stops the client. */
   readonly next: () => readonly Request[]
 }
 
 const AGAIN_MS = 100
 const LINE_END = Buffer.from('\r\n')
 
-/** Ends when every request that was sent has its reply or has failed. */
+/** Resolves when every request sent has been answered or has failed. */
 export async function runClient(first: Wire, load: Load): Promise<void> {
   const tail = Buffer.concat([Buffer.from(`$${load.value.length}\r\n`), load.value, LINE_END])
   await drive(first, load, tail, load.next())
@@ -41,7 +41,7 @@ export async function runClient(first: Wire, load: Load): Promise<void> {
   }
 }
 
-/** Until all is sent and answered, or the connection is lost. Without promises: their cost would be measured. */
+/** Runs until the work is done or the connection is lost. Avoids promises, whose cost would be measured. */
 async function drive(
   wire: Wire,
   { tally, next, timeoutMs }: Load,

@@ -1,4 +1,4 @@
-/** The keys of one run. They are removed by their names, never by a pattern, so no other key can be among them. */
+/** The keys of one benchmark run. They are deleted by name, never by pattern, so no other key is affected. */
 import { randomBytes } from 'node:crypto'
 import { setTimeout as pause } from 'node:timers/promises'
 import type { Connection } from '../../client/connection.ts'
@@ -9,7 +9,7 @@ import { type Candidate, connectCandidate, type TargetOptions } from '../target.
 
 const KEYS_AT_ONCE = 1_000
 const BYTES_AT_ONCE = 1024 * 1024
-/** Removing outlasts an outage of so long. */
+/** The cleanup keeps retrying through an outage of this length. */
 const OUTAGE_MS = 20_000
 const AGAIN_MS = 200
 
@@ -18,7 +18,7 @@ const keysText = (count: number): string => `${Math.round(count)} keys`
 export class OwnKeys {
   readonly prefix: string
   readonly #count: number
-  /** None from this number on has been written. */
+  /** No key with this number or a higher one has been written. */
   #used = 0
 
   constructor(beginning: string, count: number) {
@@ -31,12 +31,12 @@ export class OwnKeys {
     return this.prefix + Math.floor(Math.random() * this.#count)
   }
 
-  /** Throws, before anything is written, for a user who may not delete and a cluster that takes no writes. */
+  /** Throws before anything is written if the user may not delete or the cluster accepts no writes. */
   async requireRemovable(connection: Connection): Promise<void> {
     await connection.command('DEL', `${this.prefix}0`)
   }
 
-  /** Writes each once: to read keys that are not there would measure less than the work. */
+  /** Writes each key once, because reading missing keys would understate the work. */
   async fill(connection: Connection, value: Buffer, signal: AbortSignal): Promise<void> {
     const bar = new ProgressBar('Writing', process.stderr, keysText)
     const step = Math.min(KEYS_AT_ONCE, Math.ceil(BYTES_AT_ONCE / (value.length + 1)))
@@ -52,7 +52,7 @@ export class OwnKeys {
     }
   }
 
-  /** Through whichever of `nodes` answers. Throws CliError, which says what is left. */
+  /** Deletes the keys through any node that responds. Throws a CliError that says how to remove leftovers. */
   async remove(nodes: readonly Candidate[], target: TargetOptions): Promise<void> {
     const bar = new ProgressBar('Removing', process.stderr, keysText)
     let endMs = performance.now() + OUTAGE_MS

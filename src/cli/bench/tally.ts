@@ -1,26 +1,26 @@
-/** What became of the requests of a run. Only those that succeeded count for rates and latencies. */
+/** Benchmark statistics. Only successful requests count towards throughput and latency. */
 import { createHistogram, type RecordableHistogram } from 'node:perf_hooks'
 
 export interface Figures {
   readonly requests: number
   readonly per_second: number
-  /** Null without requests. */
+  /** Null if there were no requests. */
   readonly p50_ms: number | null
   readonly p99_ms: number | null
   readonly max_ms: number | null
 }
 
-/** Messages that are told apart. */
+/** Maximum number of distinct error messages that are counted separately. */
 const REASONS_MAX = 20
 
 export class Tally {
   /** In microseconds. */
   readonly #reads = createHistogram()
   readonly #writes = createHistogram()
-  /** How many have failed, by message. */
+  /** Number of failures by error message. */
   readonly reasons = new Map<string, number>()
   errors = 0
-  /** With those that have failed. */
+  /** Completed requests, including failed ones. */
   ended = 0
 
   succeed(isRead: boolean, ms: number): void {

@@ -1,4 +1,4 @@
-/** `kvorum cert`: what it makes is what OpenSSL accepts, keys are private, and nothing is overwritten. */
+/** Tests of `kvorum cert`: OpenSSL accepts its output, keys are private, and nothing is overwritten. */
 import assert from 'node:assert/strict'
 import { generateKeyPairSync, X509Certificate } from 'node:crypto'
 import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'

@@ -1,7 +1,7 @@
 /**
- * Certificates and keys as files of one folder: ca.crt, ca.key, NAME.crt, NAME.key. Keys can be read by their owner
- * only; nothing that exists is overwritten, but by --renew, which replaces a certificate in one step and keeps its key.
- * What was signed is remembered in ca.issued.
+ * Certificate and key files in one directory: ca.crt, ca.key, NAME.crt, NAME.key. Keys are readable only by their
+ * owner. Nothing is overwritten, except that --renew replaces a certificate atomically and keeps its key. Every signed
+ * certificate is recorded in ca.issued.
  */
 import { createPrivateKey, X509Certificate } from 'node:crypto'
 import { existsSync, mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs'
@@ -15,11 +15,11 @@ const CA_COMMON_NAME = 'Kvorum CA'
 
 export interface Wanted extends Pick<CertificateRequest, 'use' | 'name' | 'hosts' | 'days'> {
   readonly folder: string
-  /** Give an existing key a new certificate. */
+  /** Issue a new certificate for the existing key. */
   readonly renew: boolean
 }
 
-/** Makes the folder's authority. */
+/** Creates the directory's CA. */
 export function makeAuthority(folder: string, days: number): CertificateFiles {
   const paths = pathsOf(folder, CA_NAME)
   requireAbsent(paths)
@@ -30,7 +30,7 @@ export function makeAuthority(folder: string, days: number): CertificateFiles {
   return paths
 }
 
-/** Makes a key and a certificate that the folder's authority signs. */
+/** Creates a key and a certificate signed by the directory's CA. */
 export function makeCertificate(wanted: Wanted): CertificateFiles {
   const { folder, name, renew } = wanted
   if (name === CA_NAME) throw new CliError(exitCodes.usage, `'${CA_NAME}' is the name of the authority`)
@@ -64,7 +64,7 @@ function renewCertificate(wanted: Wanted, paths: CertificateFiles, authority: Au
   return paths
 }
 
-/** Who signs for the folder; throws when there is nobody. */
+/** Loads the directory's CA. Throws if there is none. */
 export function loadAuthority(folder: string): Authority {
   const paths = pathsOf(folder, CA_NAME)
   if (!existsSync(paths.cert) || !existsSync(paths.key)) {
@@ -88,12 +88,12 @@ export function loadAuthority(folder: string): Authority {
   return { name, key }
 }
 
-/** The first certificate of a file, which may have been put there by hand. */
+/** Reads the first certificate in a file, which the user may have supplied. */
 export function certificateIn(path: string): X509Certificate {
   return new X509Certificate(readPem(path, '', 'certificate')[0] ?? '')
 }
 
-/** A key that can sign here: issue.ts makes signatures of elliptic curves. */
+/** Reads a signing key. It must be an EC key, because issue.ts only makes ECDSA signatures. */
 function keyIn(path: string): string {
   const [key = ''] = readPem(path, '', 'private key')
   let type: string | undefined
@@ -122,7 +122,7 @@ function requireAbsent(paths: CertificateFiles): void {
   )
 }
 
-/** The key first: a certificate without a key is worth nothing. A key that stands alone is taken back. */
+/** Writes the key first, because a certificate is useless without it. Removes the key if the rest fails. */
 function save(folder: string, paths: CertificateFiles, cert: string, key: string): void {
   mkdirSync(folder, { recursive: true, mode: 0o700 })
   writeFileSync(paths.key, key, { mode: 0o600, flag: 'wx' })

@@ -1,28 +1,28 @@
 /**
- * Makes X.509 certificates (RFC 5280): EC P-256 keys, ECDSA with SHA-256, names as subject alternative names. Keys and
- * signatures are node:crypto's; the library gives the structures their encoding.
+ * X.509 certificate issuing (RFC 5280): EC P-256 keys, ECDSA with SHA-256, and subject alternative names. node:crypto
+ * provides keys and signatures; the ASN.1 library encodes the structures.
  */
 import { createHash, createPublicKey, generateKeyPairSync, randomBytes, sign } from 'node:crypto'
 import { isIP } from 'node:net'
 import { AsnConvert, OctetString } from '@peculiar/asn1-schema'
 import * as x509 from '@peculiar/asn1-x509'
 
-/** What a certificate is for. `node` may serve and dial; `client` may only dial, and opens no peer port. */
+/** A `node` certificate may accept and open connections. A `client` one may only open them, and not to peer ports. */
 export type CertificateUse = 'ca' | 'node' | 'client'
 
 export interface CertificateRequest {
   readonly use: CertificateUse
-  /** Its common name. */
+  /** The subject's common name. */
   readonly name: string
   /** Host names and IP addresses that it covers. */
   readonly hosts: readonly string[]
   readonly days: number
   readonly nowMs: number
-  /** PKCS#8 PEM of the key that it is for. */
+  /** The subject's key, as PKCS#8 PEM. */
   readonly key: string
 }
 
-/** Who signs. */
+/** The signing CA. */
 export interface Authority {
   readonly name: string
   /** PKCS#8 PEM. */
@@ -30,7 +30,7 @@ export interface Authority {
 }
 
 const DAY_MS = 86_400_000
-/** Clocks that are a little behind must take a new certificate too. */
+/** Certificates are backdated so that machines with slightly slow clocks accept them at once. */
 export const BACKDATED_MS = 3_600_000
 const SERIAL_BYTES = 16
 const PEM_COLUMNS = 64
@@ -44,7 +44,7 @@ export function newKey(): string {
   return privateKey.export({ type: 'pkcs8', format: 'pem' }).toString()
 }
 
-/** The certificate as PEM. An authority signs itself when `issuer` has its own name and key. */
+/** Returns the certificate as PEM. It is self-signed if `issuer` has the subject's name and key. */
 export function issueCertificate(request: CertificateRequest, issuer: Authority): string {
   const algorithm = new x509.AlgorithmIdentifier({ algorithm: ECDSA_WITH_SHA256 })
   const tbs = new x509.TBSCertificate({
@@ -107,19 +107,19 @@ function generalName(host: string): x509.GeneralName {
     : new x509.GeneralName({ iPAddress: host })
 }
 
-/** A name (RFC 5280, 4.1.2.4) of nothing but a common name. */
+/** A distinguished name (RFC 5280, 4.1.2.4) that has only a common name. */
 export function commonName(name: string): x509.Name {
   const value = new x509.AttributeValue({ utf8String: name })
   const attribute = new x509.AttributeTypeAndValue({ type: COMMON_NAME, value })
   return new x509.Name([new x509.RelativeDistinguishedName([attribute])])
 }
 
-/** DER of the public half, as subjectPublicKeyInfo. */
+/** The public key as DER-encoded subjectPublicKeyInfo. */
 function publicKeyOf(key: string): Buffer {
   return createPublicKey(key).export({ type: 'spki', format: 'der' })
 }
 
-/** What tells the public half of `key` from others: the first 20 bytes of its SHA-256. */
+/** The key identifier: the first 20 bytes of the SHA-256 of the public key. */
 export function keyIdentifier(key: string): ArrayBuffer {
   return arrayOf(createHash('sha256').update(publicKeyOf(key)).digest().subarray(0, 20))
 }
@@ -131,12 +131,12 @@ function serialNumber(): ArrayBuffer {
   return arrayOf(bytes)
 }
 
-/** A copy, in the form that the library wants. */
+/** Copies the bytes into an ArrayBuffer, which the library requires. */
 export function arrayOf(bytes: Buffer): ArrayBuffer {
   return Uint8Array.from(bytes).buffer
 }
 
-/** `label` e.g. 'CERTIFICATE' (RFC 7468). */
+/** Encodes DER as PEM (RFC 7468). `label` is, for example, 'CERTIFICATE'. */
 export function toPem(label: string, der: Buffer): string {
   const text = der.toString('base64')
   const lines: string[] = []

@@ -1,13 +1,13 @@
 /**
- * What the authority of a folder has signed: a line in ca.issued for each certificate. A renewed one does not end the
- * one before it, so whoever takes back a name must know them all.
+ * The CA's index of issued certificates: one line each in ca.issued. Renewal does not invalidate the previous
+ * certificate, so revoking a name requires all of its serial numbers.
  */
 import { X509Certificate } from 'node:crypto'
 import { appendFileSync, existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { pathsOf } from './paths.ts'
 
-/** Remembers the certificate `pem` as one of `name`. */
+/** Records that the certificate `pem` was issued to `name`. */
 export function noteIssued(folder: string, name: string, pem: string): void {
   appendFileSync(recordOf(folder), `${serialOf(pem)} ${name}\n`)
 }
@@ -19,7 +19,7 @@ export function issuedTo(folder: string, name: string): string[] {
   const found = new Set(
     lines.flatMap((line) => (line.endsWith(` ${name}`) ? [line.slice(0, line.indexOf(' '))] : [])),
   )
-  // One that was made before there was a record, or put there by hand.
+  // The current certificate may predate the index, or the user may have supplied it.
   const { cert } = pathsOf(folder, name)
   if (existsSync(cert)) found.add(serialOf(readFileSync(cert, 'utf8')))
   return [...found]

@@ -1,4 +1,4 @@
-/** Where the certificates and keys of a folder are: ca.crt, ca.key, NAME.crt, NAME.key. */
+/** Paths of the certificates and keys in a directory: ca.crt, ca.key, NAME.crt, NAME.key. */
 import { join } from 'node:path'
 
 export const CA_NAME = 'ca'

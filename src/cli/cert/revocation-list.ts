@@ -1,6 +1,6 @@
 /**
- * Makes and reads revocation lists (RFC 5280, 5): which certificates of an authority count no more. A list of ours
- * holds until the authority itself ends: one that ran out would shut every node and client out at once.
+ * Certificate revocation lists (CRLs; RFC 5280, 5). Our lists stay valid until the CA expires, because an expired list
+ * would lock out every node and client at once.
  */
 import { sign } from 'node:crypto'
 import { AsnConvert } from '@peculiar/asn1-schema'
@@ -24,7 +24,7 @@ export interface Revocation {
 
 export interface RevocationListRequest {
   readonly revoked: readonly Revocation[]
-  /** Which list of the authority it is, from 1 on. */
+  /** The CRL number, starting at 1. */
   readonly number: number
   readonly nowMs: number
   readonly endsAt: Date
@@ -66,7 +66,7 @@ export function issueRevocationList(request: RevocationListRequest, issuer: Auth
   return toPem(LABEL, Buffer.from(AsnConvert.serialize(list)))
 }
 
-/** What a list says, and its number; throws when `pem` is none. */
+/** Parses the revocations and the CRL number. Throws if `pem` is not a CRL. */
 export function readRevocationList(pem: string): { revoked: Revocation[]; number: number } {
   const base64 = pem.replace(/-----[^-]+-----/g, '')
   const { tbsCertList } = AsnConvert.parse(Buffer.from(base64, 'base64'), x509.CertificateList)

@@ -1,4 +1,4 @@
-/** Takes certificates back: they go on the authority's revocation list, and their files out of the way of new ones. */
+/** Certificate revocation: adds certificates to the CA's CRL and renames their files to make room for new ones. */
 import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { CliError, exitCodes } from '../exit.ts'
@@ -8,8 +8,8 @@ import { CA_NAME, pathsOf } from './paths.ts'
 import { issueRevocationList, readRevocationList } from './revocation-list.ts'
 
 /**
- * Writes the folder's ca.crl anew, with every certificate that was made for one of `names` on it; gives its path.
- * Without names the list is as it was, or empty. What is listed stays listed.
+ * Rewrites ca.crl, adding every certificate issued to one of `names`, and returns its path. Existing entries are kept.
+ * Without names, the list is unchanged or empty.
  */
 export function revoke(folder: string, names: readonly string[], nowMs: number): string {
   const authority = loadAuthority(folder)
@@ -32,7 +32,7 @@ export function revoke(folder: string, names: readonly string[], nowMs: number):
   return path
 }
 
-/** What was listed before. One that cannot be read is not written over: it says who must not come in. */
+/** Reads the existing CRL. An unreadable one is never overwritten, because its revocations would be lost. */
 function listIn(path: string): ReturnType<typeof readRevocationList> {
   if (!existsSync(path)) return { revoked: [], number: 0 }
   try {
@@ -50,7 +50,7 @@ function serialsOf(folder: string, name: string): string[] {
   throw new CliError(exitCodes.failed, `There is no certificate of ${name} in ${folder}`)
 }
 
-/** Whoever has the old key must not get a new certificate for it. */
+/** Moves the key away too, so that whoever holds it cannot get a new certificate for it. */
 function setAside(folder: string, name: string): void {
   const { cert, key } = pathsOf(folder, name)
   for (const file of [cert, key]) if (existsSync(file)) renameSync(file, `${file}.revoked`)

@@ -1,11 +1,11 @@
-/** The certificates of a local cluster with TLS: made once, in DIR/tls, for this machine only. */
+/** Certificates for a local cluster with TLS. They are created once, in DIR/tls, for this machine only. */
 import { existsSync } from 'node:fs'
 import { pathsOf } from '../cert/paths.ts'
 import { type ClusterLayout, HOST, type LocalNode, tlsFolder } from './layout.ts'
 
 const DAYS = 3_650
 
-/** Makes what is missing; nothing for a cluster without TLS. */
+/** Creates any missing certificates. Does nothing for a cluster without TLS. */
 export async function makeCertificates(layout: ClusterLayout): Promise<void> {
   if (layout.nodes.every((node) => node.caFile === undefined)) return
   const { makeAuthority, makeCertificate } = await import('../cert/files.ts')
@@ -19,7 +19,7 @@ export async function makeCertificates(layout: ClusterLayout): Promise<void> {
   }
 }
 
-/** Further flags of `kvorum start` for a node with a certificate. */
+/** Extra `kvorum start` flags for a node with a certificate. */
 export function certificateFlags(layout: ClusterLayout, node: LocalNode): string[] {
   if (node.caFile === undefined) return []
   const { cert, key } = pathsOf(tlsFolder(layout.folder), node.name)

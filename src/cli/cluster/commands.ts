@@ -1,4 +1,4 @@
-/** The verbs of `kvorum cluster`, apart from starting: stop, status, kill, clean. */
+/** Implementation of `kvorum cluster stop`, `status`, `kill` and `clean`. */
 import { existsSync, readdirSync, rmdirSync, rmSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { confirm } from '../confirm.ts'
@@ -35,7 +35,7 @@ export async function stopCluster(
   tell({ stopped }, `Cluster stopped (${stopped.join(', ')}). Its data is kept.`)
 }
 
-/** Prints one line per node. Throws with the status of "no quorum" when there is no leader. */
+/** Prints one line per node. Throws with the "no quorum" exit status if there is no leader. */
 export async function showStatus(folder: string, json: boolean): Promise<void> {
   const layout = requireLayout(folder)
   const view = await viewCluster(layout.nodes)
@@ -81,7 +81,7 @@ export async function killOne(folder: string, wanted: string): Promise<void> {
   )
 }
 
-/** Removes everything of a stopped cluster, after `yes` or a confirmation on the terminal. */
+/** Removes all files of a stopped cluster. Asks for confirmation unless `yes` is set. */
 export async function cleanCluster(folder: string, yes: boolean): Promise<void> {
   const layout = loadLayout(folder)
   if (layout === null) {
@@ -110,7 +110,7 @@ export async function cleanCluster(folder: string, yes: boolean): Promise<void> 
   )
 }
 
-/** Removes the cluster's folder when nothing else is in it. Call without the lock. */
+/** Removes the cluster's directory if it is empty. Call it without holding the lock. */
 export function removeEmptyFolder(folder: string): void {
   if (existsSync(folder) && readdirSync(folder).length === 0) rmdirSync(folder)
 }

@@ -1,7 +1,8 @@
 /**
- * A cluster in the foreground: stays until Ctrl-C or SIGTERM, then stops the nodes; meanwhile it says when a node goes
- * or comes back and when the leader moves. A second Ctrl-C leaves at once and lets the nodes finish by themselves.
- * Nodes that ran before belong to another command: they are never stopped, and beside them it does not stay.
+ * Foreground mode of a local cluster: runs until Ctrl-C or SIGTERM, then stops the nodes. Meanwhile it reports nodes
+ * going down or up and leader changes. A second Ctrl-C exits at once and lets the nodes finish on their own. Nodes that
+ * were already running belong to another command: they are never stopped, and if there are any, this command does not
+ * wait.
  */
 import { setTimeout as pause } from 'node:timers/promises'
 import { exitCodes, narrate, note, printResult } from '../exit.ts'
@@ -12,8 +13,8 @@ import { findProcess, stopNodes } from './processes.ts'
 const WATCH_MS = 1_000
 
 /**
- * Launches by `launch`, stays, and returns when the nodes are stopped, by us or by someone else; returns at once when
- * some of them ran before. Interrupted while it launches, it stops what it started so far and ends the process.
+ * Calls `launch` and returns when the nodes have stopped, or at once if some were already running. If interrupted
+ * during the launch, it stops the nodes that it started and exits.
  */
 export async function runInForeground(folder: string, launch: () => Promise<ClusterLayout>): Promise<void> {
   const others = runningNodes(loadLayout(folder))
@@ -29,7 +30,7 @@ export async function runInForeground(folder: string, launch: () => Promise<Clus
   if (layout === undefined) process.exit(exitCodes.interrupted)
 }
 
-/** Aborts at Ctrl-C and the like, for whoever has to clean up then. The second time the process ends at once. */
+/** Returns a signal that aborts on SIGINT, SIGTERM or SIGHUP, to allow cleanup. A second one exits at once. */
 export function interruption(): AbortSignal {
   const interrupted = new AbortController()
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
@@ -41,7 +42,7 @@ export function interruption(): AbortSignal {
   return interrupted.signal
 }
 
-/** The names of the nodes that run. */
+/** The names of the running nodes. */
 function runningNodes(layout: ClusterLayout | null): ReadonlySet<string> {
   const nodes = layout?.nodes.filter((node) => findProcess(layout, node) !== null) ?? []
   return new Set(nodes.map(({ name }) => name))
@@ -66,7 +67,7 @@ function hints(layout: ClusterLayout, stop: string): string {
   ].join('\n')
 }
 
-/** Returns when interrupted, or when no node runs any more. */
+/** Returns when interrupted or when all nodes have stopped. */
 async function watch(layout: ClusterLayout, interrupted: AbortSignal): Promise<void> {
   const up = new Map<LocalNode, boolean>(layout.nodes.map((node) => [node, true]))
   let leader = (await viewCluster(layout.nodes)).leader
@@ -100,7 +101,7 @@ function tellChanges(layout: ClusterLayout, up: Map<LocalNode, boolean>): void {
   }
 }
 
-/** The interval of the watch, cut short by the interrupt. */
+/** Sleeps for one polling interval, or until interrupted. */
 async function pauseUnless(interrupted: AbortSignal): Promise<void> {
   try {
     await pause(WATCH_MS, undefined, { signal: interrupted })

@@ -1,6 +1,7 @@
 /**
- * Starting a local cluster: check every port, start what is down, say so at once, and wait until each node is ready and
- * one leads. A cluster that starts whole is led by node1, so that its roles can be told before anybody was elected.
+ * Startup of a local cluster: checks every port, starts and lists the nodes that are down, and waits until all are
+ * ready and there is a leader. When all nodes start together, node1 is made leader, so the roles can be printed before
+ * the election.
  */
 import type { ChildProcess } from 'node:child_process'
 import { Connection } from '../../client/connection.ts'
@@ -31,11 +32,11 @@ import { StartLines } from './start-lines.ts'
 
 const READY_LIMIT_MS = 60_000
 const ROLE_LIMIT_MS = 10_000
-/** Only after this long is a node that is not ready worth a word: on a busy machine an election takes its time. */
+/** Nodes that are not ready are reported only after this long, because elections are slow on a busy machine. */
 const PATIENCE_MS = 15_000
 const POLL_MS = 25
 
-/** Starts what is down in the cluster of `folder` (made by `wishes` when there is none) and prints it. */
+/** Starts the stopped nodes of the cluster in `folder` and prints the result. Creates the cluster if needed. */
 export async function launchCluster(
   folder: string,
   wishes: LayoutWishes,
@@ -76,7 +77,7 @@ export function roleWord(node: LocalNode, leader: string): string {
   return node.name === leader ? 'PRIMARY' : 'SECONDARY'
 }
 
-/** One line a node; without its role while nobody leads the nodes that run. */
+/** Prints one line per node. Roles are omitted while the running nodes have no leader. */
 function showNodes(layout: ClusterLayout, down: readonly LocalNode[], leader: string): StartLines {
   const lines = new StartLines(speaksJson() ? { write: () => {} } : process.stdout)
   for (const node of layout.nodes) {
@@ -90,7 +91,7 @@ function showNodes(layout: ClusterLayout, down: readonly LocalNode[], leader: st
   return lines
 }
 
-/** Waits for a leader, and names it when it is another than the one that was shown. */
+/** Waits for a leader, and prints its name if it differs from the one shown earlier. */
 async function requireLeader(layout: ClusterLayout, shown: string): Promise<string> {
   const leader = await poll({ timeoutMs: ROLE_LIMIT_MS, intervalMs: POLL_MS }, async () => {
     const view = await viewCluster(layout.nodes)
@@ -107,7 +108,7 @@ async function requireLeader(layout: ClusterLayout, shown: string): Promise<stri
   return leader
 }
 
-/** Running nodes keep what they were started with until they are stopped. */
+/** Rejects changes to the layout, because running nodes keep the settings that they started with. */
 function requireUnchanged(saved: ClusterLayout, wanted: ClusterLayout): void {
   const differ = (of: (layout: ClusterLayout) => unknown): boolean =>
     JSON.stringify(of(saved)) !== JSON.stringify(of(wanted))
@@ -130,7 +131,7 @@ const PORT_FLAGS = [
   { flag: '--peer-port', key: 'peerPort', other: 19_091 },
 ] as const
 
-/** Refuses with the holder of every port that is taken, and what can be done. */
+/** Throws if a port is in use, naming the process that holds it and suggesting a fix. */
 async function requireFreePorts(nodes: readonly LocalNode[]): Promise<void> {
   const problems: string[] = []
   const remedies = new Set<string>()
@@ -148,7 +149,7 @@ async function requireFreePorts(nodes: readonly LocalNode[]): Promise<void> {
   if (problems.length === 0) return
   const stop =
     pids.size > 0 ? `stop what holds them: kill ${[...pids].join(' ')}` : 'find the holder: lsof -i'
-  // In a fresh checkout there is no command `kvorum` yet.
+  // A fresh checkout has no `kvorum` command yet.
   const start = process.env.npm_lifecycle_event === 'start' ? 'npm start --' : 'kvorum cluster start'
   const move = `or take other ports: ${start} ${[...remedies].join(' ')}`
   throw new CliError(exitCodes.failed, problems.join('\n'), `${stop}\n${move}`)
@@ -172,7 +173,7 @@ async function waitUntilReady(
     const reports = await Promise.all(
       started.map(async ({ node }) => ({ node, missing: await readiness(node) })),
     )
-    // What was said below the nodes' lines has moved them out of reach.
+    // Once a message has been printed below the nodes' lines, they can no longer be updated.
     if (!told) for (const report of reports) if (report.missing === '') onReady(report.node)
     missing = reports.flatMap((report) =>
       report.missing === '' ? [] : [`${report.node.name}: ${report.missing}`],
@@ -188,7 +189,7 @@ async function waitUntilReady(
   throw new CliError(exitCodes.noQuorum, message, 'kvorum cluster logs, kvorum cluster status')
 }
 
-/** A node that ends while it starts has said why in its log. */
+/** Throws if the node has exited during startup. Its log gives the reason. */
 function requireAlive(layout: ClusterLayout, node: LocalNode, child: ChildProcess): void {
   if (child.exitCode === null && child.signalCode === null) return
   const how = child.signalCode ?? `exit status ${child.exitCode}`
@@ -201,7 +202,7 @@ function requireAlive(layout: ClusterLayout, node: LocalNode, child: ChildProces
   )
 }
 
-/** Hands leadership to `wanted` and waits until every node follows it, for ten seconds at most. */
+/** Transfers leadership to `wanted` and waits up to ten seconds for every node to follow it. */
 async function leadWith(layout: ClusterLayout, wanted: LocalNode, password: string): Promise<void> {
   const everyone = { timeoutMs: ROLE_LIMIT_MS, intervalMs: POLL_MS }
   await poll(everyone, async () => {
@@ -213,7 +214,7 @@ async function leadWith(layout: ClusterLayout, wanted: LocalNode, password: stri
   })
 }
 
-/** A transfer may be refused while an election is under way: the caller asks again. */
+/** A transfer may be refused during an election. The caller retries. */
 async function transferTo(wanted: LocalNode, password: string): Promise<void> {
   const { server, caFile } = localNode(wanted)
   try {
@@ -232,7 +233,7 @@ async function transferTo(wanted: LocalNode, password: string): Promise<void> {
   }
 }
 
-/** The one that the nodes are started with by a flag. */
+/** The value of the --password flag that the nodes are started with. */
 function passwordIn(nodeArguments: readonly string[]): string | undefined {
   const at = nodeArguments.findLastIndex((word) => /^--password(?:=|$)/.test(word))
   const [flag, value] = nodeArguments.slice(at)

@@ -1,5 +1,5 @@
 /**
- * Which nodes a local cluster has, on which ports, and where their files are. Decided at the first start and kept in
+ * Layout of a local cluster: its nodes, their ports and their files. It is chosen at the first start and saved in
  * cluster.json, so that every later command finds the same cluster.
  *
  *   DIR/cluster.json   the layout            DIR/node1/      data of node1
@@ -29,34 +29,34 @@ export interface LocalNode {
   readonly redisPort: number
   readonly httpPort: number
   readonly peerPort: number
-  /** Authority of the cluster's own certificates; absent = no TLS. */
+  /** The CA of the cluster's certificates. Absent without TLS. */
   readonly caFile?: string
 }
 
-/** The earlier systems whose clients a local cluster can serve: how its nodes answer lines of text (--inline). */
+/** The --inline reply format for each earlier system whose clients a local cluster can serve. */
 export const compatInline = { s1: 'json', s2: 'plain' } as const
 export type Compat = keyof typeof compatInline
 
 export interface ClusterLayout {
-  /** Absolute. */
+  /** An absolute path. */
   readonly folder: string
   readonly nodes: readonly LocalNode[]
-  /** Null: no earlier system. */
+  /** Null if no earlier system is emulated. */
   readonly compat: Compat | null
 }
 
-/** What the user asked for; absent = as saved, or the default. */
+/** The user's flags. An absent one means the saved value, or the default. */
 export interface LayoutWishes {
   readonly nodes?: number
   readonly redisPort?: number
   readonly httpPort?: number
   readonly peerPort?: number
-  /** With certificates of its own. */
+  /** Use TLS with generated certificates. */
   readonly tls?: boolean
   readonly compat?: Compat
 }
 
-/** Certificates of a cluster with TLS. */
+/** The directory for the cluster's certificates. */
 export function tlsFolder(folder: string): string {
   return join(resolve(folder), 'tls')
 }
@@ -112,7 +112,7 @@ export function requireLayout(folder: string): ClusterLayout {
   throw new CliError(exitCodes.failed, `There is no cluster in ${resolve(folder)}`, 'kvorum cluster start')
 }
 
-/** Written aside and renamed: a crash leaves the old file or the new one. */
+/** Writes a temporary file and renames it, so a crash leaves either the old or the new layout. */
 export function saveLayout(layout: ClusterLayout): void {
   mkdirSync(layout.folder, { recursive: true })
   const path = layoutFile(layout)
@@ -139,7 +139,7 @@ export function newLayout(folder: string, wishes: LayoutWishes): ClusterLayout {
   return { folder: resolve(folder), nodes, compat: wishes.compat ?? null }
 }
 
-/** The saved layout with the wished client ports; its size and its peer ports are part of the cluster's own data. */
+/** Applies new client ports to the saved layout. Size and peer ports are cluster state and cannot change. */
 export function adaptLayout(saved: ClusterLayout, wishes: LayoutWishes): ClusterLayout {
   const size = saved.nodes.length
   if (wishes.nodes !== undefined && wishes.nodes !== size) {

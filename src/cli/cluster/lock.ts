@@ -1,10 +1,10 @@
-/** One command at a time changes a local cluster: two concurrent starts would each start every node. */
+/** Lock file for a local cluster. Without it, two concurrent starts would each start every node. */
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { processIdentity } from '../../server/process-identity.ts'
 import { CliError, exitCodes } from '../exit.ts'
 
-/** Runs `work` while holding the folder's lock; a lock whose holder is gone counts for nothing. */
+/** Runs `work` while holding the directory's lock. A lock whose holder has exited is taken over. */
 export async function withLock<T>(folder: string, work: () => Promise<T>): Promise<T> {
   mkdirSync(folder, { recursive: true })
   const path = join(folder, 'lock')

@@ -1,4 +1,4 @@
-/** `kvorum cluster logs`: the last lines of one node's log or of all of them in order of time, and what follows. */
+/** Implementation of `kvorum cluster logs`: tails one node's log, or all logs merged by time. */
 import { type FSWatcher, openSync, readFileSync, readSync, statSync, watch } from 'node:fs'
 import { parseJsonObject } from '../../lib/json.ts'
 import { prettyLine } from '../../lib/pretty-log.ts'
@@ -9,12 +9,12 @@ import { type ClusterLayout, type LocalNode, logFile } from './layout.ts'
 
 export interface LogRequest {
   readonly nodes: readonly LocalNode[]
-  /** Lines shown of what was logged before. */
+  /** Number of existing lines to show. */
   readonly lines: number
   readonly follow: boolean
 }
 
-/** Prints; with `follow` it does not return until the process is interrupted. */
+/** Prints the logs. With `follow`, it runs until the process is interrupted. */
 export async function showLogs(layout: ClusterLayout, request: LogRequest): Promise<void> {
   const old = request.nodes.flatMap((node) => stampedLines(logFile(layout, node)))
   old.sort((a, b) => (a.stamp < b.stamp ? -1 : Number(a.stamp > b.stamp)))
@@ -29,7 +29,7 @@ function show(line: string): void {
   else process.stdout.write(process.stdout.isTTY ? prettyLine(harmless(line), true) : `${line}\n`)
 }
 
-/** Records hold what clients have sent. */
+/** Escapes a record for the terminal, because records contain client input. */
 function harmless(line: string): string {
   const record = parseJsonObject(line)
   if (record === null) return terminalText(line)
@@ -41,7 +41,7 @@ interface StampedLine {
   readonly stamp: string
 }
 
-/** A line without a time of its own (a stack, a message of Node.js) stays behind the line before it. */
+/** A line without a timestamp (a stack trace, a Node.js message) inherits that of the previous line. */
 function stampedLines(path: string): StampedLine[] {
   if (statSync(path, { throwIfNoEntry: false }) === undefined) return []
   const found: StampedLine[] = []

@@ -1,9 +1,9 @@
-/** Who holds a TCP port: asked before anything is started, so that the answer is a name and not EADDRINUSE. */
+/** Lookup of the process that holds a TCP port, so that a start can name it instead of failing with EADDRINUSE. */
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs'
 import { createServer } from 'node:net'
 
 export interface PortHolder {
-  /** null when the operating system does not tell (another user's process, or not Linux). */
+  /** Null if unknown: another user's process, or not Linux. */
   readonly pid: number | null
   /** The command line, shortened; '' when not known. */
   readonly command: string
@@ -35,7 +35,7 @@ function findHolder(port: number): PortHolder {
   return { pid: null, command: '' }
 }
 
-/** Inodes of the sockets that listen on the port, by a table of the kernel (proc(5)). */
+/** Inodes of the sockets that listen on the port, from a kernel table (proc(5)). */
 function listeningSockets(file: string, port: number): string[] {
   const wanted = `:${port.toString(16).toUpperCase().padStart(4, '0')}`
   const rows = readOrEmpty(file).split('\n').slice(1)

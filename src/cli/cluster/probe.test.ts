@@ -1,4 +1,4 @@
-/** What the command line learns of the nodes of a local cluster, with a password and without knowing it. */
+/** Tests of probing password-protected nodes without knowing the password. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { freePorts } from '../../testing/free-ports.ts'

@@ -1,4 +1,4 @@
-/** What a running node says of itself, asked through its public doors: /readyz, /health and KVORUM STATUS. */
+/** Status probes of a running node through its public frontends: /readyz, /health and KVORUM STATUS. */
 import { readFileSync } from 'node:fs'
 import type { Connection } from '../../client/connection.ts'
 import { replyText } from '../../client/reply.ts'
@@ -6,7 +6,7 @@ import { HttpExchange, type TextResponse } from '../http-exchange.ts'
 import { connectTarget, type TargetOptions } from '../target.ts'
 import { HOST, type LocalNode } from './layout.ts'
 
-/** A busy node must not be taken for one that is down; one that is down refuses at once. */
+/** Long enough that a busy node is not taken for down. A node that is down refuses the connection at once. */
 const ASK_LIMIT_MS = 3_000
 
 /** The parts of a node's status (api/execute.ts, NodeStatus) that the command line uses. */
@@ -18,7 +18,7 @@ export interface StatusReport {
   readonly leader: string
   readonly ready: boolean
   readonly reasons: readonly string[]
-  /** What readiness is made of. */
+  /** The individual readiness checks. */
   readonly checks: readonly { readonly name: string; readonly failure: string | null }[]
   readonly quorum: boolean
   readonly clusterId: string
@@ -28,7 +28,7 @@ export interface StatusReport {
   readonly commitIndex: number
   readonly appliedIndex: number
   readonly revision: number
-  /** Programs of the levels below 9 do not tell it. */
+  /** Absent from binaries that only support cluster versions below 9. */
   readonly engineLevel?: number
   readonly space: string
   readonly keyspace: readonly { readonly database: number; readonly keys: number; readonly expires: number }[]
@@ -41,13 +41,13 @@ export interface PeerReport {
   readonly learner: boolean
   readonly reachable: boolean
   readonly matchIndex: number
-  /** null when never heard. */
+  /** Null if the peer has never been heard from. */
   readonly lastHeardMs: number | null
   readonly redisAddress: string
   readonly httpAddress: string
 }
 
-/** '' when the node is ready, else why not. */
+/** Returns '' if the node is ready, otherwise the reason. */
 export async function readiness(node: LocalNode): Promise<string> {
   try {
     const { status, text } = await ask(node, '/readyz')
@@ -68,7 +68,7 @@ function ask({ httpPort, caFile }: LocalNode, path: string): Promise<TextRespons
   }).text()
 }
 
-/** Of a readiness report only what is missing ('[-]leader failed: no leader' is 'leader: no leader'). */
+/** Extracts the failed readiness checks: '[-]leader failed: no leader' becomes 'leader: no leader'. */
 function failingLines(body: string): string {
   const lines = body.split('\n').filter((line) => line.trim() !== '')
   const failing = lines.flatMap((line) => {
@@ -78,16 +78,16 @@ function failingLines(body: string): string {
   return (failing.length > 0 ? failing : lines).join('; ') || 'not ready'
 }
 
-/** Whom a node takes for the leader, and what it is itself; told to everybody, without a password. */
+/** A node's role and the leader that it follows. Reading it requires no password. */
 export interface RoleReport {
   readonly name: string
   readonly role: string
   readonly term: number
-  /** '' when it knows none. */
+  /** '' if the node knows no leader. */
   readonly leader: string
 }
 
-/** Null when it does not answer within three seconds. */
+/** Returns null if the node does not respond within three seconds. */
 export async function nodeRole(node: LocalNode): Promise<RoleReport | null> {
   try {
     const { status, text } = await ask(node, '/health')
@@ -99,12 +99,12 @@ export async function nodeRole(node: LocalNode): Promise<RoleReport | null> {
   }
 }
 
-/** Asks through an open connection. */
+/** Fetches the status over an open connection. */
 export async function fetchStatus(connection: Connection): Promise<StatusReport> {
   return JSON.parse(replyText(await connection.command('KVORUM', 'STATUS')) ?? '{}')
 }
 
-/** The same of a node that nobody is connected with. */
+/** Fetches the status over a new connection. */
 export async function statusOf(target: TargetOptions): Promise<StatusReport> {
   const connection = await connectTarget(target)
   try {
@@ -114,10 +114,10 @@ export async function statusOf(target: TargetOptions): Promise<StatusReport> {
   }
 }
 
-/** The leader by the newest term among those who claim to lead, and who answered at all. */
+/** Each node's report (null if it did not respond), and the self-declared leader with the highest term. */
 export interface ClusterView {
   readonly reports: readonly (RoleReport | null)[]
-  /** '' when no node that answers claims to lead. */
+  /** '' if no responding node claims to be leader. */
   readonly leader: string
 }
 

@@ -1,6 +1,6 @@
 /**
- * The nodes of a local cluster as processes: started detached, so that they outlive the command that started them,
- * and found again by pid file and identity. A pid file whose process is gone, or is another by now, means: down.
+ * Process management for a local cluster. Nodes are started detached, so they outlive the command, and are found again
+ * by pid file and process identity. A node is down if its process has exited or its pid has been reused.
  */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { closeSync, openSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs'
@@ -12,14 +12,14 @@ import { certificateFlags } from './certificates.ts'
 import type { ClusterLayout, LocalNode } from './layout.ts'
 import { dataFolder, HOST, logFile, pidFile } from './layout.ts'
 
-/** Settings of the caller's environment that are one node's own and must not reach all of them. */
+/** Environment variables that apply to a single node and must not be inherited by all of them. */
 const OWN_VARIABLES = ['KVORUM_ADVERTISE_REDIS', 'KVORUM_ADVERTISE_HTTP', 'KVORUM_NODE_PROGRAM']
-/** A log larger than this is set aside when its node starts. */
+/** A log larger than this is rotated when its node starts. */
 const LOG_BYTES_MAX = 64 * 1024 * 1024
-/** A node has 5 s to leave (R17); what is longer is a hang. */
+/** A node shuts down within 5 s (R17), so one that takes this long is hung. */
 const STOP_LIMIT_MS = 10_000
 
-/** The program that is started as a node; KVORUM_NODE_PROGRAM replaces it in tests. */
+/** The script that is run as a node. Tests override it with KVORUM_NODE_PROGRAM. */
 function nodeProgram(): string {
   return process.env.KVORUM_NODE_PROGRAM ?? packageFile('bin/kvorum.js')
 }
@@ -53,7 +53,7 @@ export function startNode(layout: ClusterLayout, node: LocalNode, more: readonly
   return child
 }
 
-/** The id of the node's process, or null when it does not run. */
+/** The node's pid, or null if it is not running. */
 export function findProcess(layout: ClusterLayout, node: LocalNode): number | null {
   let text: string
   try {
@@ -66,7 +66,7 @@ export function findProcess(layout: ClusterLayout, node: LocalNode): number | nu
   return identity !== '' && processIdentity(pid) === identity ? pid : null
 }
 
-/** Ends the nodes together: SIGTERM, and SIGKILL for what still runs after 10 s. Returns who had to be killed. */
+/** Stops the nodes in parallel with SIGTERM, then SIGKILL after 10 s. Returns those that had to be killed. */
 export async function stopNodes(
   layout: ClusterLayout,
   nodes: readonly LocalNode[],
@@ -88,7 +88,7 @@ export async function killNode(layout: ClusterLayout, node: LocalNode): Promise<
   return pid
 }
 
-/** The last lines of a node's log: what to show when it ended unexpectedly. */
+/** The last lines of a node's log, shown when it exits unexpectedly. */
 export function lastLogLines(layout: ClusterLayout, node: LocalNode, count: number): string[] {
   try {
     const lines = readFileSync(logFile(layout, node), 'utf8').split('\n')

@@ -1,4 +1,4 @@
-/** The lines of nodes that start, on a terminal and elsewhere. */
+/** Tests of the startup progress lines, with and without a terminal. */
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { StartLines } from './start-lines.ts'
@@ -17,7 +17,7 @@ class FakeScreen {
     this.written += text
   }
 
-  /** What a reader sees, with cursor movements carried out. */
+  /** The visible rows after cursor movements have been applied. */
   rows(): string[] {
     const rows: string[] = ['']
     let row = 0

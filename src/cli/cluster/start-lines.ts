@@ -1,9 +1,9 @@
 /**
- * What a start shows of its nodes: one line each at once, and on a terminal a tick at its end as soon as the node is
- * ready. Elsewhere lines are never changed afterwards.
+ * Startup progress display: one line per node, printed at once. On a terminal, a tick is appended when the node is
+ * ready. Other output is never modified.
  */
 
-/** The part of a terminal's stream that is used. */
+/** The subset of a terminal stream that this class uses. */
 export interface Screen {
   readonly isTTY?: boolean
   readonly columns?: number
@@ -26,7 +26,7 @@ export class StartLines {
     this.#screen.write(`${text}\n`)
   }
 
-  /** The cursor must stand below the last line that was added. */
+  /** The cursor must be just below the last line added. */
   tick(name: string): void {
     if (this.#ready.has(name) || !this.#canTick()) return
     const index = this.#lines.findIndex((line) => line.name === name)
@@ -37,7 +37,7 @@ export class StartLines {
     this.#screen.write(`\x1b[${up}A\r${line.text}${READY}\x1b[${up}B\r`)
   }
 
-  /** A line that wraps stands on two rows, and the count of rows would be wrong. */
+  /** A wrapped line takes two rows, which would break the row count. */
   #canTick(): boolean {
     const width = Math.max(...this.#lines.map(({ text }) => text.length + READY.length))
     return this.#screen.isTTY === true && width < (this.#screen.columns ?? 0)

@@ -1,4 +1,4 @@
-/** `kvorum demo interactive`: a prompt with the verbs of KV-Store's own example client. */
+/** `kvorum demo interactive`: a prompt with the commands of KV-Store's example client. */
 import { createInterface } from 'node:readline'
 import type { JsonValue, KVStoreClient } from '../../client/compat/kv-store-client.ts'
 import { readJson, writeJson } from '../../lib/exact-json.ts'
@@ -50,7 +50,7 @@ async function answer(client: KVStoreClient, line: string): Promise<string> {
   return typeof result === 'string' ? result : JSON.stringify(result)
 }
 
-/** JSON where it is JSON with numbers that the client can keep as they were typed, else the text itself. */
+/** Parses the text as JSON if that preserves its numbers exactly. Otherwise returns the text. */
 function parsed(text: string): JsonValue {
   try {
     const value = JSON.parse(text) as JsonValue

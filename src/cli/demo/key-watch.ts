@@ -1,4 +1,4 @@
-/** A watch of one key over HTTP, for the demo: collects the values that the key takes. */
+/** HTTP watch of one key for the demo. It collects the key's successive values. */
 import { get, type IncomingMessage } from 'node:http'
 import { createInterface } from 'node:readline'
 import { HOST, type LocalNode } from '../cluster/layout.ts'
@@ -17,7 +17,7 @@ export class KeyWatch {
   readonly #response: IncomingMessage
   readonly #values: string[] = []
 
-  /** From the oldest change that the node keeps. */
+  /** Starts from the oldest change that the node retains. */
   static open(node: LocalNode, key: string): Promise<KeyWatch> {
     const query = new URLSearchParams({ key, after: '0', format: 'ndjson' })
     const password = clientPassword()
@@ -37,7 +37,7 @@ export class KeyWatch {
     })
   }
 
-  /** The values in the order in which they came, once there are `count`; what came until then after ten seconds. */
+  /** Returns the values in order once there are `count`, or those received so far after ten seconds. */
   async values(count: number): Promise<readonly string[]> {
     const timing = { timeoutMs: LIMIT_MS, intervalMs: POLL_MS }
     await poll(timing, () => (this.#values.length >= count ? true : null))

@@ -41,7 +41,7 @@ async function basic(stage: Stage, client: KVStoreClient): Promise<void> {
   stage.check('status()', status.status === 'OK' ? status.role : status.message, 'primary')
 }
 
-/** Secondaries refuse this protocol's reads; a Redis client may read on any node, and sees what was just written. */
+/** Secondaries reject reads in this protocol, but a Redis client reads the latest write on any node. */
 async function replication(stage: Stage, client: KVStoreClient): Promise<void> {
   for (let i = 1; i <= 3; i++) await client.set(`replicated-${i}`, `value-${i}`)
   for (const { node_id, address } of await stage.nodes()) {

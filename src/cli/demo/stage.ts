@@ -1,6 +1,6 @@
 /**
- * Where a demo runs: the cluster that answers lines of JSON at the given port, or a temporary one of three nodes, which
- * is removed afterwards. Counts what the scenes expected and did not find.
+ * The cluster that a demo runs on: an existing one that speaks JSON lines on the given port, or a temporary three-node
+ * one. It also counts failed checks.
  */
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -20,7 +20,7 @@ import { clientPassword } from '../target.ts'
 
 const PROBE_MS = 1_000
 const NODES = 3
-/** Ports of a temporary cluster: three blocks of three, looked for from here on. */
+/** The range searched for a temporary cluster's ports, which are three blocks of three. */
 const FIRST_PORT = 10_000
 const LAST_PORT = 20_000
 const BLOCK = 3 * NODES
@@ -50,13 +50,13 @@ export class Stage {
     return new KVStoreClient({ host: this.host, port: this.port, password: clientPassword() })
   }
 
-  /** Every member, as the cluster tells it. */
+  /** All members, as reported by the cluster. */
   async nodes(): Promise<DemoNode[]> {
     const reply = parseJsonObject<{ nodes: DemoNode[] }>(await this.ask(`${this.host}:${this.port}`, 'NODES'))
     return reply?.nodes ?? []
   }
 
-  /** One line to one node, whatever its role; the reply line. */
+  /** Sends one line to one node, whatever its role, and returns the reply line. */
   async ask(address: string, line: string): Promise<string> {
     const { host, port } = must(parseHostPort(address), address)
     const lines = await JsonLines.open(host, port, PROBE_MS)
@@ -69,7 +69,7 @@ export class Stage {
     }
   }
 
-  /** Prints what was done and whether its result is the wanted one. */
+  /** Prints a step and whether its result is the expected one. */
   check(what: string, result: unknown, wanted: unknown): void {
     const shown = JSON.stringify(result)
     const ok = shown === JSON.stringify(wanted)
@@ -81,8 +81,8 @@ export class Stage {
 }
 
 /**
- * The cluster at the address, or null when nothing listens there. What answers otherwise than in JSON is an error only
- * when the user has `chosen` the address.
+ * Returns the cluster at the address, or null if nothing listens there. A server that does not reply in JSON is an
+ * error only if the user has `chosen` the address.
  */
 export async function findStage(host: string, port: number, chosen: boolean): Promise<Stage | null> {
   const stage = new Stage(host, port)
@@ -98,7 +98,7 @@ export async function findStage(host: string, port: number, chosen: boolean): Pr
   throw new CliError(exitCodes.failed, message, 'kvorum cluster start --compat s1, or another --port')
 }
 
-/** Runs `scenes` on a cluster of their own, which is removed afterwards, also when they are interrupted. */
+/** Runs `scenes` on a temporary cluster, which is removed afterwards, even after an interrupt. */
 export async function onTemporaryCluster(
   scenes: (stage: Stage, layout: ClusterLayout) => Promise<void>,
 ): Promise<Stage> {
@@ -127,11 +127,11 @@ export async function onTemporaryCluster(
     await rm(folder, { recursive: true, force: true })
     narrate('The temporary cluster and its data are removed.')
   }
-  // What was interrupted would go on.
+  // Exit after an interrupt, because the scenes would otherwise keep running.
   return stage ?? process.exit(exitCodes.interrupted)
 }
 
-/** The first of nine ports in a row that nobody listens on. */
+/** Returns the first of nine consecutive free ports. */
 async function freeBlock(): Promise<number> {
   for (let attempt = 0; attempt < ATTEMPTS; attempt++) {
     const base = FIRST_PORT + Math.floor((Math.random() * (LAST_PORT - FIRST_PORT)) / BLOCK) * BLOCK

@@ -1,6 +1,6 @@
 /**
- * The first scene of `kvorum demo`: what this database is for. Any node takes writes, a watch tells of each, the leader
- * is killed meanwhile, and nothing is lost. It runs on a cluster of its own only, because it kills a process.
+ * The first scene of `kvorum demo`: any node accepts writes, a watch reports each one, and nothing is lost when the
+ * leader is killed. It runs only on a temporary cluster, because it kills a process.
  */
 import { Connection } from '../../client/connection.ts'
 import { replyText } from '../../client/reply.ts'
@@ -15,7 +15,7 @@ import { KeyWatch } from './key-watch.ts'
 import type { Stage } from './stage.ts'
 
 const COUNTER = 'tour/visits'
-/** Visits before the leader is killed, and after another leads. */
+/** Number of increments before the leader is killed, and again after the failover. */
 const VISITS = 100
 const FAILOVER_LIMIT_MS = 30_000
 const POLL_MS = 20
@@ -57,7 +57,7 @@ export async function tour(stage: Stage, layout: ClusterLayout): Promise<void> {
   stage.check(`GET ${COUNTER} on ${leader.name}`, Number(await ask(leader, 'GET', COUNTER)), visits)
 }
 
-/** One visit after the other, until the leader was killed and another has led for a while. */
+/** Increments the counter before, during and after a failover. */
 async function countWhileLeaderDies(
   layout: ClusterLayout,
   leader: LocalNode,
@@ -99,7 +99,7 @@ async function nextLeader(killed: LocalNode, witness: LocalNode): Promise<string
   return next
 }
 
-/** How far the values count 1, 2, 3 ... without a gap. */
+/** The length of the prefix that counts 1, 2, 3 ... without a gap. */
 function countedUp(values: readonly (number | string)[]): number {
   const wrong = values.findIndex((value, index) => Number(value) !== index + 1)
   return wrong === -1 ? values.length : wrong

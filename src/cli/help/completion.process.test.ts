@@ -1,4 +1,4 @@
-/** The script for bash, run by bash. */
+/** Tests of the bash completion script, run in bash. */
 import assert from 'node:assert/strict'
 import { spawnSync } from 'node:child_process'
 import { test } from 'node:test'
@@ -11,7 +11,7 @@ const program = buildProgram()
 program.command("odd$(echo>&2)`echo>&2`'*").description("it's $(echo>&2)")
 const script = completions.bash(verbTree(program))
 
-/** The cursor stands at the end of the last word. */
+/** The completions offered with the cursor at the end of the last word. */
 function offered(...words: string[]): string[] {
   const input = `${script}\nCOMP_WORDS=(kvorum "$@"); COMP_CWORD=$#; _kvorum; printf '%s\\n' "\${COMPREPLY[@]}"`
   const { stdout, stderr } = spawnSync('bash', ['-s', '--', ...words], { input, encoding: 'utf8' })

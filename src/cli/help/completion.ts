@@ -1,6 +1,6 @@
 /**
- * Scripts that complete verbs, flags and their choices in bash, zsh and fish. Each follows the words of the line to a
- * place in the tree ('kvorum cluster start'), and offers what is there. Every name is quoted, and no shell expands it.
+ * Shell completion scripts for bash, zsh and fish. Each follows the typed words to a node of the command tree ('kvorum
+ * cluster start') and offers its subcommands, flags and choices. Every name is quoted against expansion.
  */
 import type { Flag, Verb } from './verb-tree.ts'
 
@@ -29,19 +29,19 @@ function flagOffers(flags: readonly Flag[]): Offer[] {
   return flags.flatMap(({ names, description }) => names.map((name): Offer => [name, brief(description)]))
 }
 
-/** Its first sentence. */
+/** The first sentence of a description. */
 function brief(description: string): string {
   return description.replace(/\s+/g, ' ').replace(/[.;](?: .*)?$/, '')
 }
 
-/** How a shell is told what there is at a place. */
+/** Shell-specific syntax for the completion table. */
 interface Dialect {
   readonly quote: (text: string) => string
   readonly offer: (offer: Offer) => string
   readonly branch: (key: string, lists: readonly (readonly [name: string, words: string])[]) => string
 }
 
-/** For each place its verbs, offers, flags and flags with values; for 'PLACE --flag' the choices of that value. */
+/** One branch per command path (subcommands, suggestions, flags), and one per 'PATH --flag' that has choices. */
 function branches(root: Verb, { quote, offer, branch }: Dialect): string {
   const list = (words: readonly string[]): string => words.map(quote).join(' ')
   const all = placesOf(root).flatMap(({ path, verb }) => [
@@ -64,7 +64,7 @@ function posixQuote(text: string): string {
   return `'${text.replaceAll("'", `'\\''`)}'`
 }
 
-/** The function that sets the lists, which bash and zsh read alike. */
+/** The table lookup function, which bash and zsh share. */
 function posixTable(root: Verb, offer: Dialect['offer']): string {
   const branch: Dialect['branch'] = (key, lists) =>
     `    ${posixQuote(key)}) ${lists.map(([name, words]) => `${name}=(${words})`).join('; ')} ;;`

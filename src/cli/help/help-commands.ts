@@ -1,4 +1,4 @@
-/** `kvorum help` and `kvorum completion`: both tell what the program itself holds, whoever has added it. */
+/** `kvorum help` and `kvorum completion`. Both are derived from the registered commands. */
 import { Argument, type Command } from 'commander'
 import { printResult } from '../exit.ts'
 import { speaksJson } from '../output/json.ts'

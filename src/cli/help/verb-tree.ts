@@ -1,11 +1,11 @@
-/** The verbs of a program as plain data: what completions are made of, and what `help --json` prints. */
+/** The command tree as plain data, used for shell completion and printed by `help --json`. */
 import type { Command } from 'commander'
 
 export interface Flag {
   /** '-u', '--url' */
   readonly names: readonly string[]
   readonly description: string
-  /** The next word is its value. */
+  /** Whether the next word is the flag's value. */
   readonly takes_value: boolean
   readonly choices: readonly string[]
 }
@@ -14,9 +14,9 @@ export interface Verb {
   readonly name: string
   readonly description: string
   readonly usage: string
-  /** Of its arguments, where they are few. */
+  /** The allowed values of its arguments, if they are enumerated. */
   readonly choices: readonly string[]
-  /** With those of the verbs above it, which hold for it as well. */
+  /** Includes the flags inherited from parent commands. */
   readonly flags: readonly Flag[]
   readonly verbs: readonly Verb[]
 }

@@ -1,4 +1,4 @@
-/** Keys as the HTTP API tells them, as the fields of a line. */
+/** Helpers that turn the HTTP API's key items into output fields. */
 import type { ItemJson } from '../../client/keys/entry.ts'
 import type { KeyJson } from '../../client/keys/key.ts'
 import { bytesIn } from '../output/json.ts'
@@ -12,7 +12,7 @@ export function typeOf({ members, type }: ItemJson): string {
   return members === undefined ? 'string' : (type ?? '')
 }
 
-/** Of a collection what it is, in brackets. */
+/** A string's value, or a collection's type and size in parentheses. */
 export function contentOf(item: ItemJson): Buffer {
   if (item.members !== undefined) return Buffer.from(`(${item.type}, ${counted(item.members, 'member')})`)
   return bytesIn(item, 'value') ?? Buffer.alloc(0)

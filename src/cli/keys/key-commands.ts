@@ -1,4 +1,4 @@
-/** `kvorum scan|watch|txn`: their arguments. The work, which goes over HTTP, is loaded when one of them runs. */
+/** Definitions of `kvorum scan`, `watch` and `txn`. The implementations use HTTP and are loaded lazily. */
 import { type Command, InvalidArgumentError, Option } from 'commander'
 import { targetOf, wholeNumber, withExamples, withJson } from '../verb.ts'
 import type { ScanOptions } from './scan.ts'

@@ -1,6 +1,6 @@
 /**
- * The client library's link to the cluster that the options name: it repeats requests at other nodes and applies no
- * write twice. The verbs use it below `Client`, which decodes values by their media type, for they must show the bytes.
+ * Opens the client library's `Link`, which fails over between nodes and never applies a write twice. Subcommands bypass
+ * `Client`, because it decodes values by media type and they must print the raw bytes.
  */
 import { Link } from '../../client/link/link.ts'
 import { whyNot } from '../../client/socket.ts'
@@ -11,7 +11,7 @@ import { fetchOver } from '../http-exchange.ts'
 import { type SqlServer, sqlServers } from '../sql/servers.ts'
 import { candidates, type TargetOptions, tlsOptions } from '../target.ts'
 
-/** The longest time that a timer takes. */
+/** The maximum delay of a timer. */
 const NO_LIMIT_MS = 2 ** 31 - 1
 const NAME_HTTP_PORT = 'kvorum -u http://host:port, with the HTTP port as it is reached from here'
 
@@ -37,7 +37,7 @@ export async function openLink(target: TargetOptions, onRetry?: (error: Error) =
   })
 }
 
-/** As for `get`, and unlike for `sql`: KVORUM_NODE wins over KVORUM_URL, and --tls over http://. */
+/** As for `get`, and unlike `sql`, KVORUM_NODE overrides KVORUM_URL, and --tls overrides http://. */
 async function serversOf(target: TargetOptions): Promise<readonly SqlServer[]> {
   const node = target.url === undefined ? (target.node ?? process.env.KVORUM_NODE) : undefined
   const servers = await sqlServers(node === undefined ? target : { ...target, node }, {}, refuseForwarded)
@@ -53,7 +53,7 @@ async function serversOf(target: TargetOptions): Promise<readonly SqlServer[]> {
   )
 }
 
-/** Behind a tunnel or a port of a container, 127.0.0.1:8080 of the node is not that of here, where another may run. */
+/** Through a tunnel or a container port, the node's 127.0.0.1:8080 is not ours, where another server may run. */
 function refuseForwarded({ redisAddress, httpAddress }: StatusReport, { port }: HostPort): void {
   const told = [redisAddress, httpAddress].map(parseHostPort)
   if (!told.every((place) => place !== null && isLoopbackHost(place.host) && place.port !== port)) return
@@ -61,7 +61,7 @@ function refuseForwarded({ redisAddress, httpAddress }: StatusReport, { port }: 
   throw new CliError(exitCodes.unreachable, message, NAME_HTTP_PORT)
 }
 
-/** The link would go on trying until its time is over; who has mistyped an address wants to hear of it now. */
+/** Fails fast on a mistyped address. The link itself would retry until its timeout. */
 async function requireOne(servers: readonly SqlServer[], timeoutMs: number): Promise<void> {
   const over = new AbortController()
   const timer = setTimeout(() => over.abort(), timeoutMs)

@@ -1,4 +1,4 @@
-/** `kvorum scan`: prints keys as their pages come, so that it holds one page however many there are. */
+/** Implementation of `kvorum scan`. It prints each page as it arrives, so only one page is held in memory. */
 
 import { type Item, pagesOf } from '../../client/keys/list.ts'
 import { globMatches } from '../../protocol/glob.ts'
@@ -58,7 +58,7 @@ export async function runScan(target: TargetOptions, options: ScanOptions): Prom
     note(`No key begins with ${shellWord(prefix)}. As a pattern it goes behind --pattern`)
 }
 
-/** What a pattern begins with is a prefix, too: other keys need not be fetched. */
+/** A pattern's literal start is also a prefix, so other keys need not be fetched. */
 function narrowest({ prefix, pattern = '' }: ScanOptions): string {
   const head = pattern.replace(/[*?[\\].*/s, '')
   return head.startsWith(prefix) ? head : prefix

@@ -1,4 +1,4 @@
-/** Transactions in the form of etcdctl and in JSON, and the lines that their mistakes name. */
+/** Tests of parsing transactions in etcdctl syntax and in JSON, and of the line numbers in errors. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { parseTransaction } from './txn-text.ts'

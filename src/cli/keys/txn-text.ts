@@ -1,6 +1,6 @@
 /**
- * A transaction as people write it, into the body of /v1/txn. The form of etcdctl is three parts, each ended by
- * an empty line: compares, what runs when they hold, what runs when not. Every mistake names its line.
+ * Parser that turns `kvorum txn` input into the body of /v1/txn. The etcdctl syntax has three sections, each ended by
+ * an empty line: compares, success requests and failure requests. Every error names its line.
  */
 import { splitInline } from '../../frontends/resp/inline.ts'
 import { type CliError, usageError } from '../exit.ts'
@@ -8,34 +8,34 @@ import { bytesJson } from '../output/json.ts'
 
 export interface TransactionText {
   readonly body: string
-  /** Neither list changes anything. */
+  /** True if neither branch writes. */
   readonly isRead: boolean
-  /** The line of each element, by the name that a node gives it: 'then[0]'. */
+  /** The input line of each element, keyed by its path in a node's error messages, such as 'then[0]'. */
   readonly lines: ReadonlyMap<string, number>
 }
 
 const PARTS = ['compare', 'then', 'else'] as const
 export type Part = (typeof PARTS)[number]
 
-/** etcdctl's names of what is compared. */
+/** etcdctl's names for compare targets. */
 const TARGETS = new Map([
   ...['value', 'val'].map((name) => [name, 'value'] as const),
   ...['version', 'ver'].map((name) => [name, 'version'] as const),
   ...['mod', 'm'].map((name) => [name, 'revision'] as const),
   ...['create', 'c'].map((name) => [name, 'create_revision'] as const),
 ])
-/** Of bytes, so without \s, which takes the second one of 'à' for a space. */
+/** Matches raw bytes, so it avoids \s, which would take the second byte of 'à' for a space. */
 const COMPARE = /^[ \t]*(\w+)\([ \t]*("(?:[^"\\]|\\.)*"|[^"() \t]+)[ \t]*\)[ \t]*(!=|==?|<|>)(.*)$/s
 const JSON_TOKEN = /"(?:[^"\\]+|\\.)*"|[{}[\]\n]/g
 
-/** Takes the form of etcdctl line by line. A line that it refuses changes nothing, and may be given anew. */
+/** Parses etcdctl syntax line by line. A rejected line has no effect and can be entered again. */
 export class TransactionForm {
   readonly #parts: Record<Part, object[]> = { compare: [], then: [], else: [] }
   readonly #lines = new Map<string, number>()
   #at = 0
   #line = 0
 
-  /** Which the next line belongs to; null behind the last. */
+  /** The section that the next line belongs to, or null after the last one. */
   get part(): Part | null {
     return PARTS[this.#at] ?? null
   }
@@ -100,7 +100,7 @@ export class TransactionForm {
   }
 }
 
-/** All of a file or a pipe, in either form. */
+/** Parses the whole contents of a file or pipe, in either syntax. */
 export function parseTransaction(input: Buffer): TransactionText {
   const text = input.toString('latin1')
   if (text.trim() === '') throw usageError('There is no transaction on standard input', 'kvorum help txn')
@@ -110,7 +110,7 @@ export function parseTransaction(input: Buffer): TransactionText {
   return form.text
 }
 
-/** It goes to the node as it is: that judges its members. */
+/** JSON is sent unchanged. The node validates its fields. */
 function parseJson(input: Buffer): TransactionText {
   const body = input.toString()
   if (!Buffer.from(body).equals(input)) throw usageError('JSON must be UTF-8', 'key_base64, value_base64')
@@ -122,7 +122,7 @@ function parseJson(input: Buffer): TransactionText {
   }
 }
 
-/** JSON.parse() tells no place for some mistakes, so this looks for the fewest lines that cannot be continued. */
+/** JSON.parse() gives no position for some errors, so search for the fewest lines that are already invalid. */
 function lineOfMistake(text: string): number {
   const lines = text.trimEnd().split('\n')
   let [least, most] = [1, lines.length]

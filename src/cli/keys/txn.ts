@@ -1,4 +1,4 @@
-/** `kvorum txn`: reads a transaction, has it run once whatever node fails meanwhile, and prints as etcdctl does. */
+/** Implementation of `kvorum txn`: reads a transaction, runs it once despite failovers, and prints like etcdctl. */
 import { createInterface } from 'node:readline'
 import type { ItemJson } from '../../client/keys/entry.ts'
 import type { KeyJson } from '../../client/keys/key.ts'
@@ -19,7 +19,7 @@ interface Answer {
   readonly results: readonly (KeyJson & { op: string; found: boolean; item?: ItemJson | null })[]
 }
 
-/** No node takes a larger body. */
+/** Nodes reject larger bodies. */
 const INPUT_BYTES = 32 * 1024 * 1024
 
 const PROMPTS: Readonly<Record<Part, string>> = {
@@ -29,7 +29,7 @@ const PROMPTS: Readonly<Record<Part, string>> = {
 }
 
 export async function runTransaction(target: TargetOptions, isInteractive: boolean): Promise<void> {
-  // Before anybody types it all for a server that is not there.
+  // Connect first, so that the user does not type a transaction for an unreachable server.
   const link = await openLink(target)
   const text = isInteractive ? await askFor() : parseTransaction(await readInput())
   const answer = await send(link, text)
@@ -73,7 +73,7 @@ async function readInput(): Promise<Buffer> {
   return Buffer.concat(chunks)
 }
 
-/** On a terminal a wrong line is typed again, and nothing runs unless all three parts were ended. */
+/** On a terminal, an invalid line can be retyped, and nothing runs unless all three sections were ended. */
 async function askFor(): Promise<TransactionText> {
   const form = new TransactionForm()
   const isTyped = process.stdin.isTTY === true

@@ -1,4 +1,4 @@
-/** `kvorum watch`: one line a change. Whatever node it loses, it goes on behind the last change that it has printed. */
+/** Implementation of `kvorum watch`: prints one line per change, and resumes from the last one after a failover. */
 import { type ChangeJson, changesOf } from '../../client/keys/changes.ts'
 import { hasCode, KvorumError } from '../../client/link/error.ts'
 import { Subscriptions } from '../../client/link/subscriptions.ts'
@@ -10,7 +10,7 @@ import { contentOf, keyOf } from './items.ts'
 import { openLink } from './open-link.ts'
 
 export interface WatchOptions {
-  /** All keys without it. */
+  /** If absent, all keys are watched. */
   readonly key?: string | undefined
   readonly prefix?: boolean
   readonly after?: string
@@ -18,7 +18,7 @@ export interface WatchOptions {
   readonly limit?: number
 }
 
-/** An outage is told of so often. */
+/** Minimum interval between warnings about an outage. */
 const TELL_MS = 10_000
 
 export async function runWatch(target: TargetOptions, options: WatchOptions): Promise<void> {

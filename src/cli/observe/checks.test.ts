@@ -46,7 +46,7 @@ const peerOf = (name: string) => {
   return { ...facts, member: { name, peerAddress: `${name}:1` }, redisAddress: '', httpAddress: '' }
 }
 
-/** Figures are those of all three nodes; the rest of the trouble is that of n3. */
+/** The metrics apply to all three nodes. The rest of the fault applies to n3. */
 function findingsOf(trouble: Trouble) {
   const peers = ['n1', 'n2', 'n3'].map(peerOf)
   const nodes = peers.map((peer): Patient => {

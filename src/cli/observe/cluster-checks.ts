@@ -1,4 +1,4 @@
-/** The checks of `doctor` that are about the members together. Limits are those of deploy/prometheus/alerts.yml. */
+/** Cluster-wide checks of `kvorum doctor`. The thresholds match deploy/prometheus/alerts.yml. */
 import { ENGINE_LEVEL } from '../../engine/level.ts'
 import { exitCodeOf, exitCodes } from '../exit.ts'
 import { counted } from '../progress.ts'
@@ -19,7 +19,7 @@ import { isFull, lagOf, leaderOf } from './observer.ts'
 
 const LAG_ENTRIES = 10_000
 const DAY_SECONDS = 86_400
-/** Of a cluster whose backups are made by hand. */
+/** Maximum backup age for a cluster without scheduled backups. */
 const BACKUP_AGE_SECONDS = 2 * DAY_SECONDS
 const LOG_AGE_SECONDS = 600
 
@@ -57,7 +57,7 @@ function troubleOf(
   )
 }
 
-/** Of a node that runs, and does not serve this program. */
+/** The result for a node that is running but rejects this client. */
 export function refusalOf(who: string, refusal: string): Verdict {
   const message = `${who} refuses: ${refusal}`
   if (!isFull(refusal)) return warn(message, 'Give all nodes the same --password; its log says more')
@@ -96,7 +96,7 @@ const leader: Check = ({ nodes }) => {
   ]
 }
 
-/** Of a node that runs, and may be heard by some, but is no part of the majority. */
+/** Reports a node that is running, and may reach some peers, but is not part of the majority. */
 function apartFrom(leader: string, { name, status }: Patient): Verdict | null {
   const failure = status?.checks.find(
     (check) => check.failure !== null && WITH_LEADER.has(check.name),
@@ -219,7 +219,7 @@ function ageText(seconds: number): string {
     : counted(Math.floor(seconds / DAY_SECONDS), 'day')
 }
 
-/** By name, in the order in which they are told. */
+/** The checks by name, in report order. */
 export const clusterChecks: Readonly<Record<string, Check>> = {
   members,
   leader,

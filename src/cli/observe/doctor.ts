@@ -1,4 +1,6 @@
-/** `kvorum doctor`: gathers evidence, has every check judge it, and tells the findings with their remedies. */
+/**
+ * Implementation of `kvorum doctor`: collects diagnostics, runs every check, and prints findings with suggested fixes.
+ */
 import { ConnectionError } from '../../client/connection.ts'
 import { CliError, exitCodes, printResult } from '../exit.ts'
 import { counted } from '../progress.ts'
@@ -24,7 +26,7 @@ export async function runDoctor(target: TargetOptions): Promise<void> {
   if (failed.size > 0) throw new CliError(exitCodes.noQuorum, `Checks have failed: ${[...failed].join(', ')}`)
 }
 
-/** Throws only when the node that answers does not let this user ask. */
+/** Throws only if the responding node denies this user access. */
 export async function examine(target: TargetOptions): Promise<readonly Finding[]> {
   let observer: Observer
   try {

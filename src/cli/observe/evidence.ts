@@ -1,4 +1,4 @@
-/** All that `doctor` asks a cluster. Nothing of it changes data, and no question that fails ends the others. */
+/** Diagnostics collection for `kvorum doctor`. No probe changes data, and a failed probe does not stop the others. */
 import { randomUUID } from 'node:crypto'
 import { connect } from 'node:net'
 import { setTimeout as pause } from 'node:timers/promises'
@@ -10,7 +10,7 @@ import { bareReply } from '../format-reply.ts'
 import type { Answer, Evidence, Patient } from './findings.ts'
 import { leaderOf, type Observer, type Sighting } from './observer.ts'
 
-/** Between the two looks, for what is slow just now. */
+/** Interval between the two samples, whose difference shows current latency. */
 const WINDOW_MS = 500
 const CONNECT_MS = 2_000
 
@@ -49,7 +49,7 @@ function answerOf<T>(
   return ask(connection).catch((error: Error) => error)
 }
 
-/** To delete a key that is not there goes through the log of a majority like any write, and makes no revision. */
+/** Deleting a missing key is committed by a majority like any write, but creates no revision. */
 async function timeOfCommit(connection: Connection, key: string): Promise<number> {
   const sinceMs = performance.now()
   await connection.command('DEL', key)
@@ -81,7 +81,7 @@ function memberOf(reply: Reply, name: string): string {
 function takesConnections(address: string): Promise<boolean> {
   const place = parseHostPort(address)
   if (place === null) return Promise.resolve(false)
-  // It names no machine: to connect there would try this one.
+  // A wildcard address names no host. Connecting to it would probe this machine.
   if (isWildcardHost(place.host)) return Promise.resolve(true)
   const socket = connect({ ...place, timeout: CONNECT_MS })
   const taken = new Promise<boolean>((resolve) => {

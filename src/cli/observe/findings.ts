@@ -1,4 +1,4 @@
-/** What the checks of `doctor` are given and what they say. A check passes only for the nodes that it has seen. */
+/** Inputs and results of the `kvorum doctor` checks. A check passes only for the nodes that it could observe. */
 import type { StatusReport } from '../cluster/probe.ts'
 import type { Metrics } from './metrics.ts'
 import type { Sighting } from './observer.ts'
@@ -15,16 +15,16 @@ export interface Finding extends Verdict {
   readonly check: string
 }
 
-/** What a question has brought, or why nothing. */
+/** A probe's value, or its error. */
 export type Answer<T> = T | Error
 
-/** One member: the last look at it, and what it was asked beside. */
+/** One member's latest sample and the results of the additional probes. */
 export interface Patient extends Sighting {
-  /** Of the look before. */
+  /** The metrics of the previous sample. */
   readonly earlier: Metrics | null
-  /** The addresses that it tells clients, and at which nothing takes a connection from here. */
+  /** Client addresses that the node advertises but that accept no connection from this machine. */
   readonly deadAddresses: readonly string[]
-  /** Its clock minus this machine's, less what the way there leaves open. */
+  /** The node's clock minus the local clock, less the uncertainty of the round trip. */
   readonly clockOffsetMs: Answer<number>
   readonly access: Answer<{
     readonly hasPassword: boolean
@@ -35,7 +35,7 @@ export interface Patient extends Sighting {
 
 export interface Evidence {
   readonly nodes: readonly Patient[]
-  /** How long a write took that changes nothing. */
+  /** Latency of a no-op write. */
   readonly commitMs: Answer<number>
   readonly nowMs: number
 }
@@ -44,7 +44,7 @@ export type Check = (evidence: Evidence) => readonly Verdict[]
 
 export type Measured = Patient & { readonly status: StatusReport; readonly metrics: Metrics }
 
-/** The parts of a node's readiness that are about its way to the leader. */
+/** The readiness checks that concern a node's connection to the leader. */
 export const WITH_LEADER: ReadonlySet<string> = new Set(['leader', 'quorum', 'term', 'session'])
 
 export function warn(message: string, remedy: string, runbook?: string): Verdict {
@@ -71,7 +71,9 @@ export function isMeasured(node: Patient): node is Measured {
   return node.status !== null && node.metrics !== null
 }
 
-/** `judge` says null of a node that is well; `well` is said when all are that could be seen, and which those were. */
+/**
+ * Builds a per-node check. `evaluate` returns null for a healthy node; `passMessage` is used if all observed nodes are.
+ */
 export function ofEachNode(
   judge: (node: Measured, evidence: Evidence) => Verdict | null,
   well: (nodes: readonly Measured[]) => string,

@@ -1,4 +1,4 @@
-/** One scrape of /metrics, in the text format of Prometheus, and what a histogram of it says. */
+/** Parser for one scrape of /metrics in Prometheus text format, and histogram helpers. */
 
 type Labels = Readonly<Record<string, string>>
 
@@ -7,7 +7,7 @@ interface Series {
   readonly value: number
 }
 
-/** Upper bounds in seconds, the last one infinite, each with the number of all observations up to it. */
+/** Upper bounds in seconds, each with its cumulative count. The last bound is infinite. */
 export type Buckets = readonly (readonly [bound: number, count: number])[]
 
 const SERIES = /^(\w+)(?:\{(.*)\})? (\S+)$/gm
@@ -25,7 +25,7 @@ export class Metrics {
     }
   }
 
-  /** Those that have all of `labels`. */
+  /** The series that have all of `labels`. */
   series(name: string, labels: Labels = {}): readonly Series[] {
     const wanted = Object.entries(labels)
     return (this.#series.get(name) ?? []).filter((one) =>
@@ -33,13 +33,13 @@ export class Metrics {
     )
   }
 
-  /** Their sum; null when there are none. */
+  /** The sum of the matching series, or null if there are none. */
   value(name: string, labels: Labels = {}): number | null {
     const found = this.series(name, labels)
     return found.length === 0 ? null : found.reduce((sum, { value }) => sum + value, 0)
   }
 
-  /** What was observed since `before`, or since the node started. */
+  /** The observations since `before`, or since the node started. */
   buckets(name: string, labels: Labels = {}, before: Metrics | null = null): Buckets {
     return this.series(`${name}_bucket`, labels).map(({ labels: own, value }) => [
       own.le === '+Inf' ? Number.POSITIVE_INFINITY : Number(own.le),
@@ -52,12 +52,12 @@ export function observations(buckets: Buckets): number {
   return buckets.at(-1)?.[1] ?? 0
 }
 
-/** How many took longer than `seconds`, which is one of the bounds. */
+/** The number of observations above `seconds`, which must be a bucket bound. */
 export function slowerThan(buckets: Buckets, seconds: number): number {
   return observations(buckets) - (buckets.find(([bound]) => bound >= seconds)?.[1] ?? 0)
 }
 
-/** In milliseconds, estimated within its bucket as Prometheus does; null without observations. */
+/** A quantile in milliseconds, interpolated as in Prometheus. Null if there are no observations. */
 export function quantileMs(buckets: Buckets, share: number): number | null {
   const rank = share * observations(buckets)
   const at = buckets.findIndex(([, count]) => count >= rank)
