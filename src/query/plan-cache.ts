@@ -1,7 +1,7 @@
 /**
- * Plans of statements. Those alike but for their literals have the same tree, and share a plan as long as the schema is
- * the same and their literals fit what was taken from them. Plans live as long as the trees, which the parser keeps in
- * bounds.
+ * Plan cache. Statements that differ only in their literals have the same syntax tree. They share a plan as long as the
+ * schema is unchanged and their literals satisfy the plan's assumptions. A plan lives as long as its tree, and the
+ * parser bounds the number of those.
  */
 
 import type { Meter } from '../protocol/cost-meter.ts'
@@ -19,7 +19,7 @@ interface Kept<Plan> {
   readonly key: InputsKey
 }
 
-/** What a plan is made from. */
+/** The inputs of planning. */
 export type PlannedCall = Pick<StatementCall, 'parsed' | 'parameters' | 'catalogue' | 'namespace'>
 
 export interface Planned<Plan> {
@@ -30,13 +30,13 @@ export interface Planned<Plan> {
 export class PlanCache<Plan> {
   readonly #make: (call: PlannedCall, inputs: Inputs) => Plan
   readonly #isGood: (plan: Plan) => boolean
-  /** That of all plans. A snapshot brings another one that says the same, with definitions of its own. */
+  /** The catalogue of all cached plans. Installing a snapshot creates an equal one with new objects. */
   #catalogue: Catalogue | null = null
   #kept = new WeakMap<StatementSyntax, Kept<Plan>>()
-  /** What the plans since the cache was last emptied were charged for. */
+  /** The memory charged for plans since the cache was last emptied. */
   #keptBytes = 0
 
-  /** `make` throws SqlFailure; `isGood`: a plan that is kept is still worth it. */
+  /** `make` throws SqlFailure. `isUsable` decides whether a cached plan is still suitable. */
   constructor(
     make: (call: PlannedCall, inputs: Inputs) => Plan,
     isGood: (plan: Plan) => boolean = () => true,

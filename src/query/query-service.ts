@@ -1,4 +1,7 @@
-/** Takes requests of SQL: waits until the cluster knows it, reads their text, and has their statements run. */
+/**
+ * QueryService: the entry point for SQL requests. It waits until the cluster version supports SQL, parses the request,
+ * and runs its statements.
+ */
 
 import type { ExecuteOptions } from '../api/execute.ts'
 import type { SqlAnswer, SqlExecutor, SqlRequest, StatementError } from '../api/sql.ts'
@@ -12,7 +15,7 @@ import type { QueryHost } from './host.ts'
 import { type Done, RequestRun } from './request-run.ts'
 import { makeRunners, type Runners } from './runners.ts'
 
-/** How long a request may wait for a cluster that has just formed, or was upgraded, to know SQL. */
+/** How long a request waits for a newly bootstrapped or upgraded cluster to support SQL. */
 const LEVEL_MS = 1_000
 const LOOK_MS = 20
 
@@ -29,7 +32,7 @@ export class SqlDesk implements SqlExecutor {
     const { clock, group } = this.#host
     clock.defer(() => {
       if (group.state.engineLevel >= SQL_LEVEL) return this.#begin(request, options, done)
-      // R7: this node may not have caught up yet; then the level, which every member must know, comes within moments.
+      // R7: this node may lag. After the barrier, the cluster version that all members support follows shortly.
       group.readBarrier(options, (error) => {
         if (error !== null) return done(refused({ kind: 'cluster', code: error, detail: '' }))
         this.#whenKnown(clock.monotonicMs() + LEVEL_MS, () => this.#begin(request, options, done))
@@ -71,7 +74,7 @@ function refused(error: StatementError): SqlAnswer {
   }
 }
 
-/** The statements of a request; throws SqlFailure. */
+/** Parses a request into statements. Throws SqlFailure. */
 function read({ text, parameters }: SqlRequest): readonly ParsedStatement[] {
   if (Buffer.byteLength(text) > limits.sqlBytes)
     throw new SqlFailure('STATEMENT_TOO_LONG', [`${limits.sqlBytes}`])

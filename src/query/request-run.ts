@@ -1,7 +1,7 @@
 /**
- * Executes the statements of one request in their order, up to the first that fails. BEGIN … COMMIT goes as one step.
- * What cannot be planned is planned once more behind a read round, so that a node that lags never denies what its
- * neighbour has just made.
+ * RequestRun: executes the statements of one request in order, up to the first failure. BEGIN … COMMIT runs as one
+ * step. A statement that fails to plan is planned again after a ReadIndex round, so that a lagging node never denies an
+ * object that was just created through another node.
  */
 
 import type { ExecuteOptions } from '../api/execute.ts'
@@ -21,10 +21,10 @@ import type { Runners } from './runners.ts'
 import { StepLoop } from './step-loop.ts'
 import { StepRecord } from './step-record.ts'
 
-/** A schema that changes under one statement so often is being changed in a loop. */
+/** A statement that has to be planned this often is racing with a loop of schema changes. */
 const PLANS_MAX = 32
 const ENDS: ReadonlySet<string> = new Set(['commit', 'rollback'])
-/** Statements that change nothing: what they read is not told when the account may have lost its right to it. */
+/** Read-only statements. Their results are withheld if the account's privileges have changed meanwhile. */
 const READS: ReadonlySet<string> = new Set(['select', 'show', 'describe', 'explain'])
 
 export type Done = (answer: SqlAnswer) => void
@@ -39,20 +39,20 @@ export class RequestRun {
   readonly #statements: readonly ParsedStatement[]
   readonly #done: Done
   readonly #results: StatementResult[] = []
-  /** Whom each of them acted as. */
+  /** The user that each statement ran as. */
   readonly #users: string[] = []
   readonly #settings: SessionSettings = { wideStatements: 'refuse' }
   #namespace: string
-  /** With the rights that the account has now: they may change while the request runs. */
+  /** Has the account's current privileges, which may change while the request runs. */
   #actor: Actor | null
-  /** Whom its statements want to act as. */
+  /** The users that EXECUTE AS USER statements name. */
   #targets: Targets = new Map()
   #at = 0
   #workMs = 0
   #isReplay = false
   /** Null without a key, and for a request that only reads. */
   readonly #idempotency: SqlRequest['idempotency']
-  /** The step that is under way: a statement, or a transaction from BEGIN to its end. Empty before the first. */
+  /** The current step: a statement, or a transaction from BEGIN to its end. Empty before the first. */
   #current: readonly ParsedStatement[] = []
   #record: StepRecord | null = null
   /** Whether the finished steps have changed anything. */
@@ -83,10 +83,10 @@ export class RequestRun {
     this.#idempotency = request.idempotency !== null && statements.some(usesKey) ? request.idempotency : null
   }
 
-  /** The first statement; `beganMs`: when its text began to be read. */
+  /** Starts the request. `beganMs` is when parsing began. */
   begin(beganMs: number): void {
     this.#workMs = this.#host.clock.monotonicMs() - beganMs
-    // What is never executed is refused before anything is done.
+    // An unsupported statement fails the request before anything runs.
     const refused = this.#statements.findIndex(({ statement }) => statement.kind === 'unsupported')
     this.#at = Math.max(0, refused)
     if (refused >= 0)
@@ -131,7 +131,7 @@ export class RequestRun {
       for (const parsed of this.#statements) {
         const { statement } = parsed
         const { note } = this.#checked(parsed, actor, namespace)
-        // One program reaches the rows of one owner.
+        // A write plan covers the rows of only one owner.
         if (isTransaction && note !== null) {
           throw new SqlFailure('NOT_IN_TRANSACTION', ['EXECUTE AS USER'], statement.at)
         }
@@ -142,7 +142,7 @@ export class RequestRun {
     }, take)
   }
 
-  /** A transaction without an end is its BEGIN alone. */
+  /** For a transaction that is never ended, the step is just its BEGIN. */
   #stepAt(at: number): readonly ParsedStatement[] {
     const statements = this.#statements
     let end = at
@@ -232,7 +232,7 @@ export class RequestRun {
         if (!READS.has(kind)) return done(results)
         if (!this.#isStill(actor)) return done({ kind: 'again' })
         if (acted.note === null) return done(results)
-        // Somebody who was dropped meanwhile may have had some of his rows erased before they were read.
+        // If the impersonated user was dropped meanwhile, the purge may have removed rows before the read.
         const told = (code: ErrorCode | null): void => done(code === null ? results : refusedWith(code))
         this.#host.accounts.audit(acted.note, this.#options, told, acted.subject)
       })
@@ -248,14 +248,14 @@ export class RequestRun {
     }, take)
   }
 
-  /** Plans and runs, again while the schema changes under it; a failure to plan counts behind a read round only. */
+  /** Plans and runs, and retries while the schema changes. A planning error is final only after a read barrier. */
   #attempt(run: (actor: Actor, done: (outcome: TransactionOutcome) => void) => void, end: Take): void {
     let plans = 0
     let isConfirmed = this.#options.consistency === 'stale'
     const take = (outcome: TransactionOutcome): void => {
       if (outcome.kind === 'again') return plan()
       const error = outcome.kind === 'error' ? outcome.error : null
-      // It was given under rights that the account does not have any more, or has otherwise: nothing was done.
+      // The account's privileges changed after the statement was authorized, and it had no effect.
       if (error?.kind !== 'cluster' || error.code !== 'ACCOUNT_CHANGED' || effectOfError(error) !== 'none')
         return end(outcome)
       this.#confirm(end, () => this.#findTargets(this.#statements.slice(this.#at, this.#at + 1), end, plan))
@@ -300,7 +300,7 @@ export class RequestRun {
     }, take)
   }
 
-  /** What a statement is, and whom it acts as. Throws SqlFailure when that may not be. */
+  /** Resolves impersonation and authorizes the statement. Throws SqlFailure if it is denied. */
   #checked(given: ParsedStatement, asking: Actor, namespace: string): Acted {
     const { catalogue } = this.#host.group.state.tables
     const acted = actedBy(given, asking, this.#targets, this.#request.address ?? '')
@@ -333,7 +333,7 @@ export class RequestRun {
     }
   }
 
-  /** `inner`: which statement of a transaction failed; where that is not said, the place of the mistake tells. */
+  /** `inner` is the failed statement within a transaction. Without it, the error's source position decides. */
   #end(ended: StatementError | null, inner?: number): void {
     const role = this.#actor?.role ?? 'user'
     const lost = this.#lostAt < 0 ? null : refusedWith('REPLY_NOT_KEPT').error

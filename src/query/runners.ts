@@ -1,4 +1,4 @@
-/** Who executes which statement. */
+/** Statement dispatch: maps each kind of statement to the function that executes it. */
 
 import { SqlFailure } from '../sql/errors/failure.ts'
 import type { StatementSyntax } from '../sql/parser/syntax.ts'

@@ -1,8 +1,8 @@
 /**
- * R13 for statements on users, storages and jobs, and below cluster version 10 on the schema: under an idempotency key
- * each runs at most once.
- * An attempt leaves marks among the idempotency keys: that it has begun, and then that it is done or
- * has failed without effect. A repeat that finds an attempt which has only begun cannot know the outcome, and says so.
+ * Idempotency marks (R13): make statements on users, storages and jobs run at most once under an idempotency key, and
+ * below cluster version 10 also schema changes.
+ * An attempt stores marks in the dedupe table: first that it has begun, and then that it is done or has failed without
+ * effect. A retry that finds an attempt which has only begun cannot know the outcome, and reports that.
  */
 
 import type { ExecuteOptions } from '../api/execute.ts'
@@ -16,7 +16,7 @@ import type { QueryHost } from './host.ts'
 const TRIES_MAX = 100
 const BEGUN = 'an earlier request with this idempotency key has begun the statement'
 
-/** The reply stored under a key; null when it has none; or why that is not known. */
+/** The reply stored under a key, null if there is none, or the error that prevented the lookup. */
 export type Stored = Buffer | null | StatementError
 
 type Recall = (key: KvIdempotency, done: (stored: Stored) => void) => void
@@ -60,7 +60,7 @@ export class StatementMarks {
     })
   }
 
-  /** `done` is told whether the mark was there before. */
+  /** `done` gets whether the mark already existed. */
   put(mark: Mark, done: (found: boolean | ErrorCode) => void): void {
     const args = encodeKv({ compares: [], then: [], otherwise: [], idempotency: this.keyOf(mark) })
     this.#host.group.execute(
@@ -68,7 +68,7 @@ export class StatementMarks {
       this.#options,
       ({ error, reply }) => {
         const told = error === null ? decodeKvReply(reply) : { error, text: '' }
-        // A key whose reply found no room is known all the same.
+        // A key counts as present even if its reply was not stored.
         if (isKvFailure(told)) done(told.error === 'REPLY_NOT_KEPT' || told.error)
         else done(told.replayed)
       },

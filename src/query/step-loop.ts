@@ -1,6 +1,6 @@
 /**
- * Steps that follow each other, each at once or later. One that ends within its call goes on in a loop, not in a call
- * within a call: there may be thousands.
+ * StepLoop: a trampoline for steps that may finish synchronously or later. Synchronous steps continue in a loop and not
+ * by recursion, because there may be thousands.
  */
 export class StepLoop {
   readonly #step: () => void
@@ -11,7 +11,7 @@ export class StepLoop {
     this.#step = step
   }
 
-  /** Begins the next step: the first one, or when one has ended. */
+  /** Starts the first step, or the next one after a step has finished. */
   next(): void {
     this.#hasPassed = true
     if (this.#isStepping) return

@@ -1,5 +1,5 @@
 /**
- * R13 for SQL: the stored answer of one step of a request with an idempotency key. A step is a statement or a
+ * StepRecord (R13): the stored answer of one step of a request with an idempotency key. A step is a statement or a
  * transaction, and has a key of its own. A repeat of the request gets the stored answer of each step that has one and
  * runs the others, so it also completes a request whose node died halfway.
  *
@@ -134,8 +134,8 @@ export class StepRecord {
   }
 
   /**
-   * Stores the outcome; `done` gets the one to report. The failure of a first step is not stored: the request has done
-   * nothing, and a repeat may fare better.
+   * Stores the outcome. `done` gets the outcome to report. The failure of a first step is not stored, because the
+   * request has had no effect and a retry may succeed.
    */
   end(outcome: StepOutcome, isFirst: boolean, done: (outcome: StepOutcome) => void): void {
     if (this.isReplay) return done(outcome)
@@ -203,12 +203,12 @@ export class StepRecord {
   }
 }
 
-/** Null: it is too large to be stored. */
+/** Returns null if the memo is too large to be stored. */
 function storedReply(memo: readonly MemoEntry[]): Buffer | null {
   return wholeResultsReply({ counts: [], memo: encodeMemo(memo), results: [] })
 }
 
-/** The cluster did not accept this attempt, and would hardly accept a lookup. */
+/** Whether the cluster rejected this attempt, in which case a lookup would probably fail too. */
 function isRefusal(error: StatementError): boolean {
   return error.kind === 'cluster' && (errors[error.code].retryable || error.code === 'UNAUTHENTICATED')
 }

@@ -1,4 +1,4 @@
-/** Bytes that cluster version 10 put into logs and stores. Every later version must read them. */
+/** Tests with bytes that cluster version 10 wrote to logs and stores. Every later version must read them. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { Answer } from '../sql/executor/answer.ts'

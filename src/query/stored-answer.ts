@@ -1,4 +1,4 @@
-/** Converts the results of a step to the form that is stored for repeats (memo.ts), and back. */
+/** Stored answers: converts a step's results to the form that is stored for retries (memo.ts), and back. */
 
 import type { RowSink, SqlRequest, StatementResult } from '../api/sql.ts'
 import { limits } from '../protocol/limits.ts'
@@ -49,7 +49,7 @@ export function unwrapped(result: StatementResult): StatementResult {
   return { ...result, returned: { ...result.returned, sink: (result.returned.sink as RecordingSink).inner } }
 }
 
-/** The memo for results that the gateway computed. Null: they are too large. */
+/** The memo for results that the gateway computed; null if they are too large. */
 export function memoOf(results: readonly StatementResult[]): MemoEntry[] | null {
   const entries = results.map(memoEntryOf)
   return entries.every((entry) => entry !== null) ? entries : null
@@ -61,7 +61,7 @@ export function memoEntryOf(result: StatementResult): MemoEntry | null {
   return rows === null ? null : { kind: 'rows', columns: result.columns, rows }
 }
 
-/** The outcome that `reply` stores for a step. Null: the step succeeded, but its rows were not stored. */
+/** The outcome that `reply` stores for a step; null if the step succeeded, but its rows were not stored. */
 export function replayed(
   step: readonly ParsedStatement[],
   reply: Buffer,

@@ -1,4 +1,4 @@
-/** STREAM tables as statements see them, on one node and at all nodes of a cluster. */
+/** Tests of statements on STREAM tables, on one node and across a cluster. */
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -10,7 +10,7 @@ import { runSql } from '../testing/node-sim/sql-client.ts'
 import { TestAccount } from '../testing/queries/accounts.ts'
 import { SqlNode } from '../testing/queries/sql-node.ts'
 
-/** Ways to the rows: by keys, ranges, indexes, walks and counters. */
+/** Access paths: keys, ranges, indexes, scans and counters. */
 const READS = {
   'SELECT id FROM t': [[3], [4]],
   'SELECT * FROM t WHERE id IN (1, 2)': [],
@@ -129,7 +129,7 @@ test('Q15: without any write rows end at every node, and are removed everywhere'
   assert.deepEqual(stored(), [1_500, 1_500, 1_500])
   cluster.pass(100_000)
   cluster.until('all have removed them', () => stored().every((count) => count === 0))
-  // And all that led to them.
+  // Their index entries and other records are removed too.
   const { prefix } = TablePlaces.of(table, 'root')
   for (const { node } of machines) {
     let left: readonly string[] | null = null

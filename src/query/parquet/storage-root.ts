@@ -1,6 +1,6 @@
 /**
- * The folder of a node, or of several, below which all files of tables lie. It belongs to the cluster whose id is
- * written into it. A folder in it counts only where it really is: a link that leads elsewhere is refused.
+ * StorageRoot: the directory that holds all exported Parquet files of one node, or of several that share it. A marker
+ * file ties it to one cluster id. Symbolic links inside it are rejected, so that no write can escape it.
  */
 import { codedError, errorCode } from '../../lib/coded-error.ts'
 import { parseJsonObject } from '../../lib/json.ts'
@@ -13,14 +13,14 @@ const MARK = 'kvorum-storage.json'
 export interface StorageRootOptions {
   readonly disk: Disk
   readonly path: string
-  /** Unique among the nodes that share the folder. */
+  /** Unique among the nodes that share the directory. */
   readonly node: string
   readonly clusterId: string
-  /** R6: so many bytes stay free. */
+  /** R6: the number of bytes that must stay free. */
   readonly reserveBytes: number
 }
 
-/** What was possible in a folder. */
+/** The operations that succeeded in a directory. */
 export interface Trial {
   readonly can: {
     readonly written: boolean
@@ -29,14 +29,14 @@ export interface Trial {
     readonly removed: boolean
   }
   readonly space: SpaceReport | null
-  /** What ended it early. */
+  /** The error that ended the probe early. */
   readonly error: Error | null
 }
 
 export class StorageRoot {
   readonly path: string
   readonly #options: StorageRootOptions
-  /** Where it really is, once it was found to be this cluster's. */
+  /** The resolved path, set once the root is known to belong to this cluster. */
   #realPath = ''
   readonly #waiting: Callback[] = []
   #trials = 0
@@ -46,7 +46,7 @@ export class StorageRoot {
     this.#options = options
   }
 
-  /** Makes a folder below the root, if need be; `done` gets its path. */
+  /** Creates a directory under the root if necessary. `done` gets its path. */
   folder(relative: string, done: Callback<string>): void {
     this.#open((error) => {
       if (error !== null) return done(error, '')
@@ -55,7 +55,7 @@ export class StorageRoot {
     })
   }
 
-  /** Names of the files in a folder below the root; none when there is no such folder. */
+  /** Lists a directory under the root. A missing directory is treated as empty. */
   list(relative: string, done: Callback<string[]>): void {
     this.#open((error) => {
       if (error !== null) return done(error, [])
@@ -65,7 +65,7 @@ export class StorageRoot {
     })
   }
 
-  /** Takes a folder away that is empty, and where its path says. */
+  /** Removes a directory if it is empty and not reached through a symbolic link. */
   removeFolder(relative: string, done: () => void): void {
     const { disk } = this.#options
     const path = `${this.path}/${relative}`
@@ -75,7 +75,7 @@ export class StorageRoot {
     })
   }
 
-  /** An error when so many bytes more would leave too little room. */
+  /** Fails if writing `bytes` more would leave less than the reserve. */
   room(bytes: number, done: Callback): void {
     const { disk, path, reserveBytes } = this.#options
     disk.space(path, (error, report) => {
@@ -89,7 +89,7 @@ export class StorageRoot {
     })
   }
 
-  /** Replaces a small file; several nodes may do so at once. */
+  /** Atomically replaces a small file. Several nodes may do so concurrently. */
   write(path: string, bytes: Buffer, done: Callback): void {
     const { disk, node } = this.#options
     const suffix = `.${node}.tmp`
@@ -99,12 +99,12 @@ export class StorageRoot {
     })
   }
 
-  /** Makes room for a new file: what is there is removed and never written into, for it may be a link. */
+  /** Removes whatever is at `path`. An existing file is never written to, because it may be a link. */
   clear(path: string, done: Callback): void {
     this.#options.disk.remove(path, (error) => done(errorCode(error) === 'ENOENT' ? null : error))
   }
 
-  /** Writes, reads, lists and removes a small file in a folder below the root. */
+  /** Writes, reads, lists and removes a small file in a directory under the root. */
   tryFolder(relative: string, done: (trial: Trial) => void): void {
     const { disk, node } = this.#options
     const can = { written: false, read: false, listed: false, removed: false }
@@ -144,7 +144,7 @@ export class StorageRoot {
     })
   }
 
-  /** Each folder is looked at before anything is made in it. */
+  /** Each directory on the path is checked before anything is created in it. */
   #enter(parts: readonly string[], depth: number, done: Callback<string>): void {
     const { disk } = this.#options
     const below = parts
@@ -165,7 +165,7 @@ export class StorageRoot {
     })
   }
 
-  /** Once for all who ask meanwhile. */
+  /** Concurrent callers share one attempt. */
   #open(done: Callback): void {
     if (this.#realPath !== '') return done(null)
     this.#waiting.push(done)
@@ -187,7 +187,7 @@ export class StorageRoot {
     )
   }
 
-  /** Whoever finds no mark makes one, and looks at what is there then: others may have been quicker. */
+  /** Creates the marker if it is missing, then reads it again, because another node may have won the race. */
   #mark(done: Callback, isMade = false): void {
     const { disk, path, clusterId } = this.#options
     readFileIfPresent(disk, `${path}/${MARK}`, (error, bytes) => {
@@ -210,7 +210,7 @@ export class StorageRoot {
   }
 }
 
-/** Calls `note` on the way to `next` when nothing failed. */
+/** Returns a callback that calls `note` on success, and `next` in any case. */
 function passed(next: Callback, note: () => void): Callback {
   return (error) => {
     if (error === null) note()

@@ -1,4 +1,4 @@
-/** Rows of system.storages, jobs, job_nodes and manifest, by the names of their columns; what is left out is NULL. */
+/** System tables of the Parquet export: system.storages, jobs, job_nodes and manifest. */
 import type { Archive, Job } from '../../engine/tables/parquet/definitions.ts'
 import { isUnfinished, jobId } from '../../engine/tables/parquet/definitions.ts'
 import { isOfOwners } from '../../engine/tables/parquet/folders.ts'
@@ -44,7 +44,7 @@ export const fileTables = {
     }))
   },
 
-  /** Of flushes: who had all files when the job ended. */
+  /** For each flush, the nodes that had all its files when the job ended. */
   job_nodes: (host) =>
     host.group.state.tables.cold.jobs.flatMap((job) =>
       job.holders.map((node) => ({
@@ -69,7 +69,7 @@ export const fileTables = {
         cache_key: `${namespace}:${name}`,
         namespace_id: namespace,
         table_name: name,
-        // Of users there may be very many, and each has a manifest of his own.
+        // A USER table gets a single row, because it has a manifest for each of its possibly many users.
         scope: isOfOwners(archive.folder) ? 'user' : 'shared',
         etag: String(archive.version),
         last_refreshed: shownTime(host, archive.updatedMs),
@@ -84,7 +84,7 @@ export const fileTables = {
   },
 } as const satisfies Readonly<Record<string, SystemRows>>
 
-/** `stale`: the files that count are not all in this node's folder yet, or manifest.json does not tell of them. */
+/** 'stale' means that this node's directory or its manifest.json lacks some committed files. */
 function syncState(host: QueryHost, { folder, tableId }: Archive): string {
   const { tables } = host.group.state
   const files = host.files()
@@ -102,7 +102,7 @@ function timesOf(host: QueryHost, job: Job): SystemRow {
   }
 }
 
-/** 0 = never. */
+/** 0 means never. */
 function shownTime(host: QueryHost, ms: number): Value {
   return ms === 0 ? null : timestampOf(host, ms)
 }

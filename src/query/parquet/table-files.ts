@@ -1,6 +1,6 @@
 /**
- * Files of tables on one node: its storage root, what it exchanges with others, what it keeps in order, and the flushes
- * while it leads.
+ * ParquetExport: one node's part in exporting tables to Parquet files. It owns the storage root, replicates files
+ * between peers, reconciles the local directories, and registers the leader job that runs flushes.
  */
 
 import type { Group } from '../../api/group.ts'
@@ -104,7 +104,7 @@ export class TableFiles {
     const frame = decodeJsonFrame<FileMessage>(payload)
     if (frame === null) return
     const { header: message, bytes } = frame
-    // What another node names becomes a path here.
+    // Names from a peer become local paths, so they are validated.
     if (!Number.isSafeInteger(message.number) || !isInside(message.folder)) return
     const { clock } = this.#options
     switch (message.kind) {
@@ -130,7 +130,7 @@ export class TableFiles {
     }
   }
 
-  /** This node has the folder of a table, or those of all owners in it, in order. */
+  /** Whether this node has reconciled the table's directory, or those of all its owners. */
   isSettled(folder: string): boolean {
     return isOfOwners(folder) ? this.owners.isSettled(folder) : this.keeper.isSettled(folder)
   }
@@ -144,7 +144,7 @@ export class TableFiles {
     else this.keeper.lookAgain(folder)
   }
 
-  /** The leader first: it has what is newest. */
+  /** The leader comes first, because it has the newest files. */
   #sources(): readonly PeerId[] {
     const { group, self } = this.#options
     const { members, leader } = group.cluster

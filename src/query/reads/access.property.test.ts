@@ -1,4 +1,4 @@
-/** Every way to the rows of a table gives what a look at all of them does: keys, ranges, indexes, up and down. */
+/** Property test: every access path (keys, ranges, indexes, in both directions) agrees with a full scan. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { fromByteString } from '../../lib/bytes.ts'
@@ -30,7 +30,7 @@ function indexOf(id: number, columns: readonly number[], isUnique = false): Inde
 
 const INDEXES = [indexOf(1, [2]), indexOf(2, [3, 2]), indexOf(3, [4], true), indexOf(4, [2, 5])]
 
-/** The same rows under keys of one column, of two and of their own, with indexes and without. */
+/** The same rows with a one-column, a two-column and an implicit primary key, with and without indexes. */
 const TABLES: readonly TableDefinition[] = [
   tableOf(COLUMNS, { id: 7 }),
   tableOf(COLUMNS, { id: 8, indexes: INDEXES }),
@@ -40,10 +40,10 @@ const TABLES: readonly TableDefinition[] = [
   tableOf(COLUMNS, { id: 12, primaryKey: [5, 1] }),
 ]
 
-/** What texts begin with: some begin others, and bytes are among them that are the last of their kind. */
+/** String prefixes. Some are prefixes of others, and some end in the highest possible byte or code point. */
 const BEGINNINGS = ['', 'a', 'ab', 'a\u00bf', 'a\u{10ffff}', 'B', 'b', 'ab%'] as const
 
-/** Without signs of patterns. */
+/** Returns a prefix without LIKE wildcards. */
 function beginningAt(n: number): string {
   return BEGINNINGS[n % 7] as string
 }
@@ -68,7 +68,7 @@ function fill(store: MapStore, table: TableDefinition, rows: readonly Row[]): vo
   }
 }
 
-/** Those that were taken. */
+/** The access paths that were used. */
 const ways = new Set<string>()
 
 function run(
@@ -114,7 +114,7 @@ const conditions: readonly ((n: number, m: number) => readonly [string, (row: Ro
   () => ['a = NULL', () => false],
 ]
 
-/** `key`: where its values stand in a row. */
+/** `key` extracts the sort key from a row. */
 const orders: readonly {
   readonly text: string
   readonly key: (row: Row) => readonly (number | string | null)[]
@@ -130,7 +130,7 @@ function compare(x: readonly (number | string | null)[], y: readonly (number | s
   for (const [i, left] of x.entries()) {
     const right = y[i] ?? null
     if (left === right) continue
-    // NULLs are the greatest.
+    // NULLs sort last.
     if (left === null || right === null) return left === null ? 1 : -1
     return left < right ? -1 : 1
   }

@@ -1,4 +1,4 @@
-/** Q11: each uninterrupted step of a query on the gateway has the limits of a command. */
+/** Tests of Q11: each uninterrupted step of a query on the gateway has the limits of a command. */
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

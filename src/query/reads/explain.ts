@@ -1,4 +1,4 @@
-/** EXPLAIN of queries, and EXPLAIN ANALYZE, which executes the query and tells what it read instead of its rows. */
+/** EXPLAIN for queries. EXPLAIN ANALYZE also runs the query, and reports how many rows it read. */
 
 import { assert } from '../../lib/assert.ts'
 import type { StatementSyntax } from '../../sql/parser/syntax.ts'

@@ -1,6 +1,6 @@
 /**
- * Queries that surely or probably look at few rows go the way of GET: a read command on the applied state, and no pin.
- * When there turn out to be more, the query begins anew on a pinned state.
+ * Point reads: the fast path for queries that are certain or likely to read few rows. Like GET, they run as one read
+ * command on the applied state, without a pin. If there turn out to be more rows, the query restarts on a pinned state.
  */
 
 import type { ExecuteOptions } from '../../api/execute.ts'
@@ -16,10 +16,10 @@ import type { QueryHost } from '../host.ts'
 import { errorOf } from '../schema/runner.ts'
 import { isCurrent, type ReadOutcome } from './reads.ts'
 
-/** Rows that one command reads. */
+/** The most rows that one command reads. */
 const ROWS_MAX = 256
 
-/** The arguments of the command that reads them for `owner`; null: there may be too many rows. */
+/** The arguments of the command that reads `owner`'s rows; null if there may be too many. */
 export function fewRows(
   source: TableSource,
   owner: string,
@@ -29,7 +29,7 @@ export function fewRows(
   const { table, access, isDeleted } = source
   if (isDeleted || access.index !== null) return null
   const isWhole = areKeys(table, access)
-  // Of the rows that a table has most have other owners: nobody knows how many this one has.
+  // Most of the table's rows belong to other owners, and this owner's count is not known here.
   const most = isOwned(table) ? 0 : Math.min(access.rows, tableRows, spanOf(source, frame))
   if (!isWhole && most > ROWS_MAX) return null
   const ranges = keyRanges(table, access, frame)
@@ -42,7 +42,7 @@ export function fewRows(
   return rangeToRead(from, to, ROWS_MAX)
 }
 
-/** How many values lie between the bounds of the last column of the key, when that is a whole number. */
+/** The number of values between the bounds on the last key column, if that column is an integer. */
 function spanOf({ table, access }: TableSource, frame: Frame): number {
   const { points, low, high } = access
   const last = table.columns.find(({ id }) => id === table.primaryKey.at(-1))
@@ -56,7 +56,7 @@ function spanOf({ table, access }: TableSource, frame: Frame): number {
 }
 
 export type FewOutcome =
-  /** In the order of their keys. */
+  /** In key order. */
   | { readonly kind: 'rows'; readonly rows: readonly Row[] }
   | { readonly kind: 'many' }
   | Exclude<ReadOutcome, { readonly kind: 'done' }>

@@ -1,7 +1,7 @@
 /**
- * Rows found by an index: its own rows give keys, and these the rows. Without a wanted order, or with another one, all
- * keys are gathered first, so that rows come by the primary key; when they turn out to be so many that the whole table
- * is read faster, it is.
+ * Index scans: index entries yield primary keys, which are then looked up. Unless the query requires the index's order,
+ * all keys are collected and sorted first, so rows come in primary key order. If there are so many that a full table
+ * scan is faster, that is done instead.
  */
 
 import { type ByteString, toByteString } from '../../lib/bytes.ts'
@@ -17,10 +17,10 @@ import type { QueryExecution } from './query-task.ts'
 import { RangeRows } from './range-rows.ts'
 import type { ReadState } from './within.ts'
 
-/** Keys of index rows that are looked up together, in the index's order: few at first, for LIMIT. */
+/** The size of a batch of lookups in an ordered scan. It starts small, for LIMIT. */
 const BATCH_MIN = 16
 const BATCH_MAX = 1_024
-/** What an entry of a list of keys takes beside the key. */
+/** The memory overhead of one collected key. */
 const KEY_BYTES = 40
 
 interface IndexRead {
@@ -29,24 +29,24 @@ interface IndexRead {
   readonly table: TableDefinition
   readonly places: TablePlaces
   readonly index: IndexDefinition
-  /** Of the index. */
+  /** Ranges of the index. */
   readonly ranges: readonly ScanRange[]
-  /** Rows at lower physical keys are passed over. */
+  /** Rows with lower storage keys are skipped. */
   readonly lowest: ByteString
   readonly memory: Memory
   readonly visit: VisitPlaced
 }
 
-/** Gives the key of the row that an index row is about. */
+/** Returns a function that extracts the primary key from an index entry. */
 function indexedKey({ table, places, index }: IndexRead): (row: Row) => ByteString {
   const types = index.columns.map((column) => columnOf(table, column).type)
   const start = places.index(index.id).length
-  // Unique and no column NULL: the key is the value.
+  // In a unique index, an entry without NULL columns stores the primary key as its value.
   return ({ key, value }) =>
     value.length > 0 ? toByteString(value) : key.slice(decodeIndexColumns(types, key, start).end)
 }
 
-/** In the order of the index. */
+/** Yields rows in index order. */
 export class OrderedIndexRows implements QueryExecution {
   readonly #read: IndexRead
   readonly #index: RangeRows
@@ -97,7 +97,7 @@ export class OrderedIndexRows implements QueryExecution {
   }
 }
 
-/** In the order of the primary key. */
+/** Yields rows in primary key order. */
 export class GatheredIndexRows implements QueryExecution {
   readonly #read: IndexRead
   readonly #index: RangeRows
@@ -105,11 +105,11 @@ export class GatheredIndexRows implements QueryExecution {
   #count = 0
   readonly #most: number
   readonly #all: () => QueryExecution
-  /** Once the index is read. */
+  /** Set once the index has been read. */
   #rows: QueryExecution | null = null
   #isRead = false
 
-  /** From more than `most` keys on, `all` is done instead: it visits every row of the table. */
+  /** Falls back to `fullScan`, which visits every row of the table, if there are more than `maxKeys` keys. */
   constructor(read: IndexRead, most: number, all: () => QueryExecution) {
     this.#read = read
     this.#most = most
@@ -146,7 +146,7 @@ export class GatheredIndexRows implements QueryExecution {
   }
 }
 
-/** The rows at physical keys, in their order. */
+/** Reads the rows at the given storage keys, in that order. */
 export function lookUp(
   { state, ready }: Pick<IndexRead, 'state' | 'ready'>,
   keys: readonly ByteString[],
@@ -167,7 +167,7 @@ export function lookUp(
   }
 }
 
-/** At most so many steps of a slice. */
+/** A slice that is limited to a number of steps. */
 class Part implements Slice {
   readonly #slice: Slice
   #left: number

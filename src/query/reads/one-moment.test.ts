@@ -1,4 +1,4 @@
-/** Q11: a query that takes many turns shows one moment, whatever is written meanwhile. */
+/** Tests of Q11: a query that spans many time slices sees one snapshot, whatever is written meanwhile. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { SeededRandom } from '../../lib/random.ts'
@@ -18,9 +18,7 @@ const table = tableOf([
   { name: 'money', type: { kind: 'int' } },
 ])
 
-/**
- * Accounts between which money moves, one transfer an entry; now and then one closes, and its money with it to another.
- */
+/** Accounts with one transfer in each log entry. Sometimes an account closes and its balance moves to another. */
 class Bank {
   readonly fixture = new StoreFixture({ memtableBytes: 64 * 1024, blockCacheBytes: 64 * 1024 })
   readonly #random: SeededRandom

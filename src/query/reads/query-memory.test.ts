@@ -1,4 +1,4 @@
-/** What queries keep is bounded. */
+/** Tests of the memory limits of queries. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { limits } from '../../protocol/limits.ts'

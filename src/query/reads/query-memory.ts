@@ -1,15 +1,15 @@
-/** Q11: what operators and answers of queries hold is counted, and refused beyond the limits of a query and a node. */
+/** Query memory accounting (Q11): the memory of operators and results is limited per query and per node. */
 
 import { assert } from '../../lib/assert.ts'
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { Memory } from '../../sql/executor/operator.ts'
 
-/** All queries of a node. */
+/** The memory of all queries on a node. */
 export class NodeMemory {
   bytes = 0
 
-  /** Of one query, until its release(). */
+  /** Opens the account of one query, which lasts until its release(). */
   open(): QueryMemory {
     return new QueryMemory(this)
   }

@@ -1,6 +1,6 @@
 /**
- * The scheduler task that executes one statement. It ends as soon as the client has disconnected or the deadline has
- * passed. Exceptions become the statement's error, because no SQL text may crash a node.
+ * QueryTask: the scheduler task that executes one statement. It ends as soon as the client has disconnected or the
+ * deadline has passed. Exceptions become the statement's error, because no SQL text may crash a node.
  */
 
 import type { Clock } from '../../lib/clock.ts'

@@ -1,4 +1,4 @@
-/** The rows of some ranges of a pinned state, one range after the other. */
+/** RangeScan: reads several key ranges of a pinned state in sequence. */
 
 import type { Slice } from '../../lib/slice.ts'
 import type { ScanRange, VisitPlaced, Walk } from '../../storage/store/types.ts'
@@ -15,7 +15,7 @@ export class RangeRows implements QueryExecution {
   #slice: Slice | null = null
   #isEnded = false
 
-  /** `visit` answers false when it wants no more, whatever ranges are left. */
+  /** `visit` returns false to stop the scan, including the remaining ranges. */
   constructor(state: ReadState, ranges: readonly ScanRange[], visit: VisitPlaced, ready: () => void) {
     this.#state = state
     this.#ranges = ranges

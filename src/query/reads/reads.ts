@@ -1,6 +1,6 @@
 /**
- * Reads of SQL at one node: what they share, and the states that they are served from. A state is pinned behind a read
- * that is confirmed like any other: it is the one that this read would have seen, or a later one.
+ * SqlReads: the resources that SQL reads on one node share, and the snapshots that serve them. A state is pinned after
+ * an ordinary read barrier, so it is at least as new as the one that a read would have seen.
  */
 
 import type { ExecuteOptions } from '../../api/execute.ts'
@@ -27,39 +27,39 @@ import { type Caller, type QueryExecution, QueryTask, weighed } from './query-ta
 import { accessRows } from './table-rows.ts'
 import { livingRows } from './unexpired-rows.ts'
 
-/** again: the table is not any more what the statement was planned with. */
+/** 'again' means that the table's definition has changed since the statement was planned. */
 export type ReadOutcome =
   | { readonly kind: 'done' }
   | { readonly kind: 'again' }
   | { readonly kind: 'error'; readonly error: StatementError }
 
-/** Makes the work on a pinned state; `ready` goes on with it after 'waiting'. May throw SqlFailure. */
+/** Creates the execution for a pinned state. `ready` resumes it after 'waiting'. May throw SqlFailure. */
 export type BeginRead = (state: PinnedState, ready: () => void) => QueryExecution
 
 export interface RowSearch {
   readonly call: StatementCall
   readonly table: TableDefinition
-  /** Columns by their ids; null: every row. */
+  /** Refers to columns by id; null matches every row. */
   readonly condition: Expression | null
-  /** Rows with lower primary keys are passed over. */
+  /** Rows with lower primary keys are skipped. */
   readonly from: ByteString
   readonly frame: Frame
-  /** Called first, and again when the search begins anew: what `visit` got before does not count. */
+  /** Called at the start and on every restart. Rows that `visit` got earlier must be discarded. */
   readonly begin: () => void
-  /** Sees each match in the order of the keys; `row` is used again for the next one. False ends the search. */
+  /** Gets each match in key order, and returns false to stop. `row` is reused for the next match. */
   readonly visit: (place: ByteString, row: StoredRow) => boolean
 }
 
-/** Where a search found what it found. */
+/** Identifies the state that a search has read. */
 export interface SearchedState {
-  /** The last `_seq` that was given, and how often the table had changed. */
+  /** The last `_seq` assigned, and the table's change count. */
   readonly seq: number
   readonly changes: number
 }
 
 export class Reads {
   readonly memory = new NodeMemory()
-  /** For queries that make some. */
+  /** For queries that generate ids. */
   readonly ids: NodeIds
   readonly #host: QueryHost
 
@@ -69,8 +69,8 @@ export class Reads {
   }
 
   /**
-   * Works on a pinned state in which `table` is what was planned with; null: nothing was. A state that is gone before
-   * the end is replaced once.
+   * Runs on a pinned state in which `table`, if given, is still the planned definition. If the pin is evicted, the read
+   * is retried once.
    */
   pinned(
     caller: Reader,
@@ -81,14 +81,14 @@ export class Reads {
     this.#attempt({ caller, table, begin, done }, false)
   }
 
-  /** Works on what is at hand. */
+  /** Runs in time slices on data that is already in memory. */
   run(caller: Caller, begin: () => QueryExecution, done: (outcome: ReadOutcome) => void): void {
     new QueryTask(this.#host.scheduler, this.#host.clock, caller, (error) =>
       done(error === null ? { kind: 'done' } : { kind: 'error', error: this.#errorOf(error) }),
     ).start(begin)
   }
 
-  /** Like run(), but begins within this call: most work on a few rows ends there too. */
+  /** Like run(), but starts synchronously. Most executions on a few rows also finish within the call. */
   runAtOnce(caller: Caller, begin: () => QueryExecution, done: (outcome: ReadOutcome) => void): void {
     const { clock } = this.#host
     const beganMs = clock.monotonicMs()
@@ -106,7 +106,7 @@ export class Reads {
     else this.run(caller, () => work, done)
   }
 
-  /** Does what surely takes no longer than a command. */
+  /** Runs synchronously to the end. Only for work that takes no longer than a command. */
   runNow({ worked }: Caller, work: () => QueryExecution): ReadOutcome {
     const { clock } = this.#host
     const beganMs = clock.monotonicMs()
@@ -121,14 +121,14 @@ export class Reads {
     }
   }
 
-  /** Confirms, as `options` say, that what this node has applied is new enough to be read. */
+  /** Read barrier: waits until this node's applied state is as fresh as `options` require. */
   confirm(options: ExecuteOptions, done: (error: StatementError | null) => void): void {
     this.#host.group.readBarrier(options, (error) =>
       done(error === null ? null : { kind: 'cluster', code: error, detail: '' }),
     )
   }
 
-  /** The rows of a table that match, all as they were at one moment. */
+  /** Visits the matching rows of a table, all from one snapshot. */
   searchRows(
     { call, table, condition, from, frame, begin, visit }: RowSearch,
     done: (outcome: ReadOutcome, state: SearchedState) => void,
@@ -207,7 +207,7 @@ export class Reads {
     )
   }
 
-  /** Q15: rows of a stream are there for as long as the applied stamp says, as for all other commands. */
+  /** Q15: rows of a STREAM table expire by the applied log time, as they do for all other commands. */
   #hideExpired(
     state: PinnedState,
     table: TableDefinition | null,
@@ -225,7 +225,7 @@ export class Reads {
 const AT_ONCE_BYTES = 128 * 1024
 const ENDLESS: Slice = { goesOn: () => true }
 
-/** `actor`: whose rows are read. */
+/** `actor` determines whose rows are read. */
 export type Reader = Caller & { readonly actor: Pick<Actor, 'owner'> }
 
 interface PinnedRead {
@@ -235,7 +235,7 @@ interface PinnedRead {
   readonly done: (outcome: ReadOutcome) => void
 }
 
-/** Whether a table is still what a statement was planned with (Q5). */
+/** Whether `table` is still the definition that a statement was planned with (Q5). */
 export function isCurrent(table: TableDefinition, catalogue: Catalogue): boolean {
   return catalogue.table(table.namespace, table.name) === table
 }

@@ -1,4 +1,4 @@
-/** One execution of a SELECT: the work on its rows, and where its answer gathers. */
+/** SelectRun: one execution of a SELECT, which feeds source rows through the operators into the result. */
 
 import type { RowSink } from '../../api/sql.ts'
 import type { KeyRange } from '../../engine/keyspace/keys.ts'
@@ -30,16 +30,16 @@ export interface PreparedSelect {
   readonly pipeline: Pipeline
 }
 
-/** One execution: where its answer gathers, and what it holds. */
+/** Holds the result sink and the memory account of one execution. */
 export class SelectRun {
   readonly call: StatementCall
   readonly frame: Frame
-  /** Rows that its source had. */
+  /** The number of rows read from the source. */
   read = 0
   readonly #prepared: PreparedSelect
   readonly #memory: QueryMemory
   #sink: RowSink | null = null
-  /** That of the step that is under way. */
+  /** The slice of the current step. */
   #slice: Slice | null = null
   #answer: Answer | null = null
 
@@ -54,12 +54,12 @@ export class SelectRun {
     return this.#prepared.plan
   }
 
-  /** Rows of the answer. */
+  /** The number of rows in the result. */
   get answered(): number {
     return this.#answer?.count ?? 0
   }
 
-  /** The operators that take the rows; anew for each attempt, for nothing is shown of one that failed. */
+  /** Opens the operators. Each attempt gets new ones, so that no output of a failed attempt is returned. */
   #begin(comes: 'as groups' | 'by access' | 'by key'): Operator {
     const { plan, pipeline } = this.#prepared
     const memory = this.#memory
@@ -86,14 +86,14 @@ export class SelectRun {
     this.frame.moment.beginRow?.()
   }
 
-  /** Goes on with the counter of a table that nothing else is asked of. */
+  /** Answers a query that only counts rows from the table's row counter. */
   overCount(rows: number): QueryExecution {
     const groups = this.#begin('as groups')
     const counts = new Places(this.plan.grouping?.aggregates.map(() => rows))
     return this.#work(new GivenRows([counts], (row) => groups.add(row)), groups)
   }
 
-  /** What gives `tuples` through the operators; `isByAccess`: they come as the plan's access says. */
+  /** Runs the operators on `tuples`. `isByAccess` means that they are in the order of the plan's access path. */
   over(tuples: Iterable<Tuple>, isByAccess = false): QueryExecution {
     const rows = this.#begin(isByAccess ? 'by access' : 'by key')
     const visit = (row: Tuple): boolean => {
@@ -103,7 +103,7 @@ export class SelectRun {
     return this.#work(new GivenRows(tuples, visit), rows)
   }
 
-  /** The same of a table's rows in a pinned state; `tableRows` by its counter. */
+  /** Runs the operators on a table's rows in a pinned state. `tableRows` is its row counter. */
   overTable(source: TableSource, tableRows: number, state: PinnedState, ready: () => void): QueryExecution {
     const { table, access, isDeleted } = source
     const rows = this.#begin('by access')
@@ -125,7 +125,7 @@ export class SelectRun {
     return this.#work(accessRows({ ...read, visit }, state, ready), rows)
   }
 
-  /** Goes on with the rows of a table of the system: `first`, then those in a range of a pinned state. */
+  /** Runs the operators on a system table: `first`, and then the rows in a range of a pinned state. */
   overStored(
     first: Iterable<Tuple>,
     range: KeyRange,
@@ -145,7 +145,7 @@ export class SelectRun {
     return this.#work(new InTurn(sources), rows)
   }
 
-  /** Rows that are read, and then what operators still have to give. */
+  /** Reads the source, and then drains the operators. */
   #work(source: QueryExecution, rows: Operator): QueryExecution {
     let isRead = false
     return {
@@ -171,7 +171,7 @@ export class SelectRun {
   }
 }
 
-/** One after the other. */
+/** Runs executions in sequence. */
 class InTurn implements QueryExecution {
   readonly #parts: QueryExecution[]
 
@@ -189,7 +189,7 @@ class InTurn implements QueryExecution {
   }
 }
 
-/** Rows that are at hand. */
+/** A source of rows that are already in memory. */
 class GivenRows implements QueryExecution {
   readonly #tuples: Iterator<Tuple>
   readonly #visit: (row: Tuple) => boolean

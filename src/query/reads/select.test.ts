@@ -1,4 +1,4 @@
-/** SELECT over one table, as doors get its answers. */
+/** Tests of single-table SELECT, with the results that frontends get. */
 import assert from 'node:assert/strict'
 import { before, test } from 'node:test'
 import { placeOf } from '../../sql/parser/place.ts'

@@ -1,4 +1,4 @@
-/** SELECT and VALUES. */
+/** Planning and execution of SELECT and VALUES. */
 
 import type { Row } from '../../engine/state/store.ts'
 import { assert } from '../../lib/assert.ts'
@@ -23,7 +23,7 @@ import { type PreparedSelect, SelectRun } from './select-run.ts'
 
 export type SelectPlans = PlanCache<PreparedSelect>
 
-/** Of statements that are a SELECT. */
+/** Creates the plan cache for SELECT statements. */
 export function selectPlans(host: QueryHost): SelectPlans {
   const rowsOf = (table: number): number => host.group.state.tables.rowsOf(table)
   return new PlanCache(
@@ -36,7 +36,7 @@ export function selectPlans(host: QueryHost): SelectPlans {
   )
 }
 
-/** The plan of a call, and the values of this execution. Throws SqlFailure. */
+/** Returns the plan for a call and the values for this execution. Throws SqlFailure. */
 export function prepare(
   host: QueryHost,
   reads: Reads,

@@ -1,4 +1,4 @@
-/** The rows that the access of a plan leads to, from a pinned state. */
+/** Table scans: read the rows that a plan's access path selects from a pinned state. */
 
 import type { ByteString } from '../../lib/bytes.ts'
 import { areKeys, type KeyRange, keyRanges } from '../../sql/executor/key-ranges.ts'
@@ -15,7 +15,7 @@ import { within } from './within.ts'
 
 export interface AccessRead extends Pick<TableSource, 'table' | 'access'> {
   readonly places: TablePlaces
-  /** The lowest primary key that counts; without it all do. Rows then come up from there, never down. */
+  /** If given, rows with lower primary keys are skipped. The scan must then be ascending. */
   readonly from?: ByteString
   readonly tableRows: number
   readonly frame: Frame
@@ -23,7 +23,7 @@ export interface AccessRead extends Pick<TableSource, 'table' | 'access'> {
   readonly visit: VisitPlaced
 }
 
-/** What is remembered of deleted rows. */
+/** Scans the tombstones of deleted rows. */
 export function deletedRows(
   { table, places, access, frame, visit }: AccessRead,
   state: PinnedState,
@@ -58,7 +58,7 @@ export function accessRows(read: AccessRead, pinned: PinnedState, ready: () => v
   )
 }
 
-/** What is left of `ranges` when only keys from `lowest` on count. */
+/** Clips `ranges` to the keys from `lowest` on. */
 function rangesFrom(lowest: ByteString, ranges: readonly ScanRange[]): readonly ScanRange[] {
   return ranges
     .filter(({ to }) => to === null || to > lowest)

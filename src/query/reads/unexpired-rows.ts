@@ -1,6 +1,6 @@
 /**
- * Q15: a pinned state in which a stream has no rows whose time is over, whatever leads to them: walks, keys or indexes.
- * Nor does it show what is remembered of deleted ones.
+ * TTL filter for STREAM tables (Q15): a view of a pinned state that hides expired rows from scans, key lookups and
+ * index lookups. It also hides tombstones.
  */
 
 import { kindAt, kinds } from '../../sql/rows/places.ts'
@@ -9,7 +9,7 @@ import type { PinnedState, VisitValue, Walk } from '../../storage/store/types.ts
 
 const NOTHING: Walk = { step: () => 'done' }
 
-/** Rows up to `expiredSeq` are not there any more. */
+/** Rows up to `expiredSeq` have expired. */
 export function livingRows(state: PinnedState, expiredSeq: number): PinnedState {
   const isLiving = (bytes: Buffer, start: number): boolean => seqOf(bytes, start) > expiredSeq
   const living = (visit: VisitValue): VisitValue => {

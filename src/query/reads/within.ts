@@ -1,6 +1,6 @@
 /**
- * Q12: whatever a plan makes of a statement, its reads stay with the rows of one owner in one table: a range or a key
- * beyond them is a mistake of this program, and ends in an assertion.
+ * Keyspace guard (Q12): confines a statement's reads to one owner's rows in one table, whatever its plan. A range or
+ * key outside of them is a bug and fails an assertion.
  */
 
 import { assert } from '../../lib/assert.ts'

@@ -33,7 +33,7 @@ export const alterNamespace: SchemaRunner<'alter namespace'> = (host, call, { na
   changeSchema(host, call, { namespaces: [change] }, done, () => done(altered))
 }
 
-/** With CASCADE its tables go, too. */
+/** CASCADE also drops its tables. */
 export const dropNamespace: SchemaRunner<'drop namespace'> = (host, call, statement, done) => {
   const { name, ifExists, isCascade } = statement
   const { catalogue } = call
@@ -58,7 +58,7 @@ export const dropNamespace: SchemaRunner<'drop namespace'> = (host, call, statem
   dropTables(host, call, tables, [change], done, () => done(dropped))
 }
 
-/** One that can be changed. */
+/** Throws SqlFailure if the namespace is missing or reserved. */
 function ownNamespace({ catalogue }: StatementCall, { text, at }: Name): NamespaceDefinition {
   const known = catalogue.namespace(text)
   if (known === null) throw new SqlFailure('NAMESPACE_NOT_FOUND', [text], at)

@@ -1,4 +1,4 @@
-/** Waiting for a change in this node's replicated state. */
+/** Polling for a change in this node's replicated state. */
 
 import { type Backoff, backoffMs } from '../../lib/backoff.ts'
 import type { QueryHost, StatementCall } from '../host.ts'

@@ -1,4 +1,4 @@
-/** How the statements of the schema are executed: what they share. */
+/** Helpers that the DDL statements share. */
 
 import type { Result } from '../../api/execute.ts'
 import type { StatementError, StatementResult } from '../../api/sql.ts'
@@ -29,7 +29,7 @@ export type Kind = StatementSyntax['kind']
 export type Done = (outcome: StatementOutcome) => void
 export type Failed = Extract<StatementOutcome, { readonly kind: 'error' }>
 
-/** Executes one kind of statement; throws SqlFailure, at once, when it cannot be planned. */
+/** Executes one kind of statement. Throws SqlFailure synchronously if it cannot be planned. */
 export type SchemaRunner<K extends Kind> = (
   host: QueryHost,
   call: StatementCall,
@@ -46,7 +46,7 @@ const LIMIT_NAMES: Readonly<Record<SchemaLimit, string>> = {
   sqlSchemaBytes: 'bytes of all definitions',
 }
 
-/** Runners as the desk calls them, each by the kind of its statements. */
+/** Binds runners to a host, for the dispatch table. */
 export function bindRunners(
   host: QueryHost,
   runners: { readonly [K in Kind]?: SchemaRunner<K> },
@@ -98,7 +98,7 @@ export function jobOf(reply: Buffer): string | null {
   return reply.equals(integerReply(1)) ? '' : null
 }
 
-/** Puts a command through the log whose reply is 1, or 0 when somebody else was quicker: it is planned again. */
+/** Submits a command that replies 1 on success, or 0 if it lost a race. On 0 the statement is planned again. */
 export function submit(
   host: QueryHost,
   { options }: StatementCall,
@@ -114,8 +114,8 @@ export function submit(
 }
 
 /**
- * For answers that rest on the catalogue alone: gives `outcome` if the cluster's newest schema has the same in
- * `look`, else the statement is planned again.
+ * For results that depend only on the catalogue. Reports `outcome` if `select` finds the same in the cluster's newest
+ * schema. Otherwise the statement is planned again.
  */
 export function confirm(
   host: QueryHost,
@@ -131,16 +131,16 @@ export function confirm(
   })
 }
 
-/** Rows have the version in two bytes. Looking at older rows takes a few more. */
+/** Rows store the version in two bytes. Some versions are kept in reserve for validating existing rows. */
 const VERSION_MAX = 65_000
 
-/** A definition to be changed, as the next version. */
+/** Copies a definition with the next version number, to be modified. */
 export function nextVersion(table: TableDefinition): TableDefinition {
   if (table.version < VERSION_MAX) return { ...table, version: table.version + 1 }
   throw new SqlFailure('SCHEMA_LIMIT', ['changes of one table', `${VERSION_MAX}`, 'of its format'])
 }
 
-/** A new definition in the place of `table`, or null in the place of all of it. */
+/** Replaces `table` with a new definition, or drops it if `after` is null. */
 export function replaced(table: TableDefinition, after: TableDefinition | null): TableReplacement {
   return { id: table.id, before: table.version, after, isEmptied: false, isEmpty: false }
 }
@@ -183,12 +183,12 @@ export function unknownOutcome(detail: string): Failed {
   return { kind: 'error', error: { kind: 'cluster', code: 'UNKNOWN_OUTCOME', detail } }
 }
 
-/** What a statement without rows answers. */
+/** The outcome of a statement that returns a message and no rows. */
 export function told(message: string): StatementOutcome {
   return { kind: 'result', result: { kind: 'done', message, count: 0 } }
 }
 
-/** Why the cluster or the command refused, or null. */
+/** The error that the cluster or the command returned, or null. */
 export function errorOf({ reply, error }: Result): StatementError | null {
   if (error !== null) return { kind: 'cluster', code: error, detail: '' }
   if (!isErrorReply(reply)) return null

@@ -1,4 +1,4 @@
-/** Who executes which statement of the schema. */
+/** The dispatch table for DDL, DESCRIBE, SHOW, SET and SUBSCRIBE TO. */
 
 import type { QueryHost, RunStatement } from '../host.ts'
 import { alterTable, createIndex, dropIndex } from './alter-table.ts'

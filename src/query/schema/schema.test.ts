@@ -1,4 +1,4 @@
-/** Namespaces and tables as KalamDB's users make, change and drop them: texts, names, what is refused. */
+/** Tests of KalamDB-compatible DDL on namespaces and tables: messages, names and errors. */
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { databaseRange } from '../../engine/keyspace/keys.ts'
@@ -6,7 +6,7 @@ import { limits } from '../../protocol/limits.ts'
 import { systemNamespaces } from '../../sql/schema/system-tables.ts'
 import { SqlNode } from '../../testing/queries/sql-node.ts'
 
-/** What the last statement says, or what failed. */
+/** The message of the last statement, or the error. */
 async function say(node: SqlNode, text: string): Promise<string> {
   const { results, error } = await node.answer(text)
   if (error !== null) return error.kind === 'sql' ? error.failure.message : error.code

@@ -1,4 +1,4 @@
-/** What clients of other databases set and ask for at the start of a session. Each request is a session of its own. */
+/** Session settings that other databases' clients set and query on connecting. Each request is its own session. */
 
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { QueryHost, StatementCall } from '../host.ts'
@@ -6,7 +6,7 @@ import { type SchemaRunner, told } from './runner.ts'
 
 export const WIDE_STATEMENTS = 'wide_statements'
 
-/** One value each, with other words for it. */
+/** Each of these has a fixed value, which is followed by its aliases. */
 const FIXED: Readonly<Record<string, readonly string[]>> = {
   timezone: ['UTC', 'Etc/UTC', 'GMT', '+00:00', '0'],
   client_encoding: ['UTF8', 'utf-8', 'unicode'],
@@ -28,7 +28,7 @@ export function shownSetting(
   return allowedFor(name, at)[0] ?? ''
 }
 
-/** Takes what holds anyway, and refuses what would not; but for what a request may choose. */
+/** Accepts only the fixed value of a setting. The exception is wide_statements, which a request may choose. */
 export const set: SchemaRunner<'set'> = (_host, { settings }, { name, value, at }, done) => {
   if (name === WIDE_STATEMENTS) {
     const wanted = value.toLowerCase() === 'default' ? 'refuse' : value.toLowerCase()

@@ -1,6 +1,6 @@
 /**
- * The gateway's part of a schema change that validates existing rows (Q18): it proposes the pending change and then
- * only watches its job. The outcome is the same whether or not the gateway lives to report it.
+ * Validated schema changes: the gateway's part of a schema change that validates existing rows (Q18): it proposes the
+ * pending change and then only watches its job. The outcome is the same whether or not the gateway lives to report it.
  */
 
 import type { ExecuteOptions } from '../../api/execute.ts'
@@ -25,7 +25,7 @@ import { addConstraintAtLevel9 } from './settle-level-9.ts'
 interface TableChange {
   readonly table: TableDefinition
   readonly after: TableDefinition
-  /** What the change was planned with. */
+  /** Whether the table had rows when the change was planned. */
   readonly hasRows: boolean
 }
 
@@ -68,7 +68,7 @@ export function awaitJob(
   })
 }
 
-/** The message of a job that a row has failed starts with the SQLSTATE (index-backfill.ts). */
+/** If a row made the job fail, its message starts with the SQLSTATE (index-backfill.ts). */
 function failureOf({ message }: Job): SqlFailure {
   const [, state, problem = ''] = /^(23505|23514): (.*)/s.exec(message) ?? []
   if (state === undefined) return new SqlFailure('CHANGE_ROLLED_BACK', [message])

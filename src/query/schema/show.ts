@@ -1,4 +1,4 @@
-/** DESCRIBE and SHOW: what there is, as rows. */
+/** DESCRIBE and SHOW. */
 
 import { must } from '../../lib/assert.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
@@ -42,7 +42,7 @@ const INDEXES: Columns = {
   problem: 'text?',
 }
 
-/** What SHOW lists, and where. */
+/** Maps the argument of SHOW to the system table that it lists. */
 const LISTS: ReadonlyMap<string, string> = new Map([
   ['tables', 'tables'],
   ['namespaces', 'namespaces'],

@@ -1,4 +1,4 @@
-/** SUBSCRIBE TO over SQL: where a live query is to be had. */
+/** Tests of the SUBSCRIBE TO statement. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { type RowList, SqlNode } from '../../testing/queries/sql-node.ts'

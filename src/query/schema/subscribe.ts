@@ -1,4 +1,4 @@
-/** SUBSCRIBE TO: where the live query that it asks for is to be had, and how. It opens nothing. */
+/** SUBSCRIBE TO: returns the WebSocket URL and the message that open the live query. It opens nothing itself. */
 
 import { crc32 } from '../../lib/crc32.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'

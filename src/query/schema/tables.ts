@@ -38,7 +38,7 @@ export const createTable: SchemaRunner<'create table'> = (host, call, statement,
   }
   const known = catalogue.table(wanted, table.name)
   const kind = kindOfNew(statement, call.actor, wanted)
-  // R7: members of the level before do not know such tables.
+  // R7: members of the previous cluster version do not support these kinds of tables.
   if (kind !== 'shared' && host.group.state.engineLevel < ACCOUNTS_LEVEL)
     return done({ kind: 'error', error: { kind: 'cluster', code: 'UPGRADING', detail: '' } })
   const after = newTable(statement, kind, namespace, making(host, call, false), known?.id ?? 0)
@@ -114,7 +114,7 @@ export function dropTables(
   changeSchema(host, call, { namespaces, tables: tables.map((table) => replaced(table, null)) }, done, then)
 }
 
-/** A new id each: it takes no longer for many rows than for one. */
+/** Each table gets a new id, so the time does not depend on the number of rows. */
 export const truncate: SchemaRunner<'truncate'> = (host, call, statement, done) => {
   const tables = new Set(statement.tables.map((name) => tableOf(call, name)))
   const busy = [...tables].find(isBeingChanged)

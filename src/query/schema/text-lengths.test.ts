@@ -1,4 +1,4 @@
-/** VARCHAR(n): columns refuse what is longer, CAST cuts it. */
+/** Tests of VARCHAR(n): columns reject longer strings, and CAST truncates them. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { SqlNode } from '../../testing/queries/sql-node.ts'
@@ -24,7 +24,7 @@ test('a column refuses texts of more characters than it was declared for', async
   ] as const) {
     await assert.rejects(node.rows(text), { message }, text)
   }
-  // Characters, not the halves that some have in memory.
+  // Length counts code points, not UTF-16 code units.
   await node.rows("INSERT INTO t VALUES (2, '𝒳𝒴𝒵', NULL)")
   assert.deepEqual(await node.rows('SELECT id, short, other FROM t'), [
     [1, 'abc', 'de'],

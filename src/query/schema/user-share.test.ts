@@ -1,4 +1,4 @@
-/** Role `user` can add columns to a USER table, but cannot break the table for others. */
+/** Tests that role `user` can add columns to a USER table, but cannot break the table for others. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { limits } from '../../protocol/limits.ts'

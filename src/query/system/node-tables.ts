@@ -1,4 +1,4 @@
-/** What the node that is asked knows of the cluster, of itself, and of what there is to choose from. */
+/** System tables about the cluster, this node, its settings and the data types, as this node sees them. */
 
 import type { NodeStatus, PeerStatus } from '../../api/execute.ts'
 import { machineFields } from '../../api/machine-metrics.ts'
@@ -48,7 +48,7 @@ function peerRow(status: NodeStatus, peer: PeerStatus): SystemRow {
   }
 }
 
-/** As this node has it. */
+/** This node's view of the Raft group. */
 function groups(host: QueryHost): readonly SystemRow[] {
   const { clusterId, name, term, lastIndex, firstIndex, appliedIndex, commitIndex, role, leader } =
     host.status()
@@ -126,7 +126,7 @@ function* settings({ group }: QueryHost): Generator<SystemRow> {
   }
 }
 
-/** Arrow's name, KalamDB's, ours, and what it holds. */
+/** The names in Arrow, KalamDB and Kvorum, and a description. */
 const TYPES: readonly (readonly [string, string, string, string])[] = [
   ['Boolean', 'Boolean', 'BOOLEAN', 'true or false'],
   ['Int16', 'SmallInt', 'SMALLINT', 'whole numbers of 16 bits'],

@@ -1,4 +1,4 @@
-/** Rows of the tables of the system, from who knows them. */
+/** System table dispatch: maps each system table to the function that produces its rows. */
 
 import { must } from '../../lib/assert.ts'
 import type { TableDefinition } from '../../sql/schema/definition.ts'
@@ -15,7 +15,7 @@ import type { SystemRow, SystemRows } from './system-row.ts'
 
 type Stored = 'users' | 'audit_log'
 
-/** But for those of accounts/stored-tables.ts. */
+/** All system tables except those in accounts/stored-tables.ts. */
 const sources: {
   readonly [N in SystemNamespaceName]: Readonly<Record<Exclude<SystemTableName<N>, Stored>, SystemRows>>
 } = {
@@ -23,7 +23,7 @@ const sources: {
   information_schema: standardTables,
 }
 
-/** Values in the order of the table's columns, of the schema that there is when the first is asked for. */
+/** Yields values in column order, using the schema at the time when the first row is requested. */
 export function* systemRows(
   { namespace, name, columns }: TableDefinition,
   host: QueryHost,
@@ -40,7 +40,7 @@ export function tupleOf({ columns }: TableDefinition, row: SystemRow): Tuple {
   return { at: (column) => row[columns[column - 1]?.name ?? ''] ?? null }
 }
 
-/** The same as expressions see them: by the ids of columns, which are 1, 2, 3 … */
+/** Like systemRows(), but as tuples for expressions. Column ids are 1, 2, 3 … */
 export function* systemTuples(table: TableDefinition, host: QueryHost, actor: Actor): Generator<Tuple> {
   for (const row of systemRows(table, host, actor)) yield { at: (column) => row[column - 1] ?? null }
 }

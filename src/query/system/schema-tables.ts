@@ -1,4 +1,4 @@
-/** Namespaces, tables and columns as KalamDB's users know them, without those of the system. */
+/** KalamDB-compatible system tables that list namespaces, tables and columns, excluding the system's own. */
 
 import { type Catalogue, livingColumns, type TableDefinition } from '../../sql/schema/definition.ts'
 import { columnTypeText, defaultText, optionsText } from '../../sql/schema/describe.ts'

@@ -1,11 +1,11 @@
-/** Answers of a few rows that a statement has made, not read. */
+/** Builds small result sets that a statement computes and does not read from a table. */
 
 import type { ResultColumn } from '../../api/sql.ts'
 import type { SqlType } from '../../sql/types/sql-type.ts'
 import type { Value } from '../../sql/types/value.ts'
 import type { StatementCall, StatementOutcome } from '../host.ts'
 
-/** Names with their types, in order; '?' behind a type: it may be NULL. */
+/** Column names and types, in order. A '?' after the type makes the column nullable. */
 export type Columns = Readonly<Record<string, SqlType['kind'] | `${SqlType['kind']}?`>>
 
 export function answerOf(

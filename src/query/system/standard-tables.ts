@@ -1,4 +1,4 @@
-/** The schema as the standard's information_schema has it, the tables of the system included. */
+/** The standard information_schema tables. They also describe the system tables. */
 
 import type { Role } from '../../engine/accounts/account.ts'
 import { CATALOG } from '../../sql/functions/moments.ts'
@@ -23,7 +23,7 @@ export const standardTables = {
   key_column_usage: keyColumns,
 } as const
 
-/** Binary digits, as PostgreSQL tells them. */
+/** Precision in bits, as PostgreSQL reports it. */
 const PRECISIONS: Readonly<Partial<Record<TypeKind, number>>> = {
   smallint: 16,
   int: 32,
@@ -34,7 +34,7 @@ const PRECISIONS: Readonly<Partial<Record<TypeKind, number>>> = {
 const TIMES: readonly TypeKind[] = ['timestamp', 'datetime', 'time']
 const TIME_DIGITS = 6
 
-/** The tables that `role` may read, by their namespaces. */
+/** The tables that `role` may read, grouped by namespace. */
 function* readable(
   catalogue: Catalogue,
   role: Role,
@@ -53,7 +53,7 @@ function namesOf({ namespace, name }: TableDefinition): SystemRow {
   return { table_catalog: CATALOG, table_schema: namespace, table_name: name }
 }
 
-/** Those without tables are shown to who may make some there. */
+/** Role `user` does not see namespaces without readable tables. */
 function* schemata(_host: QueryHost, catalogue: Catalogue, role: Role): Generator<SystemRow> {
   for (const [schema_name, found] of readable(catalogue, role)) {
     if (found.length > 0 || role !== 'user')
@@ -91,7 +91,7 @@ function* columns(_host: QueryHost, catalogue: Catalogue, role: Role): Generator
   }
 }
 
-/** The primary key, named as PostgreSQL does, and all that is unique. */
+/** The primary key, named as in PostgreSQL, and all unique indexes. */
 function keysOf(table: TableDefinition): readonly Pick<IndexDefinition, 'name' | 'columns'>[] {
   const unique = table.indexes.filter(({ isUnique, state }) => isUnique && state === 'ready')
   const primary = { name: `${table.name}_pkey`, columns: table.primaryKey }

@@ -1,14 +1,14 @@
-/** What sources of system tables give. */
+/** The types of system table sources. */
 
 import type { Role } from '../../engine/accounts/account.ts'
 import type { Catalogue } from '../../sql/schema/definition.ts'
 import type { Value } from '../../sql/types/value.ts'
 import type { QueryHost } from '../host.ts'
 
-/** By the names of columns; what is left out is NULL. */
+/** Keyed by column name. Omitted columns are NULL. */
 export type SystemRow = Readonly<Record<string, Value>>
 
-/** Rows may be many, and are made one by one. `role`: of who asks; most tables are for admins only. */
+/** Rows are produced lazily, because there may be many. `role` is the caller's; most tables are admin-only. */
 export type SystemRows = (
   host: QueryHost,
   catalogue: Catalogue,
@@ -16,7 +16,7 @@ export type SystemRows = (
   user: string,
 ) => Iterable<SystemRow>
 
-/** A TIMESTAMP, in microseconds, of what was at `logMs` of log time. */
+/** Converts a past log time to a TIMESTAMP, in microseconds. */
 export function timestampOf({ group }: QueryHost, logMs: number): number {
   return group.state.wallTime.pastToWall(logMs) * 1_000
 }

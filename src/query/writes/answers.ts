@@ -1,4 +1,4 @@
-/** Makes the results of statements, one after the other. */
+/** Builds the results of a write's statements in sequence. */
 
 import type { StatementResult } from '../../api/sql.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
@@ -8,7 +8,7 @@ import { StepLoop } from '../step-loop.ts'
 /** Throws SqlFailure. */
 export type MakeResult = (done: (outcome: StatementOutcome) => void) => void
 
-/** `changed`: the number of rows whose change is committed, whatever becomes of the results. */
+/** `changed` is the number of rows whose changes are committed, even if building the results fails. */
 export function makeResults(
   makers: readonly MakeResult[],
   changed: number,

@@ -1,4 +1,4 @@
-/** What has become of a table since a search: the keys that changed, and those whose rows match now. */
+/** ChangesSinceSearch: finds the keys of a table that changed after a search, and those of them that match now. */
 
 import type { ByteString } from '../../lib/bytes.ts'
 import type { Slice } from '../../lib/slice.ts'
@@ -21,7 +21,7 @@ export class ChangedRows implements QueryExecution {
   readonly #makeRows: () => QueryExecution
   #rows: QueryExecution | null = null
 
-  /** `seq`: the last that the search knew. */
+  /** `seq` is the last one that the search saw. */
   constructor(
     pinned: PinnedState,
     table: TableDefinition,

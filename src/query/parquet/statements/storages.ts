@@ -1,4 +1,4 @@
-/** CREATE, ALTER and DROP STORAGE. Storages are folders below the storage root of each node. */
+/** CREATE, ALTER and DROP STORAGE. A storage is a directory under the storage root of each node. */
 import { internalCommands } from '../../../engine/commands/command-table.ts'
 import { LOCAL_STORAGE, SHARED_TEMPLATE, USER_TEMPLATE } from '../../../engine/tables/parquet/cold-files.ts'
 import { encodeStorageChange, type StorageChange, tablesIn } from '../../../engine/tables/parquet/commands.ts'
@@ -48,7 +48,7 @@ export function createStorage(
   if (!options.some((option) => isFolder(option.name))) {
     throw new SqlFailure('INVALID_STORAGE', [name.text, "PATH '…' is missing"], at)
   }
-  // Tried before it is accepted.
+  // The storage is accepted only if its directory can be created.
   root.folder(storage.folder, (error) => {
     if (error === null) return change(host, call, { storage, isRemoved: false, replacedMs: 0 }, created, done)
     const failure = new SqlFailure('STORAGE_UNUSABLE', [name.text, error.message], at)
@@ -105,7 +105,7 @@ function isFolder(option: string): boolean {
   return option === 'path' || option === 'base_directory'
 }
 
-/** `root`: what absolute paths must begin with. */
+/** Absolute paths must begin with `root`. */
 function changed(
   storage: StorageDefinition,
   { name, value, at }: OptionSyntax,

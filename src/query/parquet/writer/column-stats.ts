@@ -1,8 +1,8 @@
-/** What manifest.json says of the columns of a file, taken from the statistics of its row groups. */
+/** Column statistics for manifest.json, merged from the statistics of a file's row groups. */
 import type { RowGroup } from 'hyparquet'
 import type { FileColumn } from './columns.ts'
 
-/** Longer texts, and what is no number or text, are left out. */
+/** Longer strings are omitted, as are values that are not numbers, strings or booleans. */
 const TEXT_MAX = 64
 
 interface ColumnStats {
@@ -33,7 +33,7 @@ export function columnStats(groups: readonly RowGroup[], columns: readonly FileC
   return JSON.stringify(stats)
 }
 
-/** Texts by their bytes, as the format wants it. */
+/** Strings are compared by their bytes, as Parquet requires. */
 function isBelow(a: unknown, b: unknown): boolean {
   if (typeof a === 'string' && typeof b === 'string')
     return Buffer.compare(Buffer.from(a), Buffer.from(b)) < 0

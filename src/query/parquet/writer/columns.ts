@@ -1,7 +1,7 @@
 /**
- * Tables as Parquet has them: the columns that they have now, each with its permanent id, then `_seq` and `_deleted`.
- * All but the key are optional: of a deleted row nothing else is known. Who reads several files takes the highest
- * `_seq` of each key.
+ * The Parquet schema of a table: its current columns, each with its permanent id, followed by `_seq` and `_deleted`.
+ * The table's non-key columns are optional, because only the key of a deleted row is known. A reader of several files
+ * must take the row with the highest `_seq` for each key.
  */
 import type { SchemaElement } from 'hyparquet'
 import {
@@ -14,10 +14,10 @@ import {
 import type { SqlType } from '../../../sql/types/sql-type.ts'
 import type { Decimal, Integer, Value } from '../../../sql/types/value.ts'
 
-/** What a column holds in the file, before its encoding. */
+/** A value as Parquet stores it, before encoding. */
 export type PhysicalValue = null | boolean | number | bigint | string | Uint8Array | readonly number[]
 
-/** The key of tables that have none of their own. */
+/** The key column of tables without a primary key. */
 const ROW_COLUMN = 65_533
 const KEY_ROW: ColumnDefinition = {
   id: ROW_COLUMN,
@@ -36,9 +36,9 @@ const KEY_ROW: ColumnDefinition = {
 export interface FileColumn {
   readonly id: number
   readonly name: string
-  /** Its place in the primary key; -1 = it is no part of that. */
+  /** The column's position in the primary key, or -1. */
   readonly keyAt: number
-  /** One, or for lists several. */
+  /** One element, or several for a list. */
   readonly elements: readonly SchemaElement[]
   readonly physical: (value: Value) => PhysicalValue
 }
@@ -53,7 +53,7 @@ export function columnsOf(table: TableDefinition): readonly FileColumn[] {
   ]
 }
 
-/** The elements of all columns behind their root. */
+/** The root element, followed by the elements of all columns. */
 export function schemaOf(columns: readonly FileColumn[]): SchemaElement[] {
   return [{ name: 'root', num_children: columns.length }, ...columns.flatMap(({ elements }) => elements)]
 }
@@ -87,7 +87,7 @@ function system(id: number, name: string, type: SqlType): FileColumn {
 }
 
 interface Form {
-  /** The first one lacks what belongs to its column. */
+  /** The first element lacks the column's name, id and repetition type. */
   readonly elements: readonly [Omit<SchemaElement, 'name'>, ...SchemaElement[]]
   readonly physical: (value: NonNullable<Value>) => PhysicalValue
 }
@@ -151,7 +151,7 @@ function formOf(type: SqlType): Form {
   }
 }
 
-/** In the smallest form that holds its precision. */
+/** Uses the smallest physical type that holds the precision. */
 function decimalForm({ precision, scale }: SqlType & { kind: 'decimal' }): Form {
   const element = { converted_type: 'DECIMAL', precision, scale } as const
   const physical = (value: NonNullable<Value>): PhysicalValue => (value as Decimal).units

@@ -1,7 +1,8 @@
 /**
- * Reads what was just written as others will, and compares every value with what it was made of: no file counts before
- * that. Row groups are read while they are in memory, then the whole file as the disk gives it by its checksum. Values
- * are compared as the format stores them, without conversions that lose digits.
+ * Read-back verification: decodes a new Parquet file as external readers will, and compares every value with its
+ * source. No file is committed without it. Row groups are decoded while still in memory, and the whole file is then
+ * read from disk and checked against its checksum. Values are compared in their physical types, so no precision is
+ * lost.
  */
 import {
   type DecodedArray,
@@ -19,7 +20,7 @@ import { crc32 } from '../../../lib/crc32.ts'
 import type { JobFile } from '../../../storage/disk.ts'
 import type { FileColumn, PhysicalValue } from './columns.ts'
 
-/** Checks the bytes of a row group, which begin at `offset` of the file; `values` column by column. */
+/** Checks a row group whose bytes begin at `offset` in the file. `values` are given column by column. */
 export function checkGroup(
   path: string,
   group: RowGroup,
@@ -36,7 +37,7 @@ export function checkGroup(
   }
 }
 
-/** Checks that the disk gives the bytes that were written, and that they tell of all row groups. */
+/** Checks that the disk returns the bytes that were written, and that the footer lists all row groups. */
 export function checkFile(file: JobFile, checksum: number, groups: readonly RowGroup[]): void {
   const bytes = file.read(0, file.size())
   if (crc32(bytes) !== checksum) throw damaged(file.path, 'its bytes')
@@ -52,7 +53,7 @@ export function checkFile(file: JobFile, checksum: number, groups: readonly RowG
   if (!isWhole || found.length !== groups.length) throw damaged(file.path, 'its index')
 }
 
-/** Column `name` of a row group; every column has one leaf. */
+/** Reads column `name` of a row group. Every column has exactly one leaf. */
 function readValues(
   group: RowGroup,
   tree: SchemaTree,
@@ -90,7 +91,7 @@ function valuesOf(page: DecodedArray): unknown[] {
   return Array.from(page as ArrayLike<unknown>)
 }
 
-/** The list of an optional column is found in another one, which is empty where there is none. */
+/** The reader wraps an optional column's list in another list, which is empty for NULL. */
 function isSame(wanted: PhysicalValue, found: unknown): boolean {
   if (wanted === null)
     return found === null || found === undefined || (Array.isArray(found) && found.length === 0)

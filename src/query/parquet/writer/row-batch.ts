@@ -1,5 +1,5 @@
 /**
- * Rows on their way into a file: physical keys and values as they are stored, in memory that a job's thread shares.
+ * RowBatch: the storage keys and values of rows to export, in memory that is shared with a worker thread.
  *
  *   for each row: u32 length of the key, u32 length of the value, key, value
  */
@@ -9,14 +9,14 @@ const FIRST_BYTES = 64 * 1024
 const CHUNK_BYTES_MAX = 4 * 1024 * 1024
 const HEADER_SIZE = 8
 
-/** Rows that lie in one piece of memory, from one byte to another. */
+/** Rows that occupy a contiguous range of one buffer. */
 export interface BatchChunk {
   readonly memory: SharedArrayBuffer
   readonly from: number
   readonly to: number
 }
 
-/** A place between two rows of a batch. */
+/** A position between two rows of a batch. */
 export interface BatchMark {
   readonly chunks: number
   readonly used: number
@@ -28,7 +28,7 @@ export class RowBatch {
   #bytes: Buffer = Buffer.alloc(0)
   #used = 0
   count = 0
-  /** What the rows take. */
+  /** The total size of the rows in bytes. */
   size = 0
 
   add(key: ByteString, value: Buffer): void {
@@ -49,12 +49,12 @@ export class RowBatch {
     return this.since({ chunks: 0, used: 0 })
   }
 
-  /** The end of what is there now. */
+  /** The current end of the batch. */
   get mark(): BatchMark {
     return { chunks: this.#full.length, used: this.#used }
   }
 
-  /** The rows behind a mark. */
+  /** The rows that were added after a mark. */
   since({ chunks, used }: BatchMark): readonly BatchChunk[] {
     const last = this.#memory === null ? [] : [{ memory: this.#memory, from: 0, to: this.#used }]
     const [first, ...others] = [...this.#full, ...last].slice(chunks)
@@ -70,7 +70,7 @@ export class RowBatch {
   }
 }
 
-/** The rows of a batch in their order; values are views. */
+/** Yields the rows of a batch in order. The values are views, not copies. */
 export function* rowsOf(chunks: readonly BatchChunk[]): Generator<{ key: ByteString; value: Buffer }> {
   for (const chunk of chunks) {
     const bytes = Buffer.from(chunk.memory)

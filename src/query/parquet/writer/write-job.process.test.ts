@@ -1,4 +1,4 @@
-/** Files hold what the rows do, in the types that other programs expect. */
+/** Tests that Parquet files hold the rows' values, in the types that external readers expect. */
 
 import assert from 'node:assert/strict'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
@@ -24,7 +24,7 @@ import { RowBatch } from './row-batch.ts'
 import { parquetJobs } from './write-job.ts'
 import { WRITE_EACH_JOB, WRITE_JOB, type WrittenFile } from './write-spec.ts'
 
-/** Adds a row of `values`, by the ids of columns. */
+/** Adds a row. `values` are in the order of the column ids. */
 function addRow(batch: RowBatch, table: TableDefinition, values: readonly Value[], seq: number): void {
   const key = encodeKey(keyTypesOf(table), [values[0] as Value])
   const bytes = encodeRow(table, (id) => values[id - 1] as Value, seq, seq)

@@ -1,7 +1,6 @@
 /**
- * The jobs that write Parquet files: in groups of rows, a slice each, under another name until it was read back and
- * found to hold what it should. They run in a thread of their own, the only place where the packages for Parquet are
- * loaded.
+ * Parquet writer: worker jobs that write a file, one row group per step. The file has a temporary name until it has
+ * been read back and verified. The jobs run in their own thread, which is the only one that loads the Parquet packages.
  */
 import type { DecodedArray, RowGroup } from 'hyparquet'
 import { ByteWriter, ParquetWriter } from 'hyparquet-writer'
@@ -32,11 +31,11 @@ import {
   type WrittenFile,
 } from './write-spec.ts'
 
-/** What a row group holds at most, and a slice of the job does. */
+/** The limits of a row group, and thus of one step of the job. */
 const GROUP_ROWS = 10_000
 const GROUP_BYTES = 4 * 1024 * 1024
 
-/** Of all files of one job: one command tells of them, and columns may be many. */
+/** Bounds the statistics of all files of a job, because one command carries them and columns may be many. */
 const STATS_LENGTH_MAX = 8 * 1024 * 1024
 
 /** Rows column by column, in the order of the file's columns. */
@@ -75,7 +74,7 @@ function* writeEach({ table, files }: WriteEachSpec, disk: JobDisk): JobGenerato
   return written
 }
 
-/** Writes the file, syncs it and reads it back. */
+/** Writes the file, syncs it and verifies it. */
 function* fill({ path, table, chunks }: WriteSpec, file: JobFile): JobGenerator<WrittenFile> {
   const columns = columnsOf(table)
   const schema = schemaOf(columns)
@@ -87,7 +86,7 @@ function* fill({ path, table, chunks }: WriteSpec, file: JobFile): JobGenerator<
   let highestSeq = 0
   for (const group of groupsOf(table, columns, chunks)) {
     const seqs = group[seqAt] as bigint[]
-    // Rows come in the order of their changes.
+    // Rows are in `_seq` order.
     lowestSeq = Math.min(lowestSeq, Number(seqs[0]))
     highestSeq = Number(seqs.at(-1))
     rows += seqs.length
@@ -109,7 +108,7 @@ function* fill({ path, table, chunks }: WriteSpec, file: JobFile): JobGenerator<
 
 export const parquetJobs: JobCatalog = { [WRITE_JOB]: writeFile, [WRITE_EACH_JOB]: writeEach }
 
-/** What the Parquet writer makes, on its way into the file. */
+/** Buffers the output of the Parquet writer and appends it to the file. */
 class FileOutput {
   readonly writer = new ByteWriter(1024 * 1024)
   readonly #file: JobFile
@@ -120,7 +119,7 @@ class FileOutput {
     this.#file = file
   }
 
-  /** Writes it, and gives what was written. */
+  /** Writes the buffered bytes and returns them. */
   drain(): Buffer {
     const bytes = Buffer.from(this.writer.getBytes())
     this.#file.write(this.size, bytes)
@@ -168,7 +167,7 @@ function cells(row: StoredRow): Cell {
   return ({ id, keyAt }) => (keyAt >= 0 ? (row.key[keyAt] as Value) : row.at(id))
 }
 
-/** Of a deleted row its key is known, and when it went. */
+/** Only the key and the `_seq` of a deleted row are known. */
 function deletedCells(table: TableDefinition, place: ByteString, bytes: Buffer): Cell {
   const key = decodeKey(keyTypesOf(table), ownPart(place))
   const { seq } = readDeletion(bytes)

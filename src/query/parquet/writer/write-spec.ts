@@ -1,11 +1,14 @@
-/** The jobs that write files, as they are asked for: without the packages for Parquet, which only its thread loads. */
+/**
+ * Specs of the worker jobs that write Parquet files. They are separate from the jobs, so that the main thread does not
+ * load the Parquet packages.
+ */
 import type { TableDefinition } from '../../../sql/schema/definition.ts'
 import type { JobSpec } from '../../../storage/jobs.ts'
 import type { BatchChunk } from './row-batch.ts'
 
 export const WRITE_JOB = 'files.write'
 export const WRITE_EACH_JOB = 'files.writeEach'
-/** What a file's name ends with until it is whole. */
+/** The suffix of a file's name until the file is complete. */
 export const UNFINISHED = '.tmp'
 
 export interface WriteSpec extends JobSpec {
@@ -14,13 +17,13 @@ export interface WriteSpec extends JobSpec {
   readonly chunks: readonly BatchChunk[]
 }
 
-/** Files of one table, each written whatever becomes of the others: gives an EachWritten for each. */
+/** Writes several files of one table, which fail independently. The job returns an EachWritten for each. */
 export interface WriteEachSpec extends JobSpec {
   readonly table: TableDefinition
   readonly files: readonly Pick<WriteSpec, 'path' | 'chunks'>[]
 }
 
-/** `failure`: why there is no such file. */
+/** `failure` is the reason why the file was not written. */
 export type EachWritten = WrittenFile | { readonly failure: string }
 
 export interface WrittenFile {
@@ -30,6 +33,6 @@ export interface WrittenFile {
   readonly rows: number
   readonly lowestSeq: number
   readonly highestSeq: number
-  /** JSON: the lowest and highest value and the number of NULLs, by the ids of columns. */
+  /** JSON with the minimum, maximum and NULL count, keyed by column id. */
   readonly stats: string
 }
