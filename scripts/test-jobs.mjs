@@ -38,10 +38,10 @@ const LONGEST = [
   'src/testing/cost/command-costs.test.ts',
 ]
 
-export const TIERS = ['fast', 'process', 'docs', 'sim']
+export const TIERS = ['fast', 'process', 'docs', 'sim', 'timing']
 
 export function tierOf(file) {
-  return /\.(process|docs|sim)\.test\.ts$/.exec(file)?.[1] ?? 'fast'
+  return /\.(process|docs|sim|timing)\.test\.ts$/.exec(file)?.[1] ?? 'fast'
 }
 
 /** Divides test files (paths below src/) into jobs, in the order in which they should start. A job is a list of files. */
