@@ -35,7 +35,7 @@ const LONGEST = [
   'src/testing/scenarios/leader-loss.process.test.ts',
   'src/testing/scenarios/disaster.process.test.ts',
   'src/testing/node-sim/planted.sim.test.ts',
-  'src/testing/cost/command-costs.test.ts',
+  'src/testing/cost/command-costs.timing.test.ts',
 ]
 
 export const TIERS = ['fast', 'process', 'docs', 'sim', 'timing']
