@@ -127,7 +127,8 @@ function checkoutProblems(command: string): string[] {
   const script = scripts[name ?? '']
   if (npm !== 'npm' || script === undefined) return [`${command}: no such npm script`]
   const given = words.includes('--') ? words.slice(words.indexOf('--') + 1) : []
-  if (name === 'test') return given.filter((word) => !testFiles.some((path) => path.includes(word)))
+  if (script.includes('scripts/test.mjs'))
+    return given.filter((word) => !testFiles.some((path) => path.includes(word)))
   const [, program = ''] = /run\.mjs (\S+)\.js/.exec(script) ?? []
   const source = program === '' ? '' : read(`src/${program}.ts`)
   const names = given.filter((word) => !/^(\d+|[A-Z]+)$/.test(word)).map((word) => word.replace(/^--/, ''))
