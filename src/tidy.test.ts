@@ -258,7 +258,11 @@ describe('files', () => {
 })
 
 describe('documents', () => {
-  const documents = ['README.md', ...filesBelow(root, 'docs').filter((path) => path.endsWith('.md'))]
+  const documents = [
+    'README.md',
+    'CONTRIBUTING.md',
+    ...filesBelow(root, 'docs').filter((path) => path.endsWith('.md')),
+  ]
   const texts = new Map(documents.map((path) => [path, readFileSync(join(root, path), 'utf8')]))
 
   test('links lead somewhere', () => {

@@ -18,12 +18,12 @@ test('C11: what is left of deleted collections goes in slices, also after refusa
   }
   const proposed: { command: OwnCommand; done: ExecuteDone }[] = []
   const state = { leads: false }
-  const remover = () =>
+  const runner = () =>
     runLeaderJobs([collectionGc], client.store, {
       leaderTimeMs: () => (state.leads ? 0 : null),
       submit: (command, done) => proposed.push({ command, done }),
     })
-  let current = remover()
+  let current = runner()
   current.tick(0)
   assert.equal(proposed.length, 0)
   state.leads = true
@@ -42,7 +42,7 @@ test('C11: what is left of deleted collections goes in slices, also after refusa
     } else {
       const reply = client.write({ ...next.command, database: 0 })
       // The answer is lost with the leader.
-      if (nowMs % 110 === 0) current = remover()
+      if (nowMs % 110 === 0) current = runner()
       else next.done({ reply, error: null })
     }
   }
@@ -54,11 +54,11 @@ test('C11: many small collections go as fast as they are deleted', () => {
   const pairs = Array.from({ length: 100 }, (_, i) => [`field ${i}`, 'v'.repeat(50)]).flat()
   for (let i = 0; i < 300; i++) client.run('HSET', `k${i}`, ...pairs)
   for (let i = 0; i < 300; i++) client.run('DEL', `k${i}`)
-  const remover = runLeaderJobs([collectionGc], client.store, {
+  const runner = runLeaderJobs([collectionGc], client.store, {
     leaderTimeMs: () => 0,
     submit: (command, done) => done({ reply: client.write({ ...command, database: 0 }), error: null }),
   })
   let ticks = 0
-  for (; client.store.size > 0 && ticks < 300; ticks++) remover.tick(10 * ticks)
+  for (; client.store.size > 0 && ticks < 300; ticks++) runner.tick(10 * ticks)
   assert.ok(ticks < 30, `${ticks} ticks`)
 })

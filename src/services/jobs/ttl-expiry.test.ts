@@ -10,13 +10,13 @@ import { ttlExpiryJobs } from './ttl-expiry.ts'
 
 const TICK_MS = 10
 
-/** An engine and its expirer; commands are applied, or refused, `latencyMs` after they were proposed. */
+/** An engine and its expiry jobs; commands are applied, or refused, `latencyMs` after they were proposed. */
 class Fixture {
   readonly client = new EngineClient()
   readonly #flights: { readonly atMs: number; readonly command: OwnCommand; readonly done: ExecuteDone }[] =
     []
   readonly #latencyMs: number
-  readonly #expirer: ReturnType<typeof runLeaderJobs>
+  readonly #jobs: ReturnType<typeof runLeaderJobs>
   isLeading = true
   isRefused = false
   proposed = 0
@@ -24,7 +24,7 @@ class Fixture {
   constructor(latencyMs = 0) {
     this.#latencyMs = latencyMs
     const { store, engine } = this.client
-    this.#expirer = runLeaderJobs(ttlExpiryJobs(engine), store, {
+    this.#jobs = runLeaderJobs(ttlExpiryJobs(engine), store, {
       leaderTimeMs: () => (this.isLeading ? this.client.nowMs : null),
       submit: (command, done) => {
         this.proposed++
@@ -41,7 +41,7 @@ class Fixture {
   run(ms: number): void {
     for (const endMs = this.client.nowMs + ms; this.client.nowMs < endMs; this.client.nowMs += TICK_MS) {
       while ((this.#flights[0]?.atMs ?? Number.POSITIVE_INFINITY) <= this.client.nowMs) this.#answer()
-      this.#expirer.tick(this.client.nowMs)
+      this.#jobs.tick(this.client.nowMs)
     }
   }
 

@@ -48,7 +48,7 @@ export interface Block {
 
 /** README.md and everything below docs/. */
 export function pagePaths(root: string): string[] {
-  return ['README.md', ...filesBelow(root, 'docs').filter((path) => path.endsWith('.md'))]
+  return ['README.md', 'CONTRIBUTING.md', ...filesBelow(root, 'docs').filter((path) => path.endsWith('.md'))]
 }
 
 /** Returns every fenced block of a document. Throws if one is not closed. */
