@@ -1,4 +1,7 @@
-/** Brings what a data folder holds, and the running cluster does not, back into the cluster, by public commands. */
+/**
+ * The copy phase of `restore --missing`: writes what a data directory has and the running cluster lacks, using public
+ * commands only.
+ */
 import type { Reply } from '../../client/reply.ts'
 import type { TableDefinition } from '../../sql/schema/definition.ts'
 import { CliError, exitCodes } from '../exit.ts'
@@ -13,28 +16,28 @@ import { Pace } from './pace.ts'
 import { RedisLink } from './redis-link.ts'
 import { SqlLink } from './sql-link.ts'
 
-/** What is to be brought back; all when nothing is said. */
+/** Selects what to restore. Without any filter, everything is restored. */
 export interface MissingWishes {
-  /** Keys that match it, as KEYS has patterns. */
+  /** Only keys that match this glob pattern, as in KEYS. */
   readonly match?: string
   /** Keys of this database. */
   readonly database?: number
-  /** Rows of this table: `namespace.table`, or one of the namespace `default`. */
+  /** Only rows of this table: `namespace.table`, or a bare name in the namespace `default`. */
   readonly table?: string
   readonly isDryRun: boolean
 }
 
 export interface BroughtBack {
-  /** Null: no keys were wanted. */
+  /** Null if no keys were requested. */
   readonly keys: Counts | null
   readonly rows: Counts | null
-  /** Users, tables, namespaces and storages that were made again, in words. */
+  /** Descriptions of the users, tables, namespaces and storages that were recreated. */
   readonly made: readonly string[]
-  /** What else people must know. */
+  /** Further notes for the operator. */
   readonly notes: readonly string[]
 }
 
-/** `onProgress` gets keys and rows that were looked at, and how many there are. */
+/** `onProgress` receives the number of keys and rows examined so far, and the total. */
 export async function bringBack(
   node: OfflineNode,
   target: TargetOptions,
@@ -97,7 +100,7 @@ function tablesOf(node: OfflineNode, name: string | undefined): readonly TableDe
   throw new CliError(exitCodes.usage, `The backup has no table '${name}'`, remedy)
 }
 
-/** The cluster's clock minus this machine's: lifetimes are those of the cluster. */
+/** The cluster's clock minus this machine's. Expiry times refer to the cluster's clock. */
 async function aheadOf(redis: RedisLink): Promise<number> {
   const { value } = await redis.ask('TIME')
   const [seconds = 0, micros = 0] = value.kind === 'array' ? value.items.map(numberOf) : []

@@ -1,17 +1,17 @@
-/** What became of the keys, or of the rows, of a backup. */
+/** Counters for the outcomes of restoring the keys, or the rows, of a backup. */
 import { visibleText } from '../sql/text-width.ts'
 
-/** Reasons that are told apart. */
+/** The maximum number of distinct failure reasons that are recorded. */
 const REASONS_MAX = 20
 
 export class Counts {
   brought = 0
-  /** They exist now, whatever they hold. */
+  /** Already in the cluster, with any value. */
   present = 0
-  /** Their lifetime is over. */
+  /** Their TTL has expired. */
   expired = 0
   failed = 0
-  /** Why some could not be brought back, how many, and one of them. */
+  /** Failure reasons, each with a count and an example. */
   readonly reasons = new Map<string, { count: number; readonly example: string }>()
 
   get total(): number {

@@ -1,4 +1,4 @@
-/** Namespaces, storages and tables as the SQL that makes them again: sent twice, it makes them once. */
+/** DDL generation: idempotent SQL that recreates namespaces, storages and tables. */
 import type { StorageDefinition } from '../../engine/tables/parquet/definitions.ts'
 import { printExpression, printName, printText } from '../../sql/expression/print.ts'
 import {
@@ -27,7 +27,7 @@ export function storageText(storage: StorageDefinition): string {
   return `CREATE STORAGE IF NOT EXISTS ${printText(storage.name)} TYPE 'filesystem' ${all.join(' ')}`
 }
 
-/** The table with everything that rows must obey, then its other indexes, whose names may be those of others now. */
+/** CREATE TABLE with all constraints, then the other indexes separately, as their names may be taken by now. */
 export function tableTexts(table: TableDefinition): readonly string[] {
   const name = tableName(table)
   const columns = livingColumns(table)

@@ -1,12 +1,12 @@
 /**
- * Rows of tables without a primary key have nothing that tells them apart but what they hold. So one is absent when
- * the running cluster has fewer that are equal to it than the backup.
+ * A multiset of row digests, for tables without a primary key. Such rows are identified only by their values, so a row
+ * is missing if the running cluster has fewer copies of it than the backup.
  */
 import { createHash } from 'node:crypto'
 import { CliError, exitCodes } from '../exit.ts'
 import type { SqlLink } from './sql-link.ts'
 
-/** Rows that are remembered, 100 bytes or so for each. */
+/** The maximum number of rows held, at about 100 bytes each. */
 const ROWS_MAX = 5_000_000
 const PAGE_ROWS = 10_000
 const DIGEST_BYTES = 16
@@ -14,7 +14,7 @@ const DIGEST_BYTES = 16
 export class EqualRows {
   readonly #counts = new Map<string, number>()
 
-  /** Remembers the rows of `table`, by these columns. Both are in the form of SQL. */
+  /** Loads the given columns of all rows of `table`. The names must be quoted for SQL already. */
   async read(sql: SqlLink, table: string, columns: readonly string[]): Promise<void> {
     const texts = columns.map((column) => `CAST(${column} AS TEXT)`).join(', ')
     let after = '-1'
@@ -23,7 +23,7 @@ export class EqualRows {
       const text = `SELECT CAST(_seq AS TEXT), ${texts} FROM ${table} WHERE _seq > $1 ORDER BY _seq LIMIT ${limit}`
       const outcome = await sql.run(text, [after])
       if (outcome.kind === 'refused') {
-        // Long rows: fewer of them at once.
+        // The rows may be large, so retry with a smaller page.
         limit = Math.floor(limit / 10)
         if (limit > 0) continue
         throw new CliError(exitCodes.failed, `Cannot read ${table}: ${outcome.reason}`)
@@ -38,7 +38,7 @@ export class EqualRows {
     }
   }
 
-  /** False: there is none left that is equal to it. */
+  /** Removes one copy of the row. Returns false if none is left. */
   take(row: readonly (string | null)[]): boolean {
     const digest = digestOf(row)
     const count = this.#counts.get(digest) ?? 0

@@ -1,4 +1,4 @@
-/** The link against a server of its own: what is asked again, and why it is given up. */
+/** Tests of HttpLink against a mock server: which requests are retried, and the error when it gives up. */
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { createServer } from 'node:http'
@@ -12,7 +12,7 @@ const FULL =
 
 /** Idempotency keys of the requests. */
 let keys: unknown[]
-/** So many are refused. */
+/** The number of requests to refuse. */
 let refused: number
 let url: string
 const server = createServer((request, response) => {

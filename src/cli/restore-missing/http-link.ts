@@ -1,4 +1,6 @@
-/** The HTTP requests of `restore --missing`: SQL, and values with a media type, which the Redis port cannot write. */
+/**
+ * The HTTP client of `restore --missing`, for SQL and for values with a media type, which the Redis port cannot write.
+ */
 import type { KvorumError } from '../../client/link/error.ts'
 import { Failures } from '../../client/link/failover.ts'
 import { CliError, exitCodes } from '../exit.ts'

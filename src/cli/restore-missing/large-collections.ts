@@ -1,6 +1,6 @@
 /**
- * Collections that no RESTORE takes whole: they grow under a name of their own, which ends by itself if nobody
- * finishes them, and get theirs when they are complete and it is still free.
+ * Restore of collections too large for one RESTORE. Each is built under a temporary key, which expires if it is
+ * abandoned, and is renamed when complete, provided that the real key is still absent.
  */
 import { randomBytes } from 'node:crypto'
 import type { Argument } from '../../client/connection.ts'
@@ -20,14 +20,14 @@ import type { KeyTask, Outcome } from './missing-keys.ts'
 
 const PART_ENTRIES = 1_000
 const PART_BYTES = 1024 * 1024
-/** How long a part may take. */
+/** The TTL of the temporary key, which bounds the time to write one part. */
 const LEASE_MS = 60 * 60 * 1000
 const NAME_BYTES = 16
 
 export class LargeCollections {
   readonly #task: KeyTask
   readonly #database: number
-  /** One at a time: a transaction has its connection alone. */
+  /** Serializes the writes, because a transaction needs exclusive use of its connection. */
   #last: Promise<unknown> = Promise.resolve()
 
   constructor(task: KeyTask, database: number) {
@@ -74,7 +74,7 @@ export class LargeCollections {
     return this.#finish(name, key, expiresAt)
   }
 
-  /** Fewer entries, where so many are more than one reply may tell. */
+  /** Reads a page, retrying with fewer entries if the reply would exceed the size limit. */
   async #read(form: LargeForm, key: Buffer, place: Place): Promise<Reply> {
     for (let most = PART_ENTRIES; ; most = Math.floor(most / 8)) {
       const [name, ...args] = form.read(key, place, most).map((word) => Buffer.from(word as string))
@@ -91,13 +91,13 @@ export class LargeCollections {
     const commands = [['EXISTS', name], ...writing, ['PEXPIRE', name, LEASE_MS]]
     const { value, isRepeated } = await this.#task.redisForLarge.transaction(commands)
     const [before] = itemsOf(value)
-    // This program stood still for longer than the lease: what is there now is a part only.
+    // This process paused for longer than the lease, so the earlier parts have expired.
     if (hasBegun && before?.kind === 'integer' && before.value === 0) return LATE
     const failure = failureIn(value)
     return isRepeated && failure !== null && IS_THERE.test(failure.reason) ? null : failure
   }
 
-  /** For fields that end. */
+  /** The HPEXPIREAT commands for the fields that have a TTL. */
   async #timesOf(
     name: Buffer,
     key: Buffer,
@@ -128,7 +128,7 @@ export class LargeCollections {
     }
     const failure = failureIn(value)
     if (failure?.reason !== NO_SUCH_KEY) return failure ?? { reason: 'it could not be given its name' }
-    // An attempt without an answer has done it.
+    // An earlier attempt, whose reply was lost, has renamed it.
     return isRepeated ? 'brought' : LATE
   }
 }
@@ -136,7 +136,7 @@ export class LargeCollections {
 const LATE = { reason: 'it has expired while it was written: begin again' } as const
 const NO_SUCH_KEY = 'ERR no such key'
 
-/** Entries in their order, so many together as one command should take. */
+/** Splits the entries, in order, into parts small enough for one command. */
 function* parts(entries: readonly Entry[]): Generator<readonly Entry[]> {
   let part: Entry[] = []
   let bytes = 0

@@ -1,34 +1,34 @@
-/** How each type of collection is read in pages, and written in parts that may come twice. */
+/** Per-type commands that read a collection in pages and write it in parts that are safe to retry. */
 import type { Argument } from '../../client/connection.ts'
 import type { Reply } from '../../client/reply.ts'
 
-/** The words of an element, a member, a field with its value, or of a stream's id with fields and values. */
+/** One entry as arguments: an element, a member, a field and value, or a stream ID with fields and values. */
 export type Entry = readonly Buffer[]
 type Words = readonly Argument[]
 
 export interface LargeForm {
   readonly read: (key: Buffer, place: Place, most: number) => readonly (string | Buffer)[]
   readonly entriesIn: (reply: Reply) => readonly Entry[]
-  /** Null: there is nothing behind it. */
+  /** The position of the next page, or null after the last one. */
   readonly next: (reply: Reply, place: Place, entries: readonly Entry[]) => Place | null
-  /** `written`: entries that are there already. */
+  /** `written` is the number of entries written so far. */
   readonly write: (name: Buffer, entries: readonly Entry[], written: number) => readonly Words[]
 }
 
-/** How far it was read. */
+/** The read position within a collection. */
 export interface Place {
-  /** Of a scan, or the id of the last entry. */
+  /** The scan cursor, or the ID of the last stream entry. */
   readonly cursor: Buffer
-  /** Entries in front of it. */
+  /** The number of entries read so far. */
   readonly count: number
 }
 
 export const BEGINNING: Place = { cursor: Buffer.from('0'), count: 0 }
 const END = Buffer.from('0')
-/** Does nothing when it is repeated. */
+/** An idempotent RPUSH. */
 const APPEND = `if redis.call('LLEN', KEYS[1]) == tonumber(ARGV[1]) then
   redis.call('RPUSH', KEYS[1], unpack(ARGV, 2)) end`
-/** What a repeated XADD is told. */
+/** The error that a repeated XADD returns. */
 export const IS_THERE = /^ERR The ID specified in XADD is equal or smaller/
 
 function scanned(command: string, width: 1 | 2, write: LargeForm['write']): LargeForm {
@@ -43,7 +43,7 @@ function scanned(command: string, width: 1 | 2, write: LargeForm['write']): Larg
   }
 }
 
-/** By what TYPE says. */
+/** Keyed by the type name that TYPE returns. */
 export const forms: Readonly<Record<string, LargeForm>> = {
   hash: scanned('HSCAN', 2, (name, entries) => [['HSET', name, ...entries.flat()]]),
   set: scanned('SSCAN', 1, (name, entries) => [['SADD', name, ...entries.flat()]]),
@@ -79,7 +79,7 @@ export const forms: Readonly<Record<string, LargeForm>> = {
   },
 }
 
-/** What a stream knows besides its entries, as XSETID takes it. */
+/** The XSETID command that restores a stream's metadata. */
 export function streamFacts(name: Buffer, info: Reply): Words {
   const words = info.kind === 'map' ? info.pairs.flat() : itemsOf(info)
   const fact = (of: string): Argument => {

@@ -1,26 +1,29 @@
-/** What a table of the backup is in the running cluster, which may have altered it, or made it anew, since. */
+/**
+ * Column matching between a table of the backup and its counterpart in the running cluster, which may have been altered
+ * or recreated since.
+ */
 import { type ColumnDefinition, livingColumns, type TableDefinition } from '../../sql/schema/definition.ts'
 import { columnTypeText } from '../../sql/schema/describe.ts'
 import type { TableName } from './present-tables.ts'
 import type { SqlLink } from './sql-link.ts'
 
-/** A column that both have. */
+/** A column that exists in both tables. */
 export interface MatchedColumn {
   readonly column: ColumnDefinition
-  /** Its present name. */
+  /** Its current name. */
   readonly name: string
 }
 
 export interface MatchedTable {
   readonly columns: readonly MatchedColumn[]
-  /** Columns of the backup that are gone: rows come without them. */
+  /** Columns of the backup that no longer exist. Rows are restored without them. */
   readonly without: readonly string[]
   readonly hasSameKey: boolean
-  /** Equal rows look equal. */
+  /** The column types are unchanged, so equal rows have equal text. */
   readonly hasSameTypes: boolean
 }
 
-/** `isSame`: `present` is the backup's table, and not a later one of its name. */
+/** `isSame`: `present` is the backup's table itself, not a later table with the same name. */
 export async function matchTable(
   sql: SqlLink,
   table: TableDefinition,
@@ -32,7 +35,7 @@ export async function matchTable(
       WHERE LOWER(namespace_id) = LOWER($1) AND LOWER(table_name) = LOWER($2)`,
     [present.namespace, present.name],
   )
-  // Names may have changed hands; ids of columns never do, but another table has others.
+  // Names may have been reused. Column IDs never are, but they only apply within the same table.
   const living = livingColumns(table)
   const found = living.map((column) => {
     const isIt = ([id, name]: readonly (string | null)[]): boolean =>

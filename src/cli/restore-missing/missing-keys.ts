@@ -1,4 +1,4 @@
-/** Brings keys of one database back that are absent in the running cluster. What exists there stays as it is. */
+/** Restore of the keys of one database that the running cluster lacks. Existing keys are left unchanged. */
 
 import type { ListingPage, PinnedSnapshot } from '../../api/listing.ts'
 import type { Argument } from '../../client/connection.ts'
@@ -15,22 +15,22 @@ import type { Answered } from './persistence.ts'
 import type { RedisLink } from './redis-link.ts'
 
 const PAGE = { reverse: false, limit: 1_000, maxBytes: 4 * 1024 * 1024, keysOnly: false, to: null } as const
-/** Keys that are looked for together. */
+/** The number of keys checked by one EXISTS. */
 const GROUP = 100
-/** Of a collection that goes in one piece. */
+/** The limits for restoring a collection with a single RESTORE. */
 const DUMP_BYTES = 4 * 1024 * 1024
 const DUMP_MEMBERS = 10_000
 
-/** Where the keys come from, where they go, and who is told. */
+/** The source, the destination and the progress reporting of a key restore. */
 export interface KeyTask {
   readonly node: OfflineNode
   readonly redis: RedisLink
-  /** For large collections alone. */
+  /** A connection reserved for large collections. */
   readonly redisForLarge: RedisLink
   readonly http: HttpLink
   readonly pace: Pace
   readonly counts: Counts
-  /** Null: all. */
+  /** Null matches all keys. */
   readonly pattern: Buffer | null
   readonly isDryRun: boolean
   /** Cluster's clock minus this machine's. */
@@ -88,7 +88,7 @@ export class MissingKeys {
     else await pace.each(absent, (found) => this.#bring(found))
   }
 
-  /** Mostly all are there, or none is: one question tells. */
+  /** Bisects with EXISTS. Usually all keys exist or none does, so one command is enough. */
   async #absentOf(group: readonly FoundKey[]): Promise<readonly FoundKey[]> {
     const { value } = await this.#task.redis.ask('EXISTS', ...group.map(({ key }) => key))
     const count = value.kind === 'integer' ? Number(value.value) : 0
@@ -128,7 +128,7 @@ export class MissingKeys {
     return outcomeOf(await this.#task.redis.ask(...words))
   }
 
-  /** Redis' commands know no media types. */
+  /** Writes over HTTP, because Redis commands cannot set a media type. */
   async #writeTyped(key: Buffer, value: Buffer, type: string, expiresAt: number): Promise<Outcome> {
     const key_base64 = key.toString('base64')
     const leftMs = expiresAt - this.#nowMs()
@@ -162,7 +162,7 @@ export class MissingKeys {
 
 export type Outcome = 'brought' | 'present' | 'expired' | { readonly reason: string }
 
-/** Of SET … NX and RESTORE. What is there behind an attempt without an answer is what that has written. */
+/** The outcome of SET … NX or RESTORE. A key that exists after an unanswered attempt counts as written by it. */
 function outcomeOf({ value, isRepeated }: Answered<Reply>): Outcome {
   const isTaken = value.kind === 'null' || (value.kind === 'error' && value.text.startsWith('BUSYKEY'))
   if (isTaken) return isRepeated ? 'brought' : 'present'

@@ -1,4 +1,4 @@
-/** Tables of a backup beside a running node over HTTP: renamed, interrupted, asked twice. */
+/** Tests of restoring tables into a running node over HTTP: renames, interruptions and retried requests. */
 import assert from 'node:assert/strict'
 import { afterEach, beforeEach, test } from 'node:test'
 import { ACCOUNTS, type Account, accountKey, decodeAccount, nameAt } from '../../engine/accounts/account.ts'
@@ -41,7 +41,7 @@ let redis: RedisLink
 beforeEach(async () => {
   backup = new SqlNode()
   running = new SqlNode()
-  // In both at the same moments: these are the same tables.
+  // Both nodes create the tables at the same timestamps, so they count as the same tables.
   for (const node of [backup, running]) for (const text of STATEMENTS) await node.rows(text)
   fixture = await openFixture({}, running.executor)
   http = new HttpLink({ url: [`http://127.0.0.1:${fixture.doors.httpPort}`] })
@@ -55,7 +55,7 @@ afterEach(async () => {
   await fixture.close()
 })
 
-/** The backup as it is read from a data folder. */
+/** Presents the backup as if it were read from a data directory. */
 function nodeOf({ executor }: SqlNode): OfflineNode {
   const { tables, wallTime } = executor.engine
   const node: Omit<OfflineNode, 'lost' | 'keyspace' | 'command' | 'keys' | 'close'> = {

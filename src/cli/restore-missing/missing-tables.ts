@@ -1,6 +1,6 @@
 /**
- * Brings back what is absent of SQL tables: rows whose key nobody has now, and tables, namespaces and storages that
- * are gone. A table that is there keeps its definition and its name; its rows get the columns that both have.
+ * Restore of missing SQL data: rows whose primary key is absent, and dropped tables, namespaces and storages. An
+ * existing table keeps its definition and name; its rows are restored with the columns that both versions have.
  */
 import type { ByteString } from '../../lib/bytes.ts'
 import { printName } from '../../sql/expression/print.ts'
@@ -19,7 +19,7 @@ import type { SqlLink } from './sql-link.ts'
 import { type RowTexts, TableWriting } from './table-writing.ts'
 import { UnfinishedTables } from './unfinished-tables.ts'
 
-/** Read from the backup at once. */
+/** The size of one read from the backup. */
 const PAGE = { rows: 5_000, bytes: 4 * 1024 * 1024 } as const
 const STATEMENTS_MAX = 6
 
@@ -28,18 +28,18 @@ export interface TableTask {
   readonly users: Pick<MissingUsers, 'userOf' | 'tellLeft'>
   readonly sql: SqlLink
   readonly counts: Counts
-  /** What was made again, in words. */
+  /** Descriptions of the objects that were recreated. */
   readonly made: string[]
-  /** What else people must know. */
+  /** Further notes for the operator. */
   readonly notes: string[]
   readonly isDryRun: boolean
   readonly onProgress: () => void
 }
 
-/** Of rows: '' has everybody's. */
+/** An owner of rows. The owner '' stands for all rows of a shared table. */
 interface Holder {
   readonly owner: string
-  /** What it says is about his rows. */
+  /** Runs statements against this owner's rows. */
   readonly sql: SqlLink
 }
 
@@ -50,7 +50,7 @@ export class MissingTables {
     this.#task = task
   }
 
-  /** `isNamed`: somebody asked for these tables alone, and not for namespaces and storages that have none. */
+  /** `isNamed`: only these tables were requested, so unrelated namespaces and storages are skipped. */
   async run(tables: readonly TableDefinition[], isNamed: boolean): Promise<void> {
     const { sql, node } = this.#task
     const { storages, catalogue } = node
@@ -84,7 +84,7 @@ export class MissingTables {
     this.#task.users.tellLeft()
   }
 
-  /** False: the cluster refuses it, which the counts tell. Only the first text must be taken. */
+  /** Returns false and counts a failure if the cluster refuses. Only the first statement must succeed. */
   async #make(what: string, [first = '', ...others]: readonly string[], rows = 0): Promise<boolean> {
     const { sql, made, notes, counts, isDryRun } = this.#task
     if (!isDryRun) {
@@ -95,7 +95,7 @@ export class MissingTables {
       }
       for (const text of others) {
         const other = await sql.run(text)
-        // A first attempt without an answer may have made it.
+        // An earlier unanswered attempt may have created it.
         if (other.kind === 'done' || (other.isRepeated && /already exists/i.test(other.reason))) continue
         notes.push(`Made without one of its indexes: ${what}. ${other.reason}`)
       }
@@ -107,7 +107,7 @@ export class MissingTables {
   async #makeAgain(table: TableDefinition, unfinished: UnfinishedTables): Promise<void> {
     const { node, counts, notes, isDryRun } = this.#task
     const rows = node.rowsOf(table)
-    // Behind an interrupted run nothing would tell which rows without a key are there: their table is made anew.
+    // Without a key, a rerun could not tell which rows were written, so the table is built under a temporary name.
     const isWhole = table.primaryKey.length > 0 || rows === 0 || isDryRun
     const first = isWhole ? table : await unfinished.begin(table)
     const texts = tableTexts({ ...table, name: first.name })
@@ -122,8 +122,8 @@ export class MissingTables {
   }
 
   /**
-   * Brings rows of `table` into `present`. `isSame`: that is no other table of its name. `isNamed`: also those that
-   * nothing tells from changed ones.
+   * Restores rows of `table` into `present`. `isSame`: `present` is the same table, not just one of that name.
+   * `isNamed`: also restore rows that cannot be distinguished from updated ones.
    */
   async #fill(table: TableDefinition, present: TableName, isSame: boolean, isNamed: boolean): Promise<void> {
     const { sql, notes } = this.#task
@@ -140,7 +140,7 @@ export class MissingTables {
     for (const holder of wanted) await this.#fillFor(holder, table, present, match.columns)
   }
 
-  /** Whoever has rows in the table: everybody together, or each user by himself. */
+  /** The owners of the table's rows: one for a shared table, otherwise one for each user. */
   async #holdersOf(table: TableDefinition): Promise<readonly Holder[]> {
     const { node, sql, users } = this.#task
     if (!isOwned(table)) return [{ owner: '', sql }]
@@ -152,7 +152,7 @@ export class MissingTables {
     return holders
   }
 
-  /** Where rows have no key, a changed one looks like one that is missing. */
+  /** Without a primary key, an updated row looks like a missing one. */
   async #withoutChanged(
     table: TableDefinition,
     present: TableName,
@@ -184,7 +184,7 @@ export class MissingTables {
     const names = columns.map(({ name }) => printName(name))
     await equal?.read(sql, tableName(present), names)
     const writing = new TableWriting({ ...this.#task, sql }, present, table.primaryKey, columns)
-    // Without a key, rows are listed in the order in which they come.
+    // Without a key, rows are listed in insertion order, so write one batch at a time.
     const pace = hasKey ? new Pace(1, STATEMENTS_MAX) : new Pace(1, 1)
     let from: ByteString | null = ''
     while (from !== null) {
@@ -206,7 +206,7 @@ async function hasRows(sql: SqlLink, table: TableName): Promise<boolean> {
   return (await sql.rows(`SELECT 1 FROM ${tableName(table)} LIMIT 1`)).length > 0
 }
 
-/** Why its rows cannot be told from those that are there. */
+/** The reason why the backup's rows cannot be compared with the existing ones, or null. */
 function refusalOf(
   { primaryKey }: TableDefinition,
   { hasSameKey, hasSameTypes }: MatchedTable,

@@ -1,7 +1,7 @@
 /**
- * Users of a backup beside those of the running cluster. Who is absent is made again, without a password, which no
- * command tells; who is there stays as he is, and who was dropped stays dropped. Also says whose rows may be brought
- * back: a name may be somebody else's by now.
+ * Restore of missing users. A missing user is recreated without a password, since no command reveals one. Existing
+ * users are unchanged, and dropped users stay dropped. This also decides whose rows may be restored, because a name may
+ * belong to someone else by now.
  */
 import type { Account } from '../../engine/accounts/account.ts'
 import { must } from '../../lib/assert.ts'
@@ -11,25 +11,25 @@ import type { OfflineNode } from './offline-node.ts'
 import type { RedisLink } from './redis-link.ts'
 import type { SqlLink } from './sql-link.ts'
 
-/** Users that are asked for at once. */
+/** The number of users fetched by one query. */
 const PAGE = 5_000
-/** Names that one note tells. */
+/** The maximum number of names in one note. */
 const TOLD_MAX = 10
 
 export interface UserTask {
   readonly node: Pick<OfflineNode, 'accounts' | 'account' | 'catalogue' | 'createdAt'>
   readonly sql: SqlLink
   readonly redis: Pick<RedisLink, 'ask'>
-  /** What was made again, in words. */
+  /** Descriptions of the objects that were recreated. */
   readonly made: string[]
-  /** What else people must know. */
+  /** Further notes for the operator. */
   readonly notes: string[]
   readonly counts: Counts
   readonly isDryRun: boolean
 }
 
 interface RunningUser {
-  /** How often the name was given anew. */
+  /** The number of times that the name was reused. */
   readonly incarnation: number
   readonly createdAt: string
   readonly isDropped: boolean
@@ -45,7 +45,7 @@ export class MissingUsers {
     this.#task = task
   }
 
-  /** Makes those who are absent. */
+  /** Creates the missing users. */
   async run(): Promise<void> {
     const running = await this.#users()
     await this.#task.node.accounts(async (account) => {
@@ -58,13 +58,11 @@ export class MissingUsers {
     )
   }
 
-  /**
-   * Who has the rows of `owner` now, or null: nobody whom they may be given to. `owner` is what keys of rows say.
-   */
+  /** The user who receives the rows of `owner`, or null if nobody may. `owner` is as encoded in row keys. */
   async userOf(owner: string): Promise<string | null> {
     const [name = '', incarnation = '0'] = owner.split('\x01')
     const before = name === 'root' ? null : await this.#task.node.account(name)
-    // They were nobody's in the backup already.
+    // The rows were already orphaned in the backup.
     if (before !== null && (before.droppedMs > 0 || before.incarnation !== Number(incarnation))) return null
     const users = await this.#users()
     const now = users.get(name)
@@ -75,18 +73,18 @@ export class MissingUsers {
   }
 
   /**
-   * Names that were erased are counted anew, so times tell who is somebody else. In another cluster, as one that was
-   * built anew, all were made later, and go by their names.
+   * The incarnation restarts when a name is purged, so creation times identify users. In a different cluster, such as a
+   * rebuilt one, all users were created later and are matched by name.
    */
   #isSame(before: Account, now: RunningUser, users: ReadonlyMap<string, RunningUser>): boolean {
     const { node } = this.#task
     const createdMs = node.catalogue.namespace('default')?.createdMs ?? 0
-    // root is as old as the cluster's tables.
+    // root has the same creation time as the cluster's catalogue.
     const isSameCluster = users.get('root')?.createdAt === node.createdAt({ createdMs })
     return !isSameCluster || now.createdAt === node.createdAt(before)
   }
 
-  /** What is to be said when all tables were looked at. */
+  /** Adds the note about skipped users. Call it after all tables have been processed. */
   tellLeft(): void {
     const names = [...this.#left]
     if (names.length === 0) return
@@ -109,7 +107,7 @@ export class MissingUsers {
         return value.kind === 'error' ? value.text : null
       }
       const address = email === '' ? '' : ` SET EMAIL ${printText(email)}`
-      // Whoever is half made cannot log in.
+      // Disable the user first, so that a partly created one cannot log in.
       let refusal = await set('off')
       if (refusal === null) {
         const outcome = await sql.run(`ALTER USER ${printText(name)} SET ROLE ${printText(role)}${address}`)
@@ -125,7 +123,7 @@ export class MissingUsers {
   }
 }
 
-/** The same statements, as `user` would give them. */
+/** A link that runs its statements as `user`. */
 export function linkAs(sql: SqlLink, user: string): SqlLink {
   const asUser = (text: string): string => `EXECUTE AS USER ${printText(user)} (${text})`
   const link: Pick<SqlLink, 'run' | 'rows'> = {

@@ -1,6 +1,6 @@
 /**
- * A data folder as a node in this process that nobody can reach and that reaches nobody: what it holds is read as
- * clients would read it. For it, it is the time when the data was alive, so lifetimes end when they would have ended.
+ * An offline node: a data directory opened in this process, with no network, and read the way clients read it. Its
+ * clock is set to the time of the data, so TTLs expire as they would have then.
  */
 
 import { type ExecuteOptions, ROOT } from '../../api/execute.ts'
@@ -34,7 +34,7 @@ import type { PinnedState } from '../../storage/store/types.ts'
 import type { Network } from '../../transport/network.ts'
 import { withoutMerges } from './without-merges.ts'
 
-/** For one answer: files may lie on a slow disk. */
+/** Generous, because the files may be on a slow disk. */
 const ANSWER_MS = 600_000
 
 const noNetwork: Network = {
@@ -48,19 +48,19 @@ function unreachable(): Error {
   return codedError('ENETUNREACH', 'this node has no network')
 }
 
-/** Files of tables are written by those who serve them. */
+/** An offline node does not export Parquet files. */
 const noFiles: Jobs = { run: () => ({ cancel: () => {} }) }
 
 export interface RowOwner {
-  /** As keys of rows say it. */
+  /** The owner as encoded in row keys. */
   readonly owner: string
   readonly rows: number
 }
 
 export interface RowPage {
-  /** Each row's values as the caller made them of it. */
+  /** The values of each row, as converted by the caller. */
   readonly rows: readonly (readonly (string | null)[])[]
-  /** Continues behind them; null: there are no more. */
+  /** The start of the next page, or null after the last one. */
   readonly next: ByteString | null
 }
 
@@ -70,7 +70,7 @@ export class OfflineNode {
   readonly #options: ExecuteOptions
   readonly #clock: Clock
   #pin: PinnedState | null = null
-  /** Rejects when the data cannot be read any more. */
+  /** Rejects when the data can no longer be read. */
   readonly lost: Promise<never>
 
   private constructor(node: Node, clock: Clock, jobs: readonly RealJobs[], lost: Promise<never>) {
@@ -87,14 +87,14 @@ export class OfflineNode {
     }
   }
 
-  /** `clock` shows when the data was alive. The folder is that of a cluster of one. */
+  /** `clock` must show the time of the data. The directory must belong to a single-node cluster. */
   static async open(folder: string, clock: Clock): Promise<OfflineNode> {
     const jobs = [new RealJobs(jobCatalogModule), new RealJobs(jobCatalogModule)] as const
     let fail: (error: Error) => void = () => {}
     const lost = new Promise<never>((_resolve, reject) => {
       fail = reject
     })
-    // Whoever waits for nothing at the moment learns of it with the next question.
+    // If no request is pending, the next one reports the failure.
     lost.catch(() => {})
     const seams = {
       clock,
@@ -122,7 +122,7 @@ export class OfflineNode {
     )
     try {
       const offline = new OfflineNode(await opening, clock, jobs, lost)
-      // The first answer comes when the log was replayed.
+      // The first reply arrives once the log has been replayed.
       await offline.command(0, 'DBSIZE')
       return offline
     } catch (error) {
@@ -143,13 +143,13 @@ export class OfflineNode {
     return this.#node.engine.tables.rowsOf(table.id)
   }
 
-  /** When a table or an account was made, as SQL prints the `created_at` of system.tables. */
+  /** The creation time of a table or account, formatted like `created_at` in system.tables. */
   createdAt({ createdMs }: Pick<TableDefinition, 'createdMs'>): string {
     const micros = this.#node.engine.wallTime.pastToWall(createdMs) * 1_000
     return printValue(micros, { kind: 'timestamp' })
   }
 
-  /** Databases that have keys, in their order. */
+  /** The non-empty databases, in order. */
   get keyspace(): readonly { readonly database: number; readonly keys: number }[] {
     return this.#node.engine.keyspace()
   }
@@ -174,7 +174,7 @@ export class OfflineNode {
     )
   }
 
-  /** Whoever has rows in a table of users, and how many. */
+  /** The owners of rows in a user table, with their row counts. */
   owners(table: TableDefinition): Promise<readonly RowOwner[]> {
     const range = new OwnerRecords(table.id).range('counts')
     const owners: RowOwner[] = []
@@ -191,7 +191,7 @@ export class OfflineNode {
     )
   }
 
-  /** Gives all users that are not dropped to `visit`, one after the other. */
+  /** Calls `visit` sequentially for every user that is not dropped. */
   async accounts(visit: (account: Account) => Promise<void>): Promise<void> {
     const all: Account[] = []
     await this.#answer<void>((resolve, reject) =>
@@ -204,7 +204,7 @@ export class OfflineNode {
     for (const account of all) await visit(account)
   }
 
-  /** Dropped ones, too; null: there was never one of that name. */
+  /** Also finds dropped users. Returns null if the name was never used. */
   account(name: string): Promise<Account | null> {
     return this.#answer((resolve, reject) =>
       this.#node.accounts.read(name, this.#patient(), (account, error) =>
@@ -213,7 +213,7 @@ export class OfflineNode {
     )
   }
 
-  /** Rows in the order of their keys, at least one, then as many as fit into `bytes`. `owner`: '' = everybody's. */
+  /** Reads rows in key order: at least one, then as many as fit in `bytes`. `owner` is '' for a shared table. */
   rows(
     table: TableDefinition,
     owner: string,
@@ -279,9 +279,9 @@ function settingsFor(folder: string): Parameters<typeof openNode>[0]['settings']
     blockCacheBytes: limits.blockCacheBytes,
     trailingLogBytes: limits.trailingLogBytes,
     watchHistoryBytes: 0,
-    // No reserve: what is read stays until it is closed, and 0 would mean the default.
+    // No disk reserve, since the data stays until the node is closed. 0 would select the default.
     lowSpaceBytes: 1,
-    // It leads when it has read its log, however long that takes.
+    // The node becomes leader once it has read its log, however long that takes.
     timing: { ...DEFAULT_TIMING, holdMs: ANSWER_MS },
   }
 }

@@ -5,7 +5,7 @@ import { wholeNumber } from '../verb.ts'
 import type { MissingWishes } from './bring-back.ts'
 
 const DATABASE_MAX = 15
-/** Those that say where a folder is to be made, and of what. */
+/** The options that only apply when restoring into a new data directory. */
 const OF_FOLDERS = ['data', 'nodeId', 'cluster', 'nodes', 'peerPort'] as const
 const OF_MISSING = ['dryRun', 'match', 'database', 'table'] as const
 
@@ -31,7 +31,7 @@ export function addMissingOptions(restore: Command): void {
     .option('--table <NAME>', 'With --missing: only this table, like shop.items.')
 }
 
-/** Null: a folder is wanted. */
+/** Returns null without --missing, that is, for a restore into a data directory. */
 export function missingWishesOf(options: MissingOptions): MissingWishes | null {
   const isGiven = (name: string): boolean => Object.hasOwn(options, name)
   const { missing, dryRun, ...wishes } = options

@@ -1,12 +1,12 @@
 /**
- * How many commands are on their way at once. The cluster's own clients are served first: as soon as answers take much
- * longer than they do when little is asked, less is.
+ * An adaptive concurrency limiter. The cluster's own clients have priority: the number of commands in flight drops as
+ * soon as latency rises well above its level under light load.
  */
 const LEAST = 4
 const MOST = 512
-/** Answers that are looked at together. */
+/** The number of latencies averaged in one sample. */
 const SAMPLE = 32
-/** Slower than that, over the quickest of all samples, is too slow. */
+/** A sample is too slow if it exceeds the fastest one by this factor, plus the slack. */
 const FACTOR = 2
 const SLACK_MS = 20
 
@@ -24,7 +24,7 @@ export class Pace {
     this.#width = least
   }
 
-  /** Runs `work` for each item, as many at once as is good. The first failure ends it. */
+  /** Runs `work` for each item, within the current limit. Stops at the first failure. */
   each<T>(items: readonly T[], work: (item: T) => Promise<void>): Promise<void> {
     return new Promise((resolve, reject) => {
       let next = 0

@@ -1,4 +1,4 @@
-/** How long a cluster is asked that does not answer. */
+/** Tests of how long requests to an unresponsive cluster are retried. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { Persistence, Unanswered } from './persistence.ts'

@@ -9,7 +9,7 @@ const PAUSE_MS = 200
 /** The command gives up when no request has succeeded for this long. Running it again resumes the work. */
 const GIVE_UP_MS = 120_000
 
-/** An attempt that may be repeated. `mayHaveTaken`: it may have taken effect all the same. */
+/** A failed attempt that may be retried. `mayHaveTaken`: it may still have taken effect. */
 export class Unanswered extends Error {
   override readonly name = 'Unanswered'
   readonly mayHaveTaken: boolean
@@ -22,7 +22,7 @@ export class Unanswered extends Error {
 
 export interface Answered<T> {
   readonly value: T
-  /** An earlier attempt may have taken effect: what is there now may be its work. */
+  /** An earlier attempt may have taken effect, and may have written what exists now. */
   readonly isRepeated: boolean
 }
 
@@ -51,7 +51,7 @@ export class Persistence {
     this.#answeredMs = this.#nowMs()
   }
 
-  /** Calls `attempt` until it throws no Unanswered. */
+  /** Calls `attempt` again for as long as it throws a RetryableError. */
   async insist<T>(attempt: () => Promise<T>): Promise<Answered<T>> {
     const beforeRetry = this.begin()
     let isRepeated = false

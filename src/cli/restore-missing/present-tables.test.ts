@@ -1,4 +1,4 @@
-/** Renamed, dropped and new tables, told apart. */
+/** Tests of distinguishing renamed, dropped and new tables. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { type KnownTable, presentTables } from './present-tables.ts'

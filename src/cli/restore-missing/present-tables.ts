@@ -1,4 +1,4 @@
-/** Which table of the running cluster a table of the backup is now: names change hands, times of creation do not. */
+/** Table matching: maps the backup's tables to the running cluster's. Names can be reused, creation times cannot. */
 
 export interface TableName {
   readonly namespace: string
@@ -6,14 +6,14 @@ export interface TableName {
 }
 
 export interface KnownTable extends TableName {
-  /** As SQL prints the `created_at` of system.tables. */
+  /** Formatted like `created_at` in system.tables. */
   readonly createdAt: string
 }
 
-/** null: it is gone. `taken`: it is gone, and an older table was given its name. */
+/** null: the table was dropped. `taken`: it was dropped, and an older table was renamed to its name. */
 export type Present = KnownTable | null | 'taken'
 
-/** By nameOf() of the backup's tables. `backup` and `running` are all that there are. */
+/** The result is keyed by nameOf() of the backup's tables. `backup` and `running` must list all tables. */
 export function presentTables(
   backup: readonly KnownTable[],
   running: readonly KnownTable[],
@@ -21,7 +21,7 @@ export function presentTables(
   const runningByName = new Map(running.map((table) => [nameOf(table), table]))
   const backupByName = new Map(backup.map((table) => [nameOf(table), table]))
   const births = new Set(backup.map(birthOf))
-  // Tables that were made within one millisecond may be more than one on either side: then nobody can tell.
+  // Tables created in the same millisecond, on either side, are ambiguous and are left out.
   const renamed = alone(running.filter((table) => !isSame(table, backupByName.get(nameOf(table)))))
   const wanted = alone(backup.filter((table) => !isSame(table, runningByName.get(nameOf(table)))))
   const presentOf = (table: KnownTable): Present => {
@@ -35,12 +35,12 @@ export function presentTables(
   return new Map(backup.map((table) => [nameOf(table), presentOf(table)]))
 }
 
-/** Names match in any case. */
+/** Names are case-insensitive. */
 export function nameOf({ namespace, name }: TableName): string {
   return `${namespace}.${name}`.toLowerCase()
 }
 
-/** No table leaves its namespace. */
+/** The namespace is part of the identity, because a table never moves to another one. */
 function birthOf({ namespace, createdAt }: KnownTable): string {
   return `${namespace.toLowerCase()} ${createdAt}`
 }
@@ -49,7 +49,7 @@ function isSame(table: KnownTable, other: KnownTable | undefined): boolean {
   return other !== undefined && birthOf(other) === birthOf(table)
 }
 
-/** By their births, without those that share one. */
+/** Indexes tables by identity, omitting those that share one. */
 function alone(tables: readonly KnownTable[]): ReadonlyMap<string, KnownTable> {
   const found = new Map<string, KnownTable>()
   const shared = new Set<string>()

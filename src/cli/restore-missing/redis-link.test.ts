@@ -1,4 +1,4 @@
-/** The link against a scripted server: where commands go behind a lost connection. */
+/** Tests of RedisLink against a scripted server: the database that commands use after a reconnect. */
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { type AddressInfo, createServer } from 'node:net'

@@ -1,11 +1,11 @@
-/** Commands for the running cluster: over one connection to any node, and over the next one when that ends. */
+/** The Redis client of `restore --missing`: one connection to any node, with failover when it closes. */
 import { type Argument, type Connection, ConnectionError } from '../../client/connection.ts'
 import { type Reply, ReplyError } from '../../client/reply.ts'
 import { errors } from '../../protocol/errors.ts'
 import { connectTarget, type TargetOptions } from '../target.ts'
 import { type Answered, Persistence, Unanswered } from './persistence.ts'
 
-/** A node that stands still is left for another one. */
+/** After this time, a stalled node is abandoned for another one. */
 const ANSWER_MS = 20_000
 
 export class RedisLink {
@@ -18,7 +18,7 @@ export class RedisLink {
     this.#target = target
   }
 
-  /** Only while no command is on its way. */
+  /** Call it only while no command is in flight. */
   async select(database: number): Promise<void> {
     this.#database = database
     await this.ask('SELECT', database)
@@ -31,7 +31,7 @@ export class RedisLink {
     })
   }
 
-  /** All of them or none. Only while no other command is on its way. */
+  /** Runs the commands atomically. Call it only while no other command is in flight. */
   transaction(commands: readonly (readonly Argument[])[]): Promise<Answered<Reply>> {
     return this.#persistence.insist(async () => {
       const connection = await this.#open()
@@ -46,13 +46,13 @@ export class RedisLink {
     connection?.close()
   }
 
-  /** The connection that there is, or one to the first node that takes it. */
+  /** Returns the current connection, or opens one to the first node that accepts it. */
   async #open(): Promise<Connection> {
     const current = this.#connection
     if (current !== null) {
       const connection = await current.catch(() => null)
       if (connection !== null && !connection.closed) return connection
-      // Of all commands that a lost connection had, the first one opens the next.
+      // Of all the commands that were pending on a lost connection, only the first reconnects.
       if (this.#connection !== current) return this.#open()
     }
     this.#connection = this.#connect()
@@ -61,20 +61,20 @@ export class RedisLink {
 
   async #connect(): Promise<Connection> {
     const connection = await connectTarget(this.#target, { commandTimeoutMs: ANSWER_MS })
-    // Also 0: the URL may name another one.
+    // Select database 0 too, because the URL may name another one.
     await connection.command('SELECT', this.#database)
     return connection
   }
 }
 
-/** Whatever may be better the next time. */
+/** Rethrows transient failures as RetryableError. */
 function unanswered(error: unknown): never {
   if (error instanceof ConnectionError) throw new Unanswered(error.message, error.sent)
   if (error instanceof ReplyError) checked({ kind: 'error', text: error.message })
   throw error
 }
 
-/** The reply, unless it only says that another attempt is worth while. */
+/** Returns the reply, or throws if it is a retryable error. */
 function checked(reply: Reply): Reply {
   if (reply.kind !== 'error') return reply
   const row = Object.values(errors).find(({ resp }) => reply.text.startsWith(resp))

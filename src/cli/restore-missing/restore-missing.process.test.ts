@@ -1,4 +1,4 @@
-/** `kvorum restore --missing` on a running cluster: what was lost is back, and what came since stays as it is. */
+/** Tests of `kvorum restore --missing` on a running cluster: lost data returns, and newer data is unchanged. */
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -18,12 +18,12 @@ const HOUR_MS = 3_600_000
 const LARGE = 12_000
 
 let cluster: TestCluster
-/** Where the backup lies, and where temporary files go. */
+/** The backup destination, and the directory for temporary files. */
 let place: string
 let temporary: string
-/** By database: the state before, as commands tell it. */
+/** The original state of each database, as read by commands. */
 let expected: Map<number, string>
-/** The same of tables, by query. */
+/** The original state of the tables, by query. */
 const expectedRows = new Map<string, unknown[][]>()
 
 async function sql(node: NodeProcess, text: string): Promise<unknown[][]> {
@@ -119,13 +119,13 @@ async function fill(node: NodeProcess): Promise<void> {
   for (const text of [...CREATE, ...FILL]) await sql(node, text)
 }
 
-/** Of all databases: eight in each, and what fill() adds. */
+/** The total over all databases: eight in each, plus those that fill() adds. */
 const KEYS = 16 * 8 + 8
 const endMs = Date.now() + HOUR_MS
-/** Of the key that has a media type: no later than that. */
+/** An upper bound for the expiry time of the key that has a media type. */
 let pageEndMs = 0
 
-/** What tells all of a value, by type. */
+/** The command that reads a whole value, by type. */
 const READERS: Readonly<Record<string, readonly string[]>> = {
   string: ['GET'],
   hash: ['HGETALL'],
@@ -135,7 +135,7 @@ const READERS: Readonly<Record<string, readonly string[]>> = {
   stream: ['XRANGE', '-', '+'],
 }
 
-/** Everything in a database that commands can tell: lifetimes to the millisecond. */
+/** The full contents of a database as commands report them, with expiry times to the millisecond. */
 async function stateOf(connection: Connection, database: number): Promise<string> {
   await connection.command('SELECT', database)
   const found: string[] = []
@@ -168,7 +168,7 @@ async function statesOf(node: NodeProcess): Promise<Map<number, string>> {
   return states
 }
 
-/** Parts of large collections, each of which must end by itself; how many there were. */
+/** Removes the temporary keys of large collections, each of which must have a TTL. Returns their number. */
 async function removeUnfinished(node: NodeProcess): Promise<number> {
   const connection = await node.connect()
   let count = 0
@@ -192,7 +192,7 @@ function words(...args: readonly string[]): readonly string[] {
   return ['--url', urls.join(','), ...args]
 }
 
-/** The lines that it prints. */
+/** Runs the restore and returns the lines that it prints. */
 async function bring(...flags: string[]): Promise<readonly string[]> {
   const { status, stdout, stderr } = await runKvorum(words('restore', place, '--missing', ...flags))
   assert.equal(status, 0, stdout + stderr)
@@ -211,7 +211,7 @@ before(async () => {
   for (const text of QUERIES) expectedRows.set(text, await sql(cluster.node(0), text))
   const { status, stderr } = await runKvorum(words('backup', '--to', place))
   assert.equal(status, 0, stderr)
-  // Backups of another cluster in the same place do not count.
+  // Backups of another cluster in the same destination are ignored.
   await unpack((await readMade('backup', BACKUP_LEVEL)).files, place)
 })
 after(() => cluster?.close())

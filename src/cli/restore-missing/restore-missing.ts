@@ -1,6 +1,6 @@
 /**
- * `kvorum restore BACKUP --missing`: the backup becomes a data folder in a temporary place, and what the running
- * cluster lacks of it is brought back. The folder goes at the end, however that comes.
+ * The `kvorum restore BACKUP --missing` command: restores the backup into a temporary data directory, then copies what
+ * the running cluster lacks. The directory is removed however the command ends.
  */
 import { join } from 'node:path'
 import { type Clock, withWallTime } from '../../lib/clock.ts'
@@ -27,14 +27,14 @@ export async function restoreMissing(
   target: TargetOptions,
   wishes: MissingWishes,
 ): Promise<void> {
-  // Whoever names a file means it.
+  // A backup file that is named explicitly may come from any cluster.
   const clusterId = parseBackupName(wish.backup).id === null ? (await statusOf(target)).clusterId : ''
   const place = await temporaryFolder()
   const folder = join(place.path, 'data')
   try {
     const { path, clock, timeMs } = await withBackup({ ...wish, clusterId }, async (chosen) => {
       requireOwn(chosen, clusterId)
-      // A log behind the backup may hold the very mistake: only who names a moment gets more than the backup has.
+      // The log after the backup may contain the accidental deletion itself, so it is replayed only with --until.
       const isMoment = wish.untilMs !== null
       const atMs = isMoment ? Math.min(chosen.untilMs, Date.now()) : chosen.source.head.timeMs
       const ownClock = withWallTime(new RealClock(), atMs)
@@ -63,7 +63,7 @@ export async function restoreMissing(
   }
 }
 
-/** Keys of another cluster would do harm. */
+/** Restoring the keys of another cluster would do harm. */
 function requireOwn({ path, source }: ChosenBackup, clusterId: string): void {
   if (clusterId === '' || clusterId === source.head.clusterId) return
   const what = `The newest backup is of another cluster than the one that runs, or of what it was before a restore`

@@ -1,4 +1,4 @@
-/** SQL for the running cluster. */
+/** The SQL client of `restore --missing`. */
 import { CliError, exitCodes } from '../exit.ts'
 import type { Answer, AnswerResult } from '../sql/answer.ts'
 import type { HttpLink } from './http-link.ts'
@@ -9,7 +9,7 @@ export type SqlOutcome =
       readonly kind: 'refused'
       readonly code: string
       readonly reason: string
-      /** An earlier attempt without an answer may have been done. */
+      /** An earlier unanswered attempt may have succeeded. */
       readonly isRepeated: boolean
     }
 
@@ -27,7 +27,7 @@ export class SqlLink {
     return { kind: 'refused', code: error.code, reason: error.message, isRepeated }
   }
 
-  /** Rows of texts. */
+  /** Runs a query whose columns are all text, and returns its rows. */
   async rows(sql: string, params: readonly string[] = []): Promise<readonly (readonly (string | null)[])[]> {
     const outcome = await this.run(sql, params)
     if (outcome.kind === 'refused')

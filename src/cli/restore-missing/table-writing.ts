@@ -1,4 +1,4 @@
-/** Writes those rows of one table whose keys nobody has now. */
+/** Restore of the rows of one table whose primary keys are absent from the running cluster. */
 import { randomUUID } from 'node:crypto'
 import { printName } from '../../sql/expression/print.ts'
 import { tableName } from './definitions.ts'
@@ -6,29 +6,29 @@ import type { MatchedColumn } from './matched-table.ts'
 import type { TableTask } from './missing-tables.ts'
 import type { TableName } from './present-tables.ts'
 
-/** Of one statement. */
+/** The limits for one statement. */
 const BATCH_ROWS = 500
 const BATCH_VALUES = 20_000
 const BATCH_LENGTH = 512 * 1024
-/** Keys that the search for one batch looks at: each value of one column with each of the others. */
+/** The most keys that the lookup for one batch may probe: the cross product of the key columns' values. */
 const BATCH_KEYS = 2_000
 
-/** A table that takes none of so many rows, each sent alone, gets no more. */
+/** Give up on a table that has accepted no row and refused this many, each sent on its own. */
 const REFUSED_MAX = 100
 
-/** Values as SQL prints them, in the order of the columns. */
+/** Values in SQL text form, in column order. */
 export type RowTexts = readonly (string | null)[]
 
 export class TableWriting {
   readonly #task: TableTask
   readonly #table: string
   readonly #columns: readonly string[]
-  /** Places of the primary key's columns. */
+  /** The indexes of the primary key columns. */
   readonly #keys: readonly number[]
   #taken = 0
   #refused = 0
 
-  /** `primaryKey`: ids of columns. */
+  /** `primaryKey` holds column IDs. */
   constructor(
     task: TableTask,
     table: TableName,
@@ -41,7 +41,7 @@ export class TableWriting {
     this.#keys = columns.flatMap(({ column: { id } }, place) => (primaryKey.includes(id) ? [place] : []))
   }
 
-  /** Rows come in the order of their keys. */
+  /** `rows` must be in key order. */
   batchesOf(rows: readonly RowTexts[]): readonly (readonly RowTexts[])[] {
     const batches: RowTexts[][] = []
     let batch: RowTexts[] = []
@@ -102,7 +102,7 @@ export class TableWriting {
       return `(${places.join(', ')})`
     })
     const head = `INSERT INTO ${this.#table} (${this.#columns.join(', ')}) OVERRIDING SYSTEM VALUE VALUES `
-    // Rows without a key would come twice, were it not for the idempotency key.
+    // The idempotency key keeps a retry from duplicating rows that have no primary key.
     const outcome = await sql.run(
       `${head}${tuples.join(', ')} ON CONFLICT DO NOTHING`,
       rows.flat(),
@@ -117,7 +117,7 @@ export class TableWriting {
       this.#refused++
       counts.fail(outcome.reason, `a row of ${this.#table}`)
     } else {
-      // One row that the table does not take any more refuses all of them.
+      // One rejected row fails the whole statement, so bisect the batch.
       const half = rows.length >> 1
       await this.#write(rows.slice(0, half))
       await this.#write(rows.slice(half))

@@ -1,6 +1,5 @@
 /**
- * A folder for as long as a command runs. It goes at the end, however that comes; what a killed command has left goes
- * with the next one.
+ * A temporary directory that is removed however the command ends. If the process is killed, the next run removes it.
  */
 import { accessSync, constants, rmSync } from 'node:fs'
 import { mkdtemp, readdir, stat } from 'node:fs/promises'
@@ -15,9 +14,9 @@ import { CliError, exitCodes } from '../exit.ts'
 import { endInterrupted } from '../interrupted.ts'
 
 const PREFIX = 'kvorum-missing-'
-/** On a disk: on many systems /tmp takes memory, which belongs to the node beside it. */
+/** This is on disk. On many systems /tmp uses memory, which a node on the same machine needs. */
 const LARGE_PLACE = '/var/tmp'
-/** A folder that is younger may not be locked yet. */
+/** A directory younger than this may not be locked yet. */
 const SETTLED_MS = 60_000
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
 
@@ -44,12 +43,12 @@ export async function temporaryFolder(): Promise<TemporaryFolder> {
   }
   process.once('exit', remove)
   for (const signal of SIGNALS) process.once(signal, end)
-  // Kept until the process is gone, with the folder.
+  // The lock is held until the process exits and the directory is removed.
   await called<FolderLock>((done) => new RealDisk().lock(path, done))
   return { path, remove }
 }
 
-/** In a container much is read-only. */
+/** In a container, many directories are read-only. */
 function isWritable(folder: string): boolean {
   try {
     accessSync(folder, constants.W_OK)
@@ -59,7 +58,7 @@ function isWritable(folder: string): boolean {
   }
 }
 
-/** Threads may still write into it. */
+/** Retries, because worker threads may still be writing into the directory. */
 function removeAll(path: string): void {
   rmSync(path, { recursive: true, force: true, maxRetries: 10, retryDelay: 50 })
 }
@@ -72,7 +71,7 @@ async function removeAbandoned(place: string): Promise<void> {
       const isOld = uid === process.getuid?.() && Date.now() - mtimeMs > SETTLED_MS
       if (isOld && (await folderUser(path)) === '') removeAll(path)
     } catch (error) {
-      // Gone meanwhile.
+      // It was removed in the meantime.
       if (errorCode(error) !== 'ENOENT') throw error
     }
   }

@@ -1,6 +1,6 @@
 /**
- * Tables without a primary key grow under a name of their own and get theirs when they are whole: what an interrupted
- * run has left of one is dropped, and not taken for the table.
+ * Staging tables: a table without a primary key is filled under a temporary name and renamed when complete. What an
+ * interrupted run leaves behind is dropped, and never mistaken for the real table.
  */
 import { createHash, randomBytes } from 'node:crypto'
 import { printName } from '../../sql/expression/print.ts'
@@ -20,7 +20,7 @@ export class UnfinishedTables {
     this.#running = running
   }
 
-  /** Where the rows of `table` are to go first: no table has that name. */
+  /** Drops leftovers and returns an unused name for the staging table of `table`. */
   async begin(table: TableName): Promise<TableName> {
     const { namespace } = table
     const digest = createHash('sha256').update(nameOf(table)).digest('hex').slice(0, DIGITS)
@@ -30,10 +30,10 @@ export class UnfinishedTables {
     return { namespace, name: `${prefix}${randomBytes(DIGITS / 2).toString('hex')}` }
   }
 
-  /** Null, or why `unfinished` cannot have the name of `table`. */
+  /** Renames the staging table. Returns null, or the reason why that failed. */
   async finish(unfinished: TableName, { name }: TableName): Promise<string | null> {
     const outcome = await this.#sql.run(`ALTER TABLE ${tableName(unfinished)} RENAME TO ${printName(name)}`)
-    // An attempt without an answer may have done it.
+    // An earlier unanswered attempt may have renamed it.
     const isDone = outcome.kind === 'done' || (outcome.isRepeated && /not found/i.test(outcome.reason))
     return isDone ? null : outcome.reason
   }

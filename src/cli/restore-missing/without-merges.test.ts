@@ -1,4 +1,4 @@
-/** A store that is only read keeps its tables as they are, and takes what little is written. */
+/** Tests that a store without compaction keeps its SSTables and still accepts a few writes. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { storeJobs } from '../../storage/store/jobs.ts'

@@ -1,12 +1,12 @@
 /**
- * The jobs of a store that is only read: it merges nothing. A merge writes tables anew, perhaps all of them, and what a
- * comparison reads could not go meanwhile: the data would take its room twice.
+ * A job runner that disables compaction, for a store that is only read. Compaction may rewrite every SSTable while the
+ * comparison pins the old ones, which would double the disk usage.
  */
 import type { Clock } from '../../lib/clock.ts'
 import { codedError } from '../../lib/coded-error.ts'
 import type { Jobs } from '../../storage/jobs.ts'
 
-/** Merges fail, which a store gets over: it tries again, less and less often, and does all else meanwhile. */
+/** Compactions fail. The store tolerates that: it retries with backoff and keeps working. */
 export function withoutMerges(jobs: Jobs, clock: Pick<Clock, 'defer'>): Jobs {
   return {
     run(spec, done) {

@@ -1,4 +1,4 @@
-/** What /v1/api/sql answers, as far as the command line reads it, and the exit status that it means. */
+/** The response of /v1/api/sql, as far as the CLI reads it, and its mapping to an exit status. */
 import type { Outcome } from '../../client/link/error.ts'
 import { onlyReads } from '../../client/sql/query.ts'
 import type { Json } from '../../lib/exact-json.ts'
@@ -9,7 +9,7 @@ export interface AnswerColumn {
   readonly data_type: Json
 }
 
-/** Of one statement: rows with their columns, or a message. */
+/** The result of one statement: rows with their columns, or a message. */
 export interface AnswerResult {
   readonly schema?: readonly AnswerColumn[]
   readonly rows?: readonly (readonly Json[])[]
@@ -35,12 +35,12 @@ export interface Answer {
   readonly error?: AnswerError | null
 }
 
-/** What a failed request left behind. If the answer does not say, that is unknown for anything but a read. */
+/** The effect of a failed request. If the response does not state it, it is unknown except for reads. */
 export function outcomeOf(error: AnswerError | null | undefined, sql: string): Outcome {
   return error?.effect ?? (onlyReads(sql) ? 'none' : 'unknown')
 }
 
-/** Of a request that failed, as for every other command. */
+/** The exit status for a failed request, by the same rules as in other commands. */
 export function exitStatusOf(status: number, outcome: Outcome): number {
   if (outcome === 'unknown' && status !== 401) return exitCodes.unknownOutcome
   if (status === 401 || status === 403) return exitCodes.forbidden

@@ -1,9 +1,9 @@
-/** Cells of an answer as people read them: times as times, bytes in hexadecimal, as PostgreSQL prints them. */
+/** Cell formatting for display: times as times and bytes in hexadecimal, as PostgreSQL prints them. */
 import { type Json, writeJson } from '../../lib/exact-json.ts'
 import { printValue } from '../../sql/types/print.ts'
 import type { SqlType } from '../../sql/types/sql-type.ts'
 
-/** Types whose JSON is a number that says little. */
+/** Types that JSON encodes as a number that is hard to read. */
 const TIMES: Readonly<Record<string, SqlType>> = {
   Timestamp: { kind: 'timestamp' },
   DateTime: { kind: 'datetime' },
@@ -12,7 +12,7 @@ const TIMES: Readonly<Record<string, SqlType>> = {
 }
 const NUMBERS = new Set(['SmallInt', 'Int', 'BigInt', 'Float', 'Double'])
 
-/** NULL is null. */
+/** Returns null for NULL. */
 export function cellText(cell: Json, type: Json): string | null {
   if (cell === null) return null
   if (typeof cell === 'string') return cell

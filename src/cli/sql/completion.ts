@@ -1,4 +1,4 @@
-/** Tab in the SQL shell: keywords, and the names of the schema as it was when it was last looked at. */
+/** Tab completion for the SQL shell: keywords, and schema names as of the last reload. */
 import type { Answer } from './answer.ts'
 import { metaNames } from './meta-commands.ts'
 import type { SqlSession } from './session.ts'
@@ -11,16 +11,16 @@ const KEYWORDS =
   'TABLES TEXT THEN TIMESTAMP TO TRUE TRUNCATE UNIQUE UPDATE USE UUID VALUES WHEN WHERE WITH'
 const NAMES =
   'SELECT table_schema, table_name, column_name FROM information_schema.columns ORDER BY table_schema, table_name'
-/** What may change the schema. */
+/** Statements that may change the schema. */
 const SCHEMA_CHANGE = /^\s*(?:create|drop|alter|use|begin)\b/i
-/** The word at the end of a line, a name with its namespace included. */
+/** The last word of a line, including a namespace qualifier. */
 const LAST_WORD = /[\w.\\?]*$/
 
 export class Completion {
   readonly #keywords = KEYWORDS.split(' ')
   #names: readonly string[] = []
 
-  /** Nothing is told when there is no answer: the next statement will say it. */
+  /** Errors are ignored, because the next statement will report them. */
   async learn(session: SqlSession): Promise<void> {
     try {
       this.#names = namesIn((await session.ask(NAMES)).answer, session.namespace)
@@ -33,7 +33,7 @@ export class Completion {
     if (SCHEMA_CHANGE.test(statement)) await this.learn(session)
   }
 
-  /** As readline wants it: what may stand for the last word, and that word. */
+  /** A readline completer: returns the candidates for the last word, and that word. */
   complete(line: string): [string[], string] {
     const word = LAST_WORD.exec(line)?.[0] ?? ''
     if (word.startsWith('\\')) return [metaNames.filter((name) => name.startsWith(word)), word]
@@ -46,7 +46,7 @@ export class Completion {
   }
 }
 
-/** Namespaces, tables (bare as well in the present one), and columns. */
+/** Qualified table names, bare names for the current namespace, and column names. */
 function namesIn({ results }: Answer, namespace: string): readonly string[] {
   const names = new Set<string>()
   for (const row of results[0]?.rows ?? []) {

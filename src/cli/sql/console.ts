@@ -1,4 +1,4 @@
-/** Takes SQL in lines, from a terminal, a file or the command line: runs what is complete, and shows what it did. */
+/** The SQL console: reads lines from a terminal, a file or an argument, runs complete statements and prints results. */
 import { createReadStream } from 'node:fs'
 import { readFailure } from '../../lib/text-file.ts'
 import { CliError, exitCodes } from '../exit.ts'
@@ -14,9 +14,9 @@ export class SqlConsole implements MetaHost {
   readonly session: SqlSession
   readonly output: Output
   readonly #progress: Progress
-  /** Told of each request that did what it says. */
+  /** Called after each successful request. */
   onDone: (sql: string) => Promise<void> = async () => {}
-  /** Those of the shell, where there is one. */
+  /** Set by the interactive shell, if there is one. */
   history: readonly string[] = []
   refresh: () => Promise<void> = async () => {}
 
@@ -26,7 +26,7 @@ export class SqlConsole implements MetaHost {
     this.#progress = progress
   }
 
-  /** The exit status. */
+  /** Returns the exit status. */
   run(sql: string, columns: readonly string[] = []): Promise<number> {
     return this.#run({ text: sql, line: 1 }, '', columns)
   }
@@ -38,13 +38,13 @@ export class SqlConsole implements MetaHost {
     return outcome === 'quit' ? exitCodes.ok : outcome
   }
 
-  /** Up to the first request that fails; '-' is standard input. Throws CliError for a file that cannot be read. */
+  /** Stops at the first failed request. '-' is standard input. Throws CliError if the file cannot be read. */
   async runFile(path: string): Promise<number> {
     const input = path === '-' ? process.stdin : createReadStream(path)
     const text = new TextLines()
     input.pipe(text.stream)
     const failed = new Promise<never>((_resolve, reject) => input.once('error', reject))
-    // Heard below, unless all is read before.
+    // The race below handles the error, unless the input has been read by then.
     failed.catch(() => {})
     try {
       return await Promise.race([this.#runLines(text), failed])
@@ -70,7 +70,7 @@ export class SqlConsole implements MetaHost {
     return rest === null ? exitCodes.ok : this.#run(rest)
   }
 
-  /** Runs what is complete with this line, which has its end, up to the first request that fails. */
+  /** Adds a line, including its terminator, and runs the requests that it completes until one fails. */
   async takeLine(reader: StatementReader, line: string, before = () => ''): Promise<MetaOutcome> {
     if (reader.isEmpty) {
       if (/^\s*(?:quit|exit)\s*;?\s*$/i.test(line)) return 'quit'

@@ -1,4 +1,4 @@
-/** \subscribe: a line for each row and change, at another node when one is gone. */
+/** Tests of \subscribe: one line per row and change, and failover to another node. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { httpRequest } from '../../testing/clients/http-client.ts'
@@ -20,7 +20,7 @@ test('\\subscribe shows rows and changes until it is ended, and goes on at anoth
   const servers = [first, second].map(({ doors }) => {
     return { url: new URL(`http://127.0.0.1:${doors.httpPort}`), tls: {}, authorization: '' }
   })
-  // Times for answers are none for what has no end.
+  // Response timeouts do not apply to an endless stream.
   const session = new SqlSession(servers, { answerMs: 1, connectMs: 0, silenceMs: 1 }, () => {})
   const lines: string[] = []
   const select = 'SELECT id, name FROM default.t'
@@ -35,7 +35,7 @@ test('\\subscribe shows rows and changes until it is ended, and goes on at anoth
   await eventually(() => lines.length === 4)
   const gone = lines.pop() ?? ''
   assert.deepEqual(lines, ['row     id=1  name=a', 'insert  id=2  name=NULL', 'update  id=2  name=b'])
-  // The name is known to who was there.
+  // The name is only known to a node that had the subscription at the time.
   assert.match(gone, /^delete {2}id=1(?: {2}name=a)?$/)
   assert(session.cancel())
   assert.match((await ended).message, /^Cancelled/)

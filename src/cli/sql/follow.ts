@@ -1,6 +1,6 @@
 /**
- * A live query on the command line: its rows and then every change of them, until it is stopped or Ctrl-C. When its
- * node is gone it goes on at another one, from the last change that was shown.
+ * The CLI's live query client: prints the initial rows and then every change, until stop() or Ctrl-C. If its node
+ * fails, it resumes on another one from the last change that it printed.
  */
 import { setTimeout as pause } from 'node:timers/promises'
 import { type Json, readJson } from '../../lib/exact-json.ts'
@@ -12,7 +12,7 @@ import { visibleLines, visibleText } from './text-width.ts'
 
 export type LiveRow = Readonly<Record<string, Json>>
 
-/** What /v1/live sends, as far as it is read here. */
+/** A message of /v1/live, as far as it is read here. */
 export interface LiveMessage {
   readonly type: string
   readonly total_rows?: number
@@ -29,18 +29,18 @@ export interface LiveMessage {
   readonly message?: string
 }
 
-/** The lines that show a message, which came as `line`. */
+/** Formats a message as lines. `line` is the message as it was received. */
 export type ShowMessage = (message: LiveMessage, line: string) => readonly string[]
 
 export interface Followed {
   readonly sql: string
-  /** Those of /v1/live with which it begins. */
+  /** The /v1/live options for the initial request. */
   readonly options?: Readonly<Record<string, number>>
 }
 
-/** Between two nodes that do not answer. */
+/** The delay before trying the next node. */
 const PAUSE_MS = 500
-/** Rows of one message of /v1/live at most; over a WebSocket there may be more. */
+/** The most rows in one /v1/live message. A WebSocket allows more. */
 const BATCH_ROWS_MAX = 1_000
 const SEQ = '_seq'
 const DELETED = '_deleted'
@@ -60,7 +60,7 @@ export class Follower {
     this.#print = print
   }
 
-  /** Until stop(). Throws CliError: one of the server's, or that of Ctrl-C. */
+  /** Runs until stop(). Throws CliError for a server error or Ctrl-C. */
   async run(): Promise<void> {
     const { sql, options = {} } = this.#followed
     while (!this.#isStopped) {
@@ -94,8 +94,8 @@ export class Follower {
 }
 
 /**
- * What `text` asks for: SELECT …, a table, or a whole SUBSCRIBE TO, with its OPTIONS (…). The server reads it; throws
- * CliError when it is no live query.
+ * Has the server parse `text`: a SELECT, a table name, or a full SUBSCRIBE TO with its OPTIONS (…). Throws CliError if
+ * it is not a valid live query.
  */
 export async function followedBy(session: SqlSession, text: string): Promise<Followed> {
   const { status, answer } = await session.ask(/^\s*subscribe\s/i.test(text) ? text : `SUBSCRIBE TO ${text}`)
@@ -111,10 +111,10 @@ export async function followedBy(session: SqlSession, text: string): Promise<Fol
   throw new CliError(exitStatusOf(status, 'none'), `${code}: ${visibleText(message)}`)
 }
 
-/** As it came. */
+/** Prints each message as it was received. */
 export const showJson: ShowMessage = (_message, line) => [process.stdout.isTTY ? visibleLines(line) : line]
 
-/** A line for each row: what became of it, and its columns. */
+/** Prints one line per row: the type of change, then the columns. */
 export function showRows(): ShowMessage {
   let types = new Map<string, Json>()
   return ({ schema, change_type = 'row', rows = [], old_values = [] }) => {

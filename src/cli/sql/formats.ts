@@ -1,3 +1,3 @@
-/** How answers can be shown. */
+/** The output formats of the SQL CLI. */
 export const FORMATS = ['table', 'json', 'csv'] as const
 export type Format = (typeof FORMATS)[number]

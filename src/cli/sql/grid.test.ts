@@ -1,4 +1,4 @@
-/** Tables on a terminal: their width, wide letters, and what would disturb the screen. */
+/** Tests of the table renderer: widths, wide characters, and escaping of control characters. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { formatGrid } from './grid.ts'

@@ -1,12 +1,12 @@
 /**
- * Rows as a table that fits the terminal: wide columns are cut where they must be; where even that is too wide, each
- * row is a list of its columns.
+ * The table renderer: fits rows to the terminal by truncating wide columns. If that is not enough, it uses the expanded
+ * display, with one line per column.
  */
 import { cutText, textWidth, visibleText } from './text-width.ts'
 
 export interface GridColumn {
   readonly name: string
-  /** Numbers stand at the right. */
+  /** Numbers are right-aligned. */
   readonly isNumeric: boolean
 }
 
@@ -15,7 +15,7 @@ type Row = readonly (string | null)[]
 const NARROWEST = 8
 const NULL = 'NULL'
 
-/** `width`: columns of the terminal, Infinity where there is none. `isExpanded`: a list for each row in any case. */
+/** `width` is the terminal width, or Infinity without a terminal. `isExpanded` forces the expanded display. */
 export function formatGrid(
   columns: readonly GridColumn[],
   rows: readonly Row[],
@@ -61,7 +61,7 @@ function formatLists(heads: readonly string[], rows: readonly string[][], width:
     .join('\n')
 }
 
-/** Widths whose sum is at most `room`: the widest columns give way. Null: there is no room for that. */
+/** Shrinks the widest columns until the sum is at most `available`. Returns null if that is impossible. */
 function fitted(natural: readonly number[], room: number): readonly number[] | null {
   const sum = (widths: readonly number[]): number => widths.reduce((all, width) => all + width, 0)
   if (sum(natural) <= room) return natural

@@ -1,6 +1,6 @@
 /**
- * ~/.kalam/config.toml, where users of KalamDB's command line keep their server and what they like. Flags win over it,
- * and so do the variables of this program.
+ * The reader of ~/.kalam/config.toml, where users of KalamDB's CLI keep their server and preferences. Flags and
+ * Kvorum's environment variables take precedence.
  */
 import { existsSync, readFileSync } from 'node:fs'
 import { homedir } from 'node:os'
@@ -11,21 +11,21 @@ import { CliError, exitCodes, note } from '../exit.ts'
 import { FORMATS, type Format } from './formats.ts'
 
 export interface KalamConfig {
-  /** '' = it names no file, or there is none. */
+  /** '' if there is no config file. */
   readonly path: string
   readonly url?: string
-  /** There is a file, and nobody can tell which server it names. */
+  /** The file exists, but the server that it names cannot be determined. */
   readonly isServerUnknown?: true
   readonly timeoutSeconds?: number
   readonly token?: string
   readonly format?: Format
-  /** Keys that have no meaning here. */
+  /** Keys that Kvorum does not use. */
   readonly ignored: readonly string[]
 }
 
 type Meaning = (value: unknown) => Partial<KalamConfig> | null
 
-/** By table and key; null: the value cannot be used. */
+/** Keyed by TOML table and key. A parser returns null for an invalid value. */
 const MEANINGS: Readonly<Record<string, Meaning>> = {
   'server.url': (value) => (typeof value === 'string' ? { url: value } : null),
   'server.timeout': (value) =>
@@ -40,8 +40,8 @@ const MEANINGS: Readonly<Record<string, Meaning>> = {
 const NONE: KalamConfig = { path: '', ignored: [] }
 
 /**
- * `named`: by --config; then CliError is thrown for what cannot be used. Without it the file may be missing, and what
- * is wrong with it must not keep anybody from a server that is named otherwise: it is told, and left out.
+ * `named` is the value of --config; with it, any problem throws CliError. The default file may be absent, and its
+ * problems only cause warnings, so that they never block access to a server that is specified another way.
  */
 export function readKalamConfig(named: string | undefined): KalamConfig {
   const path = named?.replace(/^~(?=\/)/, homedir()) ?? join(homedir(), '.kalam', 'config.toml')
@@ -70,14 +70,14 @@ export function readKalamConfig(named: string | undefined): KalamConfig {
       known.push(part)
       continue
     }
-    // The value may be a secret.
+    // The value is not printed, because it may be a secret.
     refuse(`Cannot use ${key} of ${path}`)
     if (key === 'server.url') known.push({ isServerUnknown: true })
   }
   return Object.assign({ path, ignored }, ...known)
 }
 
-/** With the name of their table before the key. */
+/** Flattens the TOML tables into `table.key` entries. */
 function entriesOf(values: Readonly<Record<string, unknown>>): (readonly [string, unknown])[] {
   return Object.entries(values).flatMap(([name, value]) => {
     if (typeof value !== 'object' || value === null || Array.isArray(value)) return [[name, value] as const]

@@ -1,4 +1,4 @@
-/** `kalam-cli --subscribe` against a node: the lines that scripts made for KalamDB read, and how it ends. */
+/** Tests of `kalam-cli --subscribe` against a node: the output that KalamDB scripts parse, and how it ends. */
 import assert from 'node:assert/strict'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -35,7 +35,7 @@ describe('kalam-cli and live queries', () => {
   ]
   const options = { cwd: home, program: 'kalam-cli', env: { HOME: home } } as const
   const run = (...more: string[]): Promise<CliResult> => runCli(args(...more), options)
-  /** Without the times and places of changes, which are others each time. */
+  /** Strips timestamps and sequence numbers, which differ between runs. */
   const linesOf = (text: string): string[] =>
     text
       .replaceAll(/^\[\d\d:\d\d:\d\d\.\d{3}\] /gm, '')

@@ -1,4 +1,4 @@
-/** `kalam-cli --subscribe`: a live query in the lines of KalamDB's command line, whose words scripts look for. */
+/** The `kalam-cli --subscribe` command: prints a live query in the format of KalamDB's CLI, which scripts parse. */
 import { writeJson } from '../../lib/exact-json.ts'
 import { print } from '../exit.ts'
 import { Follower, followedBy, type LiveMessage, type LiveRow, showJson } from './follow.ts'
@@ -6,13 +6,13 @@ import type { SqlSession } from './session.ts'
 import { visibleText } from './text-width.ts'
 
 const NAME = '[live]'
-/** A timer of Node that is to run longer ends at once. */
+/** Node.js fires a timer with a longer delay immediately. */
 const TIMER_MAX_MS = 2 ** 31 - 1
 
 export interface KalamSubscription {
-  /** SELECT …, a table, or a whole SUBSCRIBE TO; with OPTIONS (…) where it has some. */
+  /** A SELECT, a table name, or a full SUBSCRIBE TO, optionally with OPTIONS (…). */
   readonly text: string
-  /** It ends so long after it has shown the rows with which it begins; 0 = never. */
+  /** The subscription ends this long after the initial rows were printed. 0 means never. */
   readonly seconds: number
 }
 

@@ -1,4 +1,4 @@
-/** `kalam-cli` with the rarer flags of KalamDB's command line, and with its file of settings. */
+/** Tests of `kalam-cli` with the less common flags of KalamDB's CLI, and with its config file. */
 import assert from 'node:assert/strict'
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { type AddressInfo, createServer } from 'node:net'

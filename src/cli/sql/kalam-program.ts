@@ -1,4 +1,4 @@
-/** The program `kalam-cli`: SQL with the flags of KalamDB's command line; what serves nothing here is refused. */
+/** The `kalam-cli` binary: a SQL client with the flags of KalamDB's CLI. Unsupported flags are rejected. */
 import { Command, Option } from 'commander'
 import { CliError, exitCodes, note } from '../exit.ts'
 import { clientPassword } from '../target.ts'
@@ -31,10 +31,10 @@ interface KalamOptions extends SqlOptions {
 
 const INSTANCE = 'local'
 
-/** Refused by name. */
+/** Flags that are rejected with an explanation. */
 export const refusedFlags = missing.filter(({ flags }) => flags.length > 0)
 
-/** Seconds: for the connection, and for the answer as a whole. */
+/** Timeouts in seconds, for connecting and for the whole response. */
 const USUAL = { connection: 10, answer: 30 }
 const FAST = { connection: 2, answer: 5 }
 const RELAXED = { connection: 30, answer: 120 }
@@ -87,9 +87,9 @@ export function buildKalamProgram(version: string): Command {
       new Option('--list-subscriptions', 'The live queries of the server.').conflicts(['command', 'file']),
     )
     .addOption(new Option('--unsubscribe <live_id>', 'End one of them.').conflicts(['command', 'file']))
-  // Scripts have them all.
+  // Scripts use all of them, so the help hides none.
   for (const option of program.options) option.hideHelp(false)
-  // They were for live queries alone, whose beginning needs no times here.
+  // These only applied to live queries, whose start needs no timeouts here.
   for (const name of ['--auth-timeout', '--initial-data-timeout']) {
     program.addOption(seconds(name, 'Changes nothing here.'))
   }
@@ -144,18 +144,18 @@ async function runKalam(options: KalamOptions): Promise<void> {
   )
 }
 
-/** What flags about live queries mean in SQL. */
+/** Translates the live query flags to SQL. */
 function statementOf({ listSubscriptions, unsubscribe }: KalamOptions): Pick<SqlOptions, 'command'> {
   if (unsubscribe !== undefined) return { command: `KILL LIVE QUERY '${unsubscribe.replaceAll("'", "''")}'` }
   return listSubscriptions === true ? { command: 'SELECT * FROM system.live' } : {}
 }
 
-/** The server when no flag names one; undefined: what runs on this machine, or the node of KVORUM_NODE. */
+/** The server if no flag names one. Undefined means the local cluster, or the node in KVORUM_NODE. */
 function urlAround(config: KalamConfig): string | undefined {
   return process.env.KVORUM_URL || (process.env.KVORUM_NODE ? undefined : config.url)
 }
 
-/** Throws CliError for a flag that serves nothing here. */
+/** Throws CliError for an unsupported flag. */
 function refuse(options: KalamOptions): void {
   const given: Readonly<Record<string, unknown>> = { ...options }
   for (const { flags, why, instead } of refusedFlags) {
@@ -169,8 +169,8 @@ function refuse(options: KalamOptions): void {
 }
 
 /**
- * That of the file is for the server that the file names, and for those who say nothing else of who they are. `url`:
- * undefined when --host, --port or KVORUM_NODE say where to ask.
+ * The config file's token is only sent to the server that the file names, and only if no other credentials are given.
+ * `url` is undefined when --host, --port or KVORUM_NODE selects the server.
  */
 function tokenOf(
   { user, username, password }: SqlOptions,

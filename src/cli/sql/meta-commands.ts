@@ -1,6 +1,6 @@
 /**
- * Lines that begin with a backslash: what a shell knows beside SQL, in the words of psql and of KalamDB. Most of them
- * are a statement in short. What a user names in them is a name, whatever else it could be read as.
+ * Meta-commands: the shell's backslash commands, named as in psql and KalamDB. Most are shorthand for a statement. A
+ * name argument is only ever treated as a name, never as other SQL.
  */
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { QUOTED_NAME, Tokens, WORD } from '../../sql/parser/tokens.ts'
@@ -12,26 +12,26 @@ import type { Output } from './output.ts'
 import type { SqlSession } from './session.ts'
 import { visibleLines } from './text-width.ts'
 
-/** An exit status, or that the shell is to be left. */
+/** An exit status, or a request to leave the shell. */
 export type MetaOutcome = number | 'quit'
 
-/** What they act on. */
+/** The shell as meta-commands see it. */
 export interface MetaHost {
   readonly session: SqlSession
   readonly output: Output
-  /** Both give an exit status. `columns`: those that a table shows; none = all. */
+  /** Both return an exit status. `columns` limits the columns of table output; empty means all. */
   run(sql: string, columns?: readonly string[]): Promise<number>
   runFile(path: string): Promise<number>
-  /** What was typed, the newest first. */
+  /** The input history, newest first. */
   readonly history: readonly string[]
-  /** Looks again which names Tab completes. */
+  /** Reloads the names for tab completion. */
   refresh(): Promise<void>
 }
 
 interface MetaCommand {
-  /** The first one is shown by \help; all of them without the backslash. */
+  /** The names without the backslash. \help shows them in this order. */
   readonly names: readonly string[]
-  /** What may stand behind it, for \help. */
+  /** The argument syntax, for \help. */
   readonly argument: string
   readonly help: string
   readonly run: (host: MetaHost, argument: string) => MetaOutcome | Promise<MetaOutcome>
@@ -182,7 +182,7 @@ const byName = new Map(commands.flatMap((command) => command.names.map((name) =>
 
 export const metaNames: readonly string[] = [...byName.keys()].map((name) => `\\${name}`)
 
-/** `line` begins with a backslash. Throws CliError for what is none of them. */
+/** `line` starts with a backslash. Throws CliError for an unknown command. */
 export async function runMeta(host: MetaHost, line: string): Promise<MetaOutcome> {
   const [, name = '', argument = ''] = /^\\(\S*)\s*(.*?);?\s*$/s.exec(line.trim()) ?? []
   const command = byName.get(name.toLowerCase())
@@ -207,7 +207,7 @@ function helpText(): string {
   ].join('\n')
 }
 
-/** A name, or two with a dot between them, as it is written; throws for anything else. */
+/** Returns `text` if it is a plain or qualified name, and throws otherwise. */
 function nameIn(text: string): string {
   const tokens = new Tokens()
   try {

@@ -1,4 +1,4 @@
-/** What KalamDB's command line has and this one has not: why, and what serves instead. */
+/** Unsupported features of KalamDB's CLI, each with the reason and an alternative. */
 
 export interface Missing {
   readonly why: string

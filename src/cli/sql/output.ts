@@ -1,4 +1,4 @@
-/** What an answer looks like: a table for people, CSV or the answer itself for programs. Errors go to stderr. */
+/** The result printer: a table for people, CSV or raw JSON for scripts. Errors go to stderr. */
 
 import { note, OUTCOME_TEXTS, print } from '../exit.ts'
 import { type AnswerColumn, type AnswerError, type AnswerResult, outcomeOf } from './answer.ts'
@@ -11,9 +11,9 @@ import { textWidth, visibleLines, visibleText } from './text-width.ts'
 
 export class Output {
   format: Format
-  /** Each row as a list of its columns. */
+  /** Expanded display: one line per column. */
   isExpanded = false
-  /** Who asked, and how long it took. */
+  /** Also print the user and the elapsed time. */
   readonly #isDetailed: boolean
 
   constructor(format: Format, isDetailed: boolean) {
@@ -21,7 +21,7 @@ export class Output {
     this.#isDetailed = isDetailed
   }
 
-  /** False: the request failed. `columns`: those that are shown where not all is; none = all. */
+  /** Returns false if the request failed. `columns` limits the columns, except in JSON; empty means all. */
   show({ text, answer }: Asked, piece: Piece, columns: readonly string[] = []): boolean {
     const { error = null, took } = answer
     const results = answer.results.map((result) => withColumns(result, columns))
@@ -63,12 +63,12 @@ function withColumns(result: AnswerResult, names: readonly string[]): AnswerResu
   }
 }
 
-/** For programs as it is; a terminal would do what control characters in it say. */
+/** Prints data unchanged to a pipe, but escapes control characters on a terminal. */
 function printData(text: string): void {
   print(process.stdout.isTTY ? visibleLines(text) : text)
 }
 
-/** RFC 4180; NULL is empty, an empty text is in quotes. */
+/** RFC 4180. NULL is an empty field, and an empty string is quoted. */
 function showCsv({ schema, rows = [] }: AnswerResult): void {
   if (schema === undefined) return
   printData(schema.map(({ name }) => csvField(name)).join(','))
@@ -82,7 +82,7 @@ function csvField(text: string | null): string {
   return text === '' || /[",\r\n]/.test(text) ? `"${text.replaceAll('"', '""')}"` : text
 }
 
-/** With the line that it is about, and a mark below the place. */
+/** Formats an error with its source line and a caret under the position. */
 function describeError(error: AnswerError, piece: Piece): string {
   const { code, message, hint, line, column } = error
   const lines = [`ERROR ${code}: ${visibleText(message)}`]
@@ -98,7 +98,7 @@ function describeError(error: AnswerError, piece: Piece): string {
   return lines.join('\n')
 }
 
-/** Of long lines only what stands around the place, in characters. */
+/** The part of a long line around `at`, which counts characters. */
 function aroundOf(source: string, at: number): { readonly before: string; readonly after: string } {
   const characters = [...source]
   const from = at <= SHOWN_BEFORE ? 0 : at - SHOWN_BEFORE

@@ -1,4 +1,4 @@
-/** Asks on the terminal for a password, which is not shown. */
+/** The password prompt: reads from the terminal without echo. */
 import { createInterface } from 'node:readline'
 import { Writable } from 'node:stream'
 import { CliError, exitCodes } from '../exit.ts'

@@ -1,4 +1,4 @@
-/** Tells on a terminal that a request takes its time; the line is gone when the answer comes. */
+/** A progress indicator for slow requests, shown on a terminal and erased when the response arrives. */
 const STEP_MS = 1_000
 const CLEAR = '\r\x1b[K'
 
@@ -6,13 +6,13 @@ export class Progress {
   readonly #isShown: boolean
   readonly #afterMs: number
 
-  /** `afterMs`: when a request is told of at first. */
+  /** `afterMs` is the delay before the indicator appears. */
   constructor(isWanted: boolean, afterMs = STEP_MS) {
     this.#isShown = isWanted && process.stderr.isTTY === true
     this.#afterMs = afterMs
   }
 
-  /** `before` stands before the time, e.g. how much is done. */
+  /** `before` is printed before the elapsed time, e.g. the number of completed statements. */
   async during<T>(before: string, work: Promise<T>): Promise<T> {
     if (!this.#isShown) return work
     const sinceMs = performance.now()

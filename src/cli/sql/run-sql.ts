@@ -1,4 +1,4 @@
-/** Runs SQL as the flags of a command line want it: a shell, one request, or a file. */
+/** The entry point of the SQL CLI: starts a shell, or runs one request or a file, as the flags specify. */
 import { ReplyError } from '../../client/reply.ts'
 import { formatHostPort } from '../../lib/host-port.ts'
 import { CliError, exitCodeOf, exitCodes } from '../exit.ts'
@@ -18,13 +18,13 @@ const HTTP_PORT = 8080
 
 interface Manner {
   readonly timeouts: SqlTimeouts
-  /** Answers tell who asked and how long it took. */
+  /** Print the user and the elapsed time with each result. */
   readonly isDetailed: boolean
-  /** Told of each request to a server. */
+  /** Receives a trace line for each request. */
   readonly tell: (text: string) => void
-  /** After how long it is shown that a request takes its time. */
+  /** The delay before the progress indicator appears. */
   readonly progressAfterMs?: number
-  /** Instead of a request, a file or a shell. */
+  /** Runs a live query instead of a request, a file or a shell. */
   readonly subscription?: KalamSubscription
 }
 
@@ -55,7 +55,7 @@ export async function runSql(
   }
 }
 
-/** Where the account may not ask for the HTTP ports, that is done as root, who may need no password. */
+/** If the account may not look up the HTTP ports, this tries as root, which may not need a password. */
 async function serversFor(target: TargetOptions, account: Account): Promise<readonly SqlServer[]> {
   const { user, ...place } = target
   try {
@@ -67,7 +67,7 @@ async function serversFor(target: TargetOptions, account: Account): Promise<read
   }
 }
 
-/** A password that nobody gave and the server wants is asked for. */
+/** Prompts for a password if the server requires one. */
 async function logIn(session: SqlSession): Promise<void> {
   if (!(await isLoginWanted(session))) return
   session.authorization = basicAuthorization('root', await askPassword())
@@ -78,7 +78,7 @@ async function isLoginWanted(session: SqlSession): Promise<boolean> {
   return (await session.ask('SELECT 1')).status === 401
 }
 
-/** --host and --port name a server like a URL does. */
+/** Converts --host and --port to a URL. */
 function placeOf({ host, port }: SqlOptions, target: TargetOptions): TargetOptions {
   if (host === undefined && port === undefined) return target
   if (target.url !== undefined)

@@ -1,6 +1,6 @@
 /**
- * Where SQL is sent: http:// addresses as they are given; of every other way to name a server (a Redis URL, a node of
- * the local cluster, nothing at all) its HTTP addresses are asked for there.
+ * Server discovery for SQL. http:// addresses are used as given. For any other target (a Redis URL, a node of the local
+ * cluster, or none), the node is asked for the HTTP addresses.
  */
 
 import type { Connection } from '../../client/connection.ts'
@@ -33,10 +33,10 @@ export interface SqlServer {
   readonly authorization: string
 }
 
-/** Throws when what a node that was found at `place` tells of its addresses is not to be followed. */
+/** Throws if the addresses reported by the node at `place` must not be trusted. */
 type Vet = (status: StatusReport, place: HostPort) => void
 
-/** Any of them serves every request. */
+/** Any of the returned servers can serve every request. */
 export async function sqlServers(
   target: TargetOptions,
   account: Account,
@@ -70,7 +70,7 @@ export async function sqlServers(
   }
 }
 
-/** --user asks for the HTTP ports only with the password that is his: a URL may carry that of somebody else. */
+/** Discovery runs as --user only with that user's own password: a URL may carry someone else's. */
 function askerOf(target: TargetOptions, { password, token }: Account): TargetOptions {
   const { user, ...place } = target
   const isInUrl = candidates(target).some(({ server }) => server.password !== '')
@@ -78,10 +78,10 @@ function askerOf(target: TargetOptions, { password, token }: Account): TargetOpt
   return isHis && token === undefined ? target : place
 }
 
-/** That of the node which was asked comes first. */
+/** The address of the queried node comes first. */
 async function httpAddresses(connection: Connection, vet?: Vet): Promise<readonly string[]> {
   const status = await fetchStatus(connection)
-  // In the node's own container what it tells clients is the port as it is published, which is none of here.
+  // Inside the node's own container, the advertised address has the published port, which is not reachable.
   const { KVORUM_ADVERTISE_HTTP: told, KVORUM_HTTP_PORT: port = `${DEFAULT_PORT}` } = process.env
   if (told === status.httpAddress && isLoopbackHost(connection.url.host) && /^[1-9]\d{0,4}$/.test(port)) {
     return [formatHostPort(connection.url.host, Number(port))]
@@ -91,7 +91,7 @@ async function httpAddresses(connection: Connection, vet?: Vet): Promise<readonl
   return addresses.length > 0 ? addresses : [formatHostPort(connection.url.host, DEFAULT_PORT)]
 }
 
-/** For a user who may not ask for the status: /health, which the Redis port serves to all, names the other members. */
+/** For a user who may not read the status: the Redis port serves /health to everyone, and it lists the members. */
 async function publicAddresses({ url, tls }: SqlServer): Promise<readonly string[]> {
   const response = await fetchOver(tls, `${url.origin}/health`, { signal: AbortSignal.timeout(HEALTH_MS) })
   const health = (await response.json()) as { cluster?: { nodes?: readonly { url: string }[] } }
@@ -125,7 +125,7 @@ function serverAt(url: URL, target: TargetOptions, account: Account, caFile?: st
   }
 }
 
-/** What the flags say, else the URL, else the environment. */
+/** Credentials come from the flags, then the URL, then the environment. */
 function authorizationOf(url: URL, { user, password, token }: Account): string {
   if (token !== undefined) return `Bearer ${token}`
   const name = user ?? decodeURIComponent(url.username)

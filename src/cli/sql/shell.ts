@@ -1,5 +1,5 @@
 /**
- * The SQL shell on a terminal: statements over many lines, history, completion; Ctrl-C ends what runs, not the shell.
+ * The interactive SQL shell: multi-line statements, history and completion. Ctrl-C cancels the query, not the shell.
  */
 import { homedir } from 'node:os'
 import { join } from 'node:path'
@@ -12,9 +12,9 @@ import type { SqlConsole } from './console.ts'
 import { StatementReader } from './statements.ts'
 
 const HISTORY_LINES = 500
-/** Statements with passwords or keys of storages. */
+/** Statements that contain passwords or storage credentials. */
 const SECRET = /\b(?:password|credentials)\b/i
-/** What would mean something else in one line with what follows: a comment, or a text that goes on. */
+/** A line that cannot be joined with the next: it has a comment or an unterminated string. */
 const OPEN_LINE = /--|^[^']*(?:'[^']*'[^']*)*'[^']*$/
 
 export async function runSqlShell(console: SqlConsole): Promise<void> {
@@ -65,19 +65,19 @@ class SqlShell {
       : `${' '.repeat(host.length + namespace.length)} -> `
   }
 
-  /** Ends the query; else drops what was typed. */
+  /** Cancels the running query, or else discards the input. */
   #interrupt(lines: Interface): void {
     if (this.#console.session.cancel()) return
     this.#reader.clear()
     process.stdout.write('^C\n')
-    // What stands on the line goes, and the prompt comes back.
+    // Clear the line and show the prompt again.
     lines.write(null, { ctrl: true, name: 'e' })
     lines.write(null, { ctrl: true, name: 'u' })
     lines.setPrompt(this.#prompt())
     lines.prompt()
   }
 
-  /** True: the shell is left. */
+  /** Returns true to leave the shell. */
   async #take(line: string): Promise<boolean> {
     try {
       const outcome = await this.#console.takeLine(this.#reader, `${line}\n`)
@@ -91,7 +91,7 @@ class SqlShell {
   }
 }
 
-/** A statement of many lines is one entry. `history` has the newest first. */
+/** Joins a multi-line statement into one history entry. `history` is ordered newest first. */
 function joinNewest(history: string[]): void {
   const [line, before] = history
   if (line !== undefined && before !== undefined && !OPEN_LINE.test(before))

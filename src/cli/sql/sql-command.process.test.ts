@@ -1,4 +1,4 @@
-/** `kvorum sql` and `kalam-cli` as programs: what they send, print and end with. */
+/** Tests of `kvorum sql` and `kalam-cli` as processes: their requests, output and exit statuses. */
 import assert from 'node:assert/strict'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'

@@ -1,4 +1,4 @@
-/** The flags of `kvorum sql`, which `kalam-cli` shares. What they start is large: only who wants it loads it. */
+/** The flags of `kvorum sql`, shared with `kalam-cli`. The implementation is large, so it is loaded lazily. */
 import { type Command, Option } from 'commander'
 import { PORT_MAX, targetOf, wholeNumber, withExamples } from '../verb.ts'
 import { FORMATS, type Format } from './formats.ts'
@@ -8,7 +8,7 @@ export interface SqlOptions {
   readonly port?: number
   readonly user?: string
   readonly username?: string
-  /** True: it is to be asked for. */
+  /** True means prompt for it. */
   readonly password?: string | true
   readonly token?: string
   readonly command?: string
@@ -24,7 +24,7 @@ export function addSqlCommand(program: Command): void {
     .command('sql [statement]')
     .description('SQL: a shell on a terminal, else the statements of an argument, a file or standard input.')
     .action(async (statement: string | undefined, options: SqlOptions, command: Command) => {
-      // What every command waits is too short for a query: the server's own limit holds.
+      // The CLI's default timeout is too short for a query, so the server's own limit applies instead.
       const { timeout = 0, ...target } = targetOf(command)
       const answerMs = command.getOptionValueSourceWithGlobals('timeout') === 'default' ? 0 : timeout
       const { runSql } = await import('./run-sql.ts')
@@ -42,7 +42,7 @@ export function addSqlCommand(program: Command): void {
   ])
 }
 
-/** Who asks whom for what, and how it is shown. */
+/** Adds the flags for the server, the credentials, the input and the output format. */
 export function withSqlOptions(command: Command): Command {
   return command
     .option('-H, --host <host>', 'Host of the HTTP port, instead of a URL.')

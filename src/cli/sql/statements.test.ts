@@ -1,9 +1,9 @@
-/** Lines of SQL become requests: one statement, or one transaction, wherever their semicolons stand. */
+/** Tests of splitting lines of SQL into requests: one statement or one transaction, wherever the semicolons are. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { StatementReader } from './statements.ts'
 
-/** Each request with its line, and what is left at the end. */
+/** Returns each request with its line number, and the remainder at the end. */
 function read(text: string): string[] {
   const reader = new StatementReader()
   const pieces = (text.match(/[^\n]*\n|[^\n]+$/g) ?? []).flatMap((line) => reader.add(line))

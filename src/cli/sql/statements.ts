@@ -1,6 +1,6 @@
 /**
- * SQL that comes in lines, cut into requests: a statement up to its semicolon, or a transaction from BEGIN to its end,
- * which only one request can hold.
+ * The statement splitter: cuts lines of SQL into requests. A request is a statement up to its semicolon, or a whole
+ * transaction, which cannot span requests.
  */
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { SIGN, Tokens, WORD } from '../../sql/parser/tokens.ts'
@@ -10,35 +10,35 @@ const ENDS = new Set(['commit', 'rollback', 'end', 'abort'])
 
 export interface Piece {
   readonly text: string
-  /** Of its first line in the input, from 1. */
+  /** The 1-based number of its first line in the input. */
   readonly line: number
 }
 
 export class StatementReader {
   readonly #tokens = new Tokens()
-  /** The beginning of a request, which holds no end: it is not read again. */
+  /** The start of the current request. It contains no terminator, so it is not scanned again. */
   #read = ''
-  /** What stands behind it. */
+  /** The text after that. */
   #text = ''
   #isEmpty = true
   #line = 1
-  /** The first word of what was read, and that of its last statement; null = nothing stands there. */
+  /** The first word of the scanned text, and of its last statement. Null if there is none. */
   #opening: string | null = null
   #first: string | null = null
-  /** The request whose end was found last is more than a semicolon. */
+  /** The request found last is more than a lone semicolon. */
   #isSaid = true
 
-  /** Nothing has begun. */
+  /** No request has been started. */
   get isEmpty(): boolean {
     return this.#isEmpty
   }
 
-  /** Takes a line with its end, which may stand in a text; gives the requests that are complete with it. */
+  /** Adds a line with its terminator, which may be inside a string. Returns the requests that it completes. */
   add(line: string): Piece[] {
     this.#text += line
     this.#isEmpty &&= line.trim() === ''
     const found: Piece[] = []
-    // Nothing ends without one; long statements are not read again for each of their lines.
+    // Nothing ends without a semicolon. This avoids rescanning a long statement for each line.
     if (!line.includes(';')) return found
     for (let end = this.#end(); end >= 0; end = this.#end()) {
       const isSaid = this.#isSaid
@@ -48,14 +48,14 @@ export class StatementReader {
     return found
   }
 
-  /** What is left when the input ends; null when that is nothing, or a comment. */
+  /** The remainder at the end of the input, or null if it is empty or only a comment. */
   rest(): Piece | null {
     const isSaid = this.#end() >= 0 || this.#tokens.count > 0 || this.#opening !== null
     const piece = this.#take(this.#text.length)
     return isSaid ? piece : null
   }
 
-  /** Forgets what has begun; lines are counted from here. */
+  /** Discards the partial request and restarts the line numbering. */
   clear(): void {
     this.#line = 1
     this.#begin('')
@@ -69,7 +69,7 @@ export class StatementReader {
     this.#first = null
   }
 
-  /** Where the first request of the text ends; -1 when it goes on. */
+  /** The end offset of the first request in the text, or -1 if it is incomplete. */
   #end(): number {
     const tokens = this.#tokens
     this.#isSaid = true
@@ -78,7 +78,7 @@ export class StatementReader {
       tokens.read(this.#text)
     } catch (error) {
       if (!(error instanceof SqlFailure)) throw error
-      // Text that is no SQL is the server's to refuse, as a whole.
+      // Text that cannot be tokenized is sent whole, for the server to reject.
       if (error.code !== 'UNTERMINATED') return this.#text.length
       isWhole = false
     }
@@ -94,7 +94,7 @@ export class StatementReader {
         return tokens.ends[at] as number
       }
     }
-    // Behind a sign nothing that comes belongs to what was read; a text may go on in the next line.
+    // After punctuation, later input cannot extend a scanned token. A string, however, may continue.
     if (isWhole && tokens.count > 0 && tokens.kinds[tokens.count - 1] === SIGN) {
       this.#read += this.#text
       this.#text = ''

@@ -1,6 +1,6 @@
 /**
- * A file or standard input as text while it comes, however it was saved (PowerShell writes UTF-16). Text that is in no
- * certain encoding ends it before the lines that came with it: letters would be stored as others.
+ * A streaming line reader for a file or standard input that detects the encoding (PowerShell writes UTF-16). It stops
+ * before a chunk whose encoding is uncertain, because wrong characters would be stored.
  */
 import { Transform } from 'node:stream'
 import { TextDecoder } from 'node:util'
@@ -10,7 +10,7 @@ const LINE_FEED = 0x0a
 const LINES = /[^\n]*\n|[^\n]+$/g
 
 export class TextLines {
-  /** Takes bytes and gives UTF-8. */
+  /** Converts the input bytes to UTF-8. */
   readonly stream = new Transform({
     transform: (chunk: Buffer, _encoding, done) => {
       this.#take(chunk)
@@ -21,15 +21,15 @@ export class TextLines {
       done()
     },
   })
-  /** Why it ended early. */
+  /** The reason why the stream ended early. */
   problem: Error | null = null
-  /** Since the last end of a line. */
+  /** The bytes since the last line feed. */
   #rest: Buffer[] = []
   #lines = 0
-  /** Of UTF-16 with a mark, once it was seen. */
+  /** Set once a UTF-16 byte order mark has been seen. */
   #wide: TextDecoder | null = null
 
-  /** Each with its end as it is: a text may go on in the next one. */
+  /** Lines keep their original terminators, because a string literal may span lines. */
   async *lines(): AsyncGenerator<string> {
     for await (const chunk of this.stream.setEncoding('utf8')) yield* (chunk as string).match(LINES) ?? []
   }

@@ -1,11 +1,11 @@
-/** How text looks on a terminal: how many columns it takes, and what of it would not be seen as it is. */
+/** Terminal text utilities: display width, truncation, and escaping of invisible characters. */
 
-/** Control characters, those without a width, and ends of lines. */
+/** Control characters, zero-width characters and line separators. */
 const UNSEEN = /[\p{Cc}\p{Cf}\p{Co}\p{Cs}\p{Zl}\p{Zp}]/gu
-/** Joins what is one picture, and stands in many names. */
+/** Zero-width joiners are kept: they compose emoji and occur in many names. */
 const JOINERS = new Set(['\u200c', '\u200d'])
 const SHORT: Readonly<Record<string, string>> = { '\n': '\\n', '\r': '\\r', '\t': '\\t' }
-/** East Asian letters, and pictures; U+FE0F makes a picture of a letter. */
+/** East Asian characters and emoji. U+FE0F turns the preceding character into an emoji. */
 const WIDE = new RegExp(
   [
     '[\\u1100-\\u115f\\u2e80-\\u303e\\u3041-\\ua4cf\\ua960-\\ua97f\\uac00-\\ud7a3\\uf900-\\ufaff]',
@@ -17,15 +17,15 @@ const WIDE = new RegExp(
   'u',
 )
 const ASCII = /^[\x20-\x7e]*$/
-/** Latin, Greek and Cyrillic letters, each of which takes one column: nothing joins them. */
+/** Latin, Greek and Cyrillic letters, which take one column each and do not combine. */
 const NARROW = /^[\x20-\x7e\xa1-\xac\xae-\u02ff\u0391-\u0482\u048a-\u052f\u2010-\u2027\u20ac]*$/
-/** To take all letters of a long text at once costs the square of its length. */
+/** Segmenting a long text in one call takes quadratic time. */
 const PART = 250
 const NARROW_ASCII = /^[\x20-\x7e]$/
 
 const graphemes = new Intl.Segmenter('und', { granularity: 'grapheme' })
 
-/** `text` as people can see it: nothing of it moves the cursor, hides or turns what stands beside it. */
+/** Escapes `text` so that it cannot move the cursor, or hide or reorder neighbouring text. */
 export function visibleText(text: string): string {
   if (ASCII.test(text)) return text
   return text.replace(UNSEEN, (character) => {
@@ -38,12 +38,12 @@ export function visibleText(text: string): string {
   })
 }
 
-/** The same for text of many lines, which stay lines. */
+/** Like visibleText(), but keeps line breaks. */
 export function visibleLines(text: string): string {
   return text.split('\n').map(visibleText).join('\n')
 }
 
-/** Columns of visible text. */
+/** The display width of escaped text, in columns. */
 export function textWidth(text: string): number {
   if (NARROW.test(text)) return text.length
   let width = 0
@@ -51,11 +51,11 @@ export function textWidth(text: string): number {
   return width
 }
 
-/** What people see as one letter each. */
+/** Splits text into grapheme clusters. */
 function* lettersOf(text: string): Generator<string> {
   for (let at = 0; at < text.length; ) {
     const letters = Array.from(graphemes.segment(text.slice(at, at + PART)), ({ segment }) => segment)
-    // The last one may go on behind the part.
+    // The last one may continue in the next chunk.
     if (at + PART < text.length && letters.length > 1) letters.pop()
     for (const letter of letters) {
       yield letter
@@ -64,7 +64,7 @@ function* lettersOf(text: string): Generator<string> {
   }
 }
 
-/** At most `width` columns of it, the last one '…' when there was more. */
+/** Truncates to at most `width` columns, ending with '…' if anything was removed. */
 export function cutText(text: string, width: number): string {
   if (textWidth(text) <= width) return text
   let cut = ''

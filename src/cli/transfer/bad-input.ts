@@ -1,13 +1,13 @@
-/** What is wrong with a record of the input, where it stands, and what mends it. */
+/** Input errors of an import: what is wrong with a record, its position, and how to fix it. */
 import { quote } from '../format-reply.ts'
 
 const SHOWN_LENGTH = 60
 
-/** Among the records of a reader it stands for one of them; thrown by a reader, nothing behind it can be read. */
+/** When a reader yields it, it replaces one record. When a reader throws it, the rest is unreadable. */
 export class BadInput extends Error {
   override readonly name = 'BadInput'
   readonly remedy: string
-  /** Line, row or offset; 0 until who knows it has said. */
+  /** The position in the input: a line, row or offset. 0 until a caller that knows it sets it. */
   place: number
 
   constructor(message: string, remedy = '', place = 0) {
@@ -17,22 +17,22 @@ export class BadInput extends Error {
   }
 }
 
-/** What an input consists of. */
+/** A record of an input. `place` is its position: a line, row or offset. */
 export interface Placed {
   readonly place: number
 }
 
-/** In the order of the input, some thousand or a megabyte at a time. */
+/** Records in input order, in batches of a few thousand or about a megabyte. */
 export type Records<T> = AsyncIterable<readonly (T | BadInput)[]>
 
-/** `error` as one of that place, unless it has its own. Other errors are thrown on. */
+/** Sets the position of a BadInput, unless it has one. Rethrows other errors. */
 export function placed(error: unknown, place: number): BadInput {
   if (!(error instanceof BadInput)) throw error
   error.place ||= place
   return error
 }
 
-/** Each record as another one. `convert` may throw BadInput, and gives null for what is left out. */
+/** Maps each record. `convert` may throw BadInput, or return null to skip the record. */
 export async function* converted<T extends Placed, U>(
   records: Records<T>,
   convert: (record: T) => U | null,
@@ -51,7 +51,7 @@ export async function* converted<T extends Placed, U>(
   }
 }
 
-/** A value in a message: quoted, and cut when it is long. */
+/** Quotes a value for a message, and truncates it if it is long. */
 export function shown(value: string | Buffer): string {
   const isLong = value.length > SHOWN_LENGTH
   const part =

@@ -1,4 +1,4 @@
-/** The flags of `kvorum import` and `kvorum export`. What they start is large: only who wants it loads it. */
+/** The flags of `kvorum import` and `kvorum export`. The implementation is large, so it is loaded lazily. */
 import { type Command, InvalidArgumentError, Option } from 'commander'
 import { targetOf, wholeNumber, withExamples } from '../verb.ts'
 import {
@@ -105,7 +105,7 @@ function names(text: string): readonly string[] {
   return text.split(',').map((name) => name.trim())
 }
 
-/** Offsets have more digits than wholeNumber() takes. */
+/** Offsets can have more digits than wholeNumber() accepts. */
 function place(text: string): number {
   if (/^\d{1,15}$/.test(text)) return Number(text)
   throw new InvalidArgumentError('Wanted a whole number.')

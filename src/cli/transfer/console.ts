@@ -1,4 +1,4 @@
-/** Imports and exports as a person or a script sees them: progress, errors as they come, Ctrl-C, the summary. */
+/** The console UI of import and export: progress, errors as they occur, Ctrl-C handling and the summary. */
 import { CliError, note, print, printError } from '../exit.ts'
 import { bytesText, ProgressBar } from '../progress.ts'
 import { visibleLines, visibleText } from '../sql/text-width.ts'
@@ -11,9 +11,9 @@ import { exportText, importText } from './summary.ts'
 import type { Listener, Surroundings } from './task.ts'
 
 const SIGNALS = ['SIGINT', 'SIGTERM'] as const
-/** Who has waited so long after Ctrl-C is told why. */
+/** If stopping takes this long after Ctrl-C, a note explains why. */
 const SLOW_END_MS = 1_000
-/** npx and timeout pass on a signal that this process has got already. */
+/** npx and timeout forward a signal that this process has already received, so repeats are ignored. */
 const ECHO_MS = 250
 
 export async function importCommand(
@@ -27,7 +27,7 @@ export async function importCommand(
   if (isJson) return print(JSON.stringify(summary))
   const { stopped, errors, error_count } = summary
   if (error_count > errors.length) note(`${error_count - errors.length} more errors are not shown.`)
-  // Errors of the input were told as they came.
+  // Input errors were already printed as they occurred.
   if (stopped?.reason.startsWith('Stopped') === true)
     note(`${[stopped.reason, stopped.remedy].filter(Boolean).join(': ')}.`)
   else if (stopped !== null) tellError(stopped.reason, stopped.remedy)
@@ -43,7 +43,7 @@ export async function exportCommand(
   const isJson = options.json === true
   const isOnScreen = path === '-' && process.stdout.isTTY
   const summary = await watched(isJson, (surroundings) => {
-    // A bar would stand amid the data.
+    // A progress bar would be mixed into the data.
     if (isOnScreen) surroundings.listener.progress = () => {}
     return runExport(path, options, target, surroundings)
   })
@@ -61,7 +61,7 @@ async function watched<T>(isJson: boolean, run: (surroundings: Surroundings) => 
   const interrupt = (): void => {
     if (performance.now() - lastMs < ECHO_MS) return
     lastMs = performance.now()
-    // A third one ends the process, whatever it does.
+    // A third signal then kills the process unconditionally.
     if (stop.signal.aborted) forget()
     else
       timer = setTimeout(

@@ -1,4 +1,4 @@
-/** One export: what is read, in which form it is written, and what came of it. */
+/** The export driver: selects the source and the output format, and builds the summary. */
 import { usageError } from '../exit.ts'
 import type { TargetOptions } from '../target.ts'
 import { ClusterLink } from './cluster-link.ts'
@@ -16,7 +16,7 @@ import { describeTable, tableNamed } from './tables/table.ts'
 import { queryRows, tableRows } from './tables/table-rows.ts'
 import { type Surroundings, Tally, type Task } from './task.ts'
 
-/** When it throws, no file was made or changed. */
+/** If it throws, no file was created or changed. */
 export async function runExport(
   path: string,
   options: ExportOptions,

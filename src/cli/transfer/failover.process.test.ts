@@ -1,4 +1,4 @@
-/** Imports and exports go on when their node or the leader is killed, and lose and double nothing. */
+/** Tests that imports and exports survive the death of their node or the leader, without loss or duplicates. */
 import assert from 'node:assert/strict'
 import { createServer, request } from 'node:http'
 import type { AddressInfo } from 'node:net'
@@ -28,8 +28,8 @@ const ask = async (name: string, ...args: string[]): Promise<string | null> =>
   replyText(await cluster.node(0).command(name, ...args))
 
 /**
- * Runs `use` with a way to the leader in front of the other nodes. Of the second request that `pattern` finds, the
- * answer is lost with the leader, which has done it. The leader runs again afterwards.
+ * Runs `use` with a proxy to the leader listed before the other nodes. The leader applies the second request that
+ * matches `pattern`, and is killed before the response is delivered. It is restarted afterwards.
  */
 async function withLostLeader<T>(
   pattern: RegExp,

@@ -1,4 +1,4 @@
-/** One import: which reader and which sink it takes, and what came of it, wherever it has ended. */
+/** The import driver: selects the reader and the sink, and builds the summary however the import ends. */
 import { CliError, exitCodeOf, exitCodes, usageError } from '../exit.ts'
 import type { TargetOptions } from '../target.ts'
 import { BadInput } from './bad-input.ts'
@@ -15,10 +15,10 @@ import { importRows } from './tables/import-rows.ts'
 import { importStatements } from './tables/import-statements.ts'
 import { type Surroundings, Tally, type Task } from './task.ts'
 
-/** Errors that are told and kept; the others are counted. */
+/** The number of errors that are reported and kept. The rest are only counted. */
 const ERRORS_KEPT = 1_000
 
-/** Throws only when nothing was begun. */
+/** Throws only if the import never started. */
 export async function runImport(
   source: string,
   given: ImportOptions,

@@ -1,4 +1,4 @@
-/** Keys go out and come in as they were: by files, from redis-server and to it. One node serves all tests. */
+/** Tests of key export and import round trips, through files and with redis-server. All share one node. */
 import assert from 'node:assert/strict'
 import { readdirSync, readFileSync } from 'node:fs'
 import { after, before, beforeEach, describe, test } from 'node:test'
@@ -13,7 +13,7 @@ import { follow, keysIn, surroundingsOf, troubleOf, Workbench } from './testing/
 
 const LATER = Date.now() + 3_600_000
 const BYTES = Buffer.of(0xff, 0, 0x22, 0x0a)
-/** More than two parts. */
+/** Enough entries for more than two parts. */
 const MANY = Array.from({ length: 2_100 }, (_, number) => number)
 const REDIS = { '7.4': findRedisServer('7.4'), system: findRedisServer() }
 
@@ -36,7 +36,7 @@ const get = async (key: string): Promise<string | null> => replyText(await node.
 const size = async (): Promise<number> => Number(replyText(await node.command('DBSIZE')))
 const http = (path: string): string => `http://127.0.0.1:${cluster.node(0).options.httpPort}/v1/kv/${path}`
 
-/** Every type, small and large. A Redis before 7.4 refuses what is about fields that end. */
+/** Writes every type, small and large. Redis before 7.4 rejects the commands for field expiry. */
 async function fill(server: Connection): Promise<void> {
   const commands: Argument[][] = [
     ['MSET', 'text', 'Zoë, "😀"\r\n', '', '', BYTES, BYTES, 'number', -70_000, 'long', 'ab'.repeat(5_000)],
@@ -374,7 +374,7 @@ describe('a running Redis', { skip: skipWithout(REDIS['7.4']) }, () => {
       const summary = await bench.import(url.replace('//', '//ann:s3cret@'))
       assert.doesNotMatch(JSON.stringify([refused, summary]), /s3cret|wr0ng/)
       assert.match(summary.warnings.join(), /no single moment/)
-      // A lifetime is asked for as what is left of it.
+      // Expiry is read as a remaining TTL, so it is only approximate.
       const roughly = (keys: unknown): string =>
         JSON.stringify(keys, (name, value) =>
           name === 'expiresAt' ? Math.abs(value - LATER) < 60_000 : value,

@@ -1,6 +1,6 @@
 /**
- * Takes the records of an input to the cluster, in their order. One request is on its way while the next records are
- * read. So wherever it stops, all in front of one place is dealt with, and nothing behind it is written.
+ * The import loader: sends records to the cluster in input order, with one request in flight while the next records are
+ * read. Wherever it stops, everything before one position is processed and nothing after it is written.
  */
 import { CliError, exitCodes } from '../exit.ts'
 import { BadInput, type Placed, type Records } from './bad-input.ts'
@@ -12,25 +12,25 @@ export interface Refusal {
   readonly remedy?: string
 }
 
-/** `done` records were dealt with. Then one was refused: the next one, or, when nothing tells which, `'any'`. */
+/** `done` records were processed, then one may have been rejected: the `'next'`, or `'any'` if unknown. */
 export type Sent =
   | { readonly done: number; readonly refusal: null }
   | { readonly done: number; readonly refusal: Refusal; readonly of: 'next' | 'any' }
 
-/** Where records of one kind are written. */
+/** The destination for records of one kind. */
 export interface Sink<T> {
-  /** Of one request. */
+  /** The maximum number of records in one request. */
   readonly recordsMax: number
-  /** How many of the first ones go in one request: one at least. */
+  /** How many of the leading records fit in one request; at least one. */
   fitting(records: readonly T[]): number
   send(records: readonly T[]): Promise<Sent>
-  /** Where something began that is written in part, and counts as not written. */
+  /** The position of a partly written item, which counts as not written. */
   readonly unfinishedAt?: number | null
 }
 
 export interface LoaderOptions {
   readonly errorsMax: number
-  /** Records in front of this place are passed over. */
+  /** Records before this position are skipped. */
   readonly resumeAt: number
   readonly onError: (error: BadInput) => void
   readonly onProgress: () => void
@@ -39,9 +39,9 @@ export interface LoaderOptions {
 export class Loader {
   readonly #options: LoaderOptions
   errors = 0
-  /** The first place that is not dealt with; 0: none is. */
+  /** The first position that has not been processed; 0 at the start. */
   next: number
-  /** The last place of a request whose outcome is not known, which began at `next`. */
+  /** The last position of a request with an unknown outcome. That request began at `next`. */
   unknownTo: number | null = null
 
   constructor(options: LoaderOptions) {
@@ -49,12 +49,12 @@ export class Loader {
     this.next = options.resumeAt
   }
 
-  /** Throws when it ends before the input does. */
+  /** Throws if it stops before the end of the input. */
   async load<T extends Placed>(records: Records<T>, sink: Sink<T>, stop: AbortSignal): Promise<void> {
     const batches = records[Symbol.asyncIterator]()
     const readAhead = (): ReturnType<typeof batches.next> => {
       const coming = batches.next()
-      // Its failure counts when its turn has come.
+      // A failure is handled later, when the batch is awaited.
       coming.catch(() => {})
       return coming
     }
@@ -72,7 +72,7 @@ export class Loader {
     }
   }
 
-  /** Of a reader that cannot go on. */
+  /** Reports an error. It is public for readers that cannot continue. */
   tell(error: BadInput): void {
     this.errors++
     this.#options.onError(error)
@@ -95,7 +95,7 @@ export class Loader {
     await this.#write(good, sink, stop)
   }
 
-  /** A request that is refused as a whole is halved until the record is found that it was refused for. */
+  /** A request that is rejected as a whole is bisected until the offending record is found. */
   async #write<T extends Placed>(records: readonly T[], sink: Sink<T>, stop: AbortSignal): Promise<void> {
     let most = sink.recordsMax
     for (let at = 0; at < records.length; ) {

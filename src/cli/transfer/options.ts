@@ -1,4 +1,4 @@
-/** What an import or export is asked for, which format that means, and which flags go together. */
+/** The options of import and export: format detection and validation of flag combinations. */
 import { usageError } from '../exit.ts'
 
 export const FORMATS = ['csv', 'jsonl', 'rdb', 'sql', 'parquet'] as const
@@ -58,7 +58,7 @@ const EXTENSIONS: ReadonlyMap<string, Format> = new Map([
 ])
 
 export function formatOf(path: string, { format }: SharedOptions): Format {
-  // An address is not repeated: it may have a password.
+  // The message omits the URL, because it may contain a password.
   if (/^[\w+.-]{2,}:\//.test(path)) {
     throw usageError(
       'Of addresses only redis:// and rediss:// are imported, and none is exported to',
@@ -72,12 +72,12 @@ export function formatOf(path: string, { format }: SharedOptions): Format {
   throw usageError(`${what} its format`, `--format ${FORMATS.join('|')}`)
 }
 
-/** In small letters; of a compressed file, that of its content. */
+/** The lower-case extension, ignoring a trailing .gz. */
 export function extensionOf(path: string): string {
   return /\.(\w+)(?:\.gz)?$/.exec(path.toLowerCase().replace(/\.gz$/, ''))?.[1] ?? ''
 }
 
-/** What is read or written, and as what. */
+/** The file format, and whether it holds keys or rows. */
 export type Work = `${'csv' | 'jsonl' | 'rdb' | 'redis'} keys` | `${'csv' | 'jsonl' | 'parquet' | 'sql'} rows`
 
 export function workOf(format: Format | 'redis', hasRows: boolean): Work {
@@ -93,7 +93,7 @@ export function workOf(format: Format | 'redis', hasRows: boolean): Work {
 
 type Flag = keyof ImportOptions | keyof ExportOptions
 
-/** Flags that only some work has. One that would change nothing is refused: somebody counts on it. */
+/** Flags that only apply to some transfers. One without effect is rejected, since the user relies on it. */
 const BELONGINGS: readonly (readonly [readonly Flag[], RegExp, string])[] = [
   [['match', 'database', 'type', 'keyPrefix'], /keys/, 'keys'],
   [['keyColumn', 'valueColumn'], /(csv|jsonl) keys/, 'keys in CSV or JSON lines'],

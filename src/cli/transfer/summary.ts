@@ -1,4 +1,4 @@
-/** What came of an import or export: as --json shows it, and in words. */
+/** The summary of an import or export, as --json output and as text. */
 import { grouped } from '../../lib/grouped.ts'
 import { bytesText } from '../progress.ts'
 
@@ -27,21 +27,21 @@ export interface ImportSummary extends Summary {
   readonly errors: readonly ({ readonly message: string; readonly remedy: string } & {
     readonly [name in PlaceName]?: number
   })[]
-  /** Null: the input was read to its end. */
+  /** Null if the input was read to the end. */
   readonly stopped: {
     readonly reason: string
     readonly remedy: string
-    /** What the two numbers count; null where the input has no places to come back to. */
+    /** The unit of the two positions, or null if the input cannot be resumed. */
     readonly place: PlaceName | null
-    /** All in front of it is dealt with. */
+    /** Everything before this position has been processed. */
     readonly resume_at: number | null
-    /** From there up to here nobody knows; nothing behind it is written. */
+    /** The outcome is unknown from `resume_at` to here. Nothing after it was written. */
     readonly unknown_to: number | null
   } | null
   readonly exit_status: number
 }
 
-/** Lines as editors and compilers name them. */
+/** Lines use the file:line form of editors and compilers. */
 export function placeText(source: string, name: PlaceName, place: number): string {
   return name === 'line' ? `${source}:${place}` : `${source}, ${name} ${place}`
 }
@@ -79,7 +79,7 @@ export function exportText(summary: ExportSummary): string {
   return `Exported ${what}${file === '-' ? '' : `, to ${file}`} ${speedText(summary)}.`
 }
 
-/** The rate of a moment says nothing. */
+/** The rate is omitted for very short runs, where it is meaningless. */
 function speedText({ seconds, per_second, ...others }: Summary & { readonly changes?: number }): string {
   const hasRate = seconds >= 1 && (others.changes ?? 0) === 0
   return `in ${seconds.toFixed(1)} s${hasRate ? ` (${grouped(per_second)} a second)` : ''}`

@@ -1,4 +1,6 @@
-/** Rows go out and come in as they were, in every format; DuckDB judges Parquet. One node serves all tests. */
+/**
+ * Tests of row export and import round trips in every format, with DuckDB as the Parquet oracle. All share one node.
+ */
 import assert from 'node:assert/strict'
 import { Readable } from 'node:stream'
 import { after, before, describe, test } from 'node:test'
@@ -12,7 +14,7 @@ import { troubleOf, Workbench } from './testing/workbench.ts'
 const file = (size: number): string =>
   JSON.stringify({ id: '1', sub: 'f0001', name: 'a.png', size, mime: 'image/png', sha256: '0'.repeat(64) })
 
-/** A column of each type, and what it holds in rows 1 to 3. Row 4 is NULL. */
+/** A column of each type, with its values in rows 1 to 3. Row 4 is NULL. */
 const COLUMNS: Readonly<Record<string, readonly [string, string, string, string]>> = {
   flag: ['BOOLEAN', 'true', 'false', 'true'],
   small: ['SMALLINT', '-32768', '0', '7'],

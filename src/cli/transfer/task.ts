@@ -1,24 +1,24 @@
-/** What the parts of one import or export share: the cluster, who is told, what is counted, and Ctrl-C. */
+/** The shared state of one import or export: the cluster link, reporter, counters and Ctrl-C signals. */
 import { CliError, exitCodes } from '../exit.ts'
 import type { BadInput } from './bad-input.ts'
 import type { ClusterLink } from './cluster-link.ts'
 
-/** Kinds of warnings that are kept; a source may have a new one with each key. */
+/** The maximum number of distinct warnings kept. A source may produce a new one for every key. */
 const WARNINGS_MAX = 100
 
 export interface Interruption {
-  /** Nothing more is begun; what is on its way is waited for. */
+  /** Graceful stop: start nothing new, but wait for requests in flight. */
   readonly stop: AbortSignal
-  /** Not even that. */
+  /** Immediate stop: do not wait for them. */
   readonly abort: AbortSignal
 }
 
-/** Who looks on. */
+/** Receives progress, notes and errors. */
 export interface Listener {
-  /** `total` 0: not known. */
+  /** `total` is 0 if it is unknown. */
   progress(label: string, done: number, total: number, textOf?: (amount: number) => string): void
   note(text: string): void
-  /** `where` is the file and the place in it. */
+  /** `where` is the file and the position in it. */
   error(where: string, error: BadInput): void
 }
 
@@ -33,17 +33,17 @@ export interface Task extends Surroundings {
 }
 
 export class Tally {
-  /** Keys, rows or statements; in a dry run those that would be. */
+  /** Keys, rows or statements written; in a dry run, those that would be. */
   written = 0
-  /** They were there already. */
+  /** Skipped because they already existed. */
   skipped = 0
-  /** Keys whose lifetime was over before they came. */
+  /** Keys that expired before they were imported. */
   expired = 0
-  /** Commands of a Redis that is followed. */
+  /** Commands applied from a Redis replication stream. */
   changes = 0
   readonly #warnings = new Map<string, { first: string; count: number }>()
 
-  /** Something that did not come along as it is. `example` names it; of many the first is told. */
+  /** Records that something was not transferred faithfully. Only the first `example` is reported. */
   warn(text: string, example = ''): void {
     const known = this.#warnings.get(text)
     if (known !== undefined) known.count++
@@ -62,7 +62,7 @@ export function interruptedError(): CliError {
   return new CliError(exitCodes.interrupted, 'Interrupted')
 }
 
-/** What `promise` gives, unless `signal` comes first. */
+/** Settles like `promise`, or rejects if `signal` aborts first. */
 export function unlessStopped<T>(promise: Promise<T>, signal: AbortSignal): Promise<T> {
   return new Promise((resolve, reject) => {
     const end = (): void => reject(interruptedError())

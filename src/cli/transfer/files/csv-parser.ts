@@ -1,16 +1,16 @@
-/** The records of CSV (RFC 4180) in text that comes in pieces, each with the line at which it begins. */
+/** A streaming CSV parser (RFC 4180). Each record carries the number of its first line. */
 import { BadInput, shown } from '../bad-input.ts'
 import { RECORD_LENGTH_MAX, TOO_LONG } from './text.ts'
 
 export interface Dialect {
   readonly delimiter: string
-  /** '\r' where a file has nothing else. */
+  /** '\r' only if the file has no other line ending. */
   readonly lineEnd: '\n' | '\r'
-  /** The file has a blank behind each delimiter, as people type it. */
+  /** The file has a space after each delimiter, as in hand-written files. */
   readonly isSpaced: boolean
-  /** Without quotes these are NULL, as the empty text is. */
+  /** Unquoted cells with these values are NULL, like empty cells. */
   readonly nulls: readonly string[]
-  /** Told of each line that is passed over because nothing is in its cells, with their number. */
+  /** Called for each line that is skipped because all its cells are empty, with the number of cells. */
   readonly onEmpty?: (line: number, cells: number) => void
 }
 
@@ -20,7 +20,7 @@ export interface CsvRecord {
 }
 
 const QUOTE = '"'
-/** A longer record is looked at again only when it has doubled. */
+/** An incomplete record longer than this is only parsed again once its length has doubled. */
 const SHORT_LENGTH = 256 * 1024
 const DOUBLE_IT = 'a quote within quotes is written twice: ""'
 
@@ -29,7 +29,7 @@ export class CsvParser {
   #text = ''
   #at = 0
   #wanted = 0
-  /** Of the next record. */
+  /** The line number of the next record. */
   line: number
 
   constructor(dialect: Dialect, firstLine: number) {
@@ -37,7 +37,7 @@ export class CsvParser {
     this.line = firstLine
   }
 
-  /** The records that are complete with `text`; rows without anything in them are none. Throws BadInput. */
+  /** Returns the records that `text` completes, skipping empty rows. Throws BadInput. */
   push(text: string): (CsvRecord | BadInput)[] {
     this.#text += text
     if (this.#text.length < this.#wanted) return []
@@ -82,7 +82,7 @@ export class CsvParser {
     return records
   }
 
-  /** Null: it is not complete. */
+  /** Returns null if the record is incomplete. */
   #quotedRecord(): CsvRecord | BadInput | null {
     const { delimiter, lineEnd, isSpaced } = this.#dialect
     const text = this.#text
@@ -118,7 +118,7 @@ export class CsvParser {
   }
 }
 
-/** -1: it has not come yet. */
+/** Returns -1 if the closing quote has not arrived yet. */
 function closingQuote(text: string, opening: number): number {
   let at = text.indexOf(QUOTE, opening + 1)
   while (at >= 0 && text[at + 1] === QUOTE) at = text.indexOf(QUOTE, at + 2)

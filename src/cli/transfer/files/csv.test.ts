@@ -1,4 +1,4 @@
-/** CSV is read alike however it was saved and wherever its bytes are cut, and what is written is read again. */
+/** Tests of CSV: parsing is independent of encoding, dialect and chunk boundaries, and output round-trips. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
@@ -7,7 +7,7 @@ import type { ImportOptions } from '../options.ts'
 import { csvLine, NULL_MARK, openCsv } from './csv.ts'
 import { textOf } from './text.ts'
 
-/** Names, then each row behind its line, or its error. */
+/** Returns the column names, then each row or error, preceded by its line number. */
 async function read(content: string | Buffer, options: ImportOptions = {}, size = 7): Promise<unknown[]> {
   const bytes = Buffer.from(content)
   async function* chunks(): AsyncGenerator<Buffer> {

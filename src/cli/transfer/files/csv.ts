@@ -1,24 +1,24 @@
-/** CSV as people save it: which dialect a file has and what its columns are called. And the CSV that is written. */
+/** The CSV reader and writer, with detection of the dialect and the column names. */
 import { BadInput, converted, placed, shown } from '../bad-input.ts'
 import type { ImportOptions } from '../options.ts'
 import { CsvParser, type CsvRecord, type Dialect } from './csv-parser.ts'
 import { preceded } from './input.ts'
 import type { Row, RowFile } from './rows.ts'
 
-/** NULL where an empty cell cannot say it, as in PostgreSQL and MySQL. */
+/** The NULL marker for where an empty cell cannot express it, as in PostgreSQL and MySQL. */
 export const NULL_MARK = '\\N'
 
 const DELIMITERS = ['\t', ';', ',', '|']
-/** The first line of a file is looked for within so many characters. */
+/** The maximum number of characters searched for the end of the first line. */
 const HEAD_LENGTH_MAX = 1024 * 1024
-/** What Excel is told by a first line. */
+/** Excel's `sep=` directive on the first line. */
 const SEPARATOR_LINE = /^"?sep=(.)"?$/i
 
 export interface CsvWishes {
   readonly nulls: readonly string[]
-  /** Names for so many columns of a file without a header. */
+  /** Supplies the column names for a file without a header. */
   readonly namesOf: (width: number) => readonly string[]
-  /** Told of each line that is passed over, and may have been meant as a row of NULLs. */
+  /** Called for each skipped line that may have been meant as a row of NULLs. */
   readonly onEmpty?: (line: number) => void
 }
 
@@ -50,10 +50,10 @@ export async function openCsv(
 }
 
 interface Head {
-  /** From the first line that counts. */
+  /** The text from the first significant line on. */
   readonly text: string
   readonly line: number
-  /** Its cells. */
+  /** The number of cells in that line. */
   readonly width: number
   readonly dialect: Omit<Dialect, 'nulls'>
 }
@@ -93,7 +93,7 @@ async function headOf(texts: AsyncGenerator<string>, options: ImportOptions): Pr
   }
 }
 
-/** Names seldom hold a delimiter; values do. */
+/** Column names rarely contain a delimiter but values do, so only a header may have several candidates. */
 function delimiterOf(line: string, isHeader: boolean, place: number): string {
   const countOf = (delimiter: string): number => line.split(delimiter).length
   const found = DELIMITERS.filter((one) => line.includes(one)).sort((a, b) => countOf(b) - countOf(a))
@@ -115,7 +115,7 @@ async function* recordsOf(
   yield parser.end()
 }
 
-/** Empty cells behind the last column, and below no name, are what spreadsheets leave. */
+/** Spreadsheets leave empty cells after the last column and in unnamed columns, so those are accepted. */
 function rowOf({ place, cells }: CsvRecord, names: readonly string[]): Row {
   if (cells.length < names.length && names.slice(cells.length).some((name) => name !== '')) {
     const what = `it has ${cells.length} of ${names.length} cells: ${shown(cells.join(','))}`
@@ -133,9 +133,9 @@ function rowOf({ place, cells }: CsvRecord, names: readonly string[]): Row {
 
 const UNUSUAL = /["\r\n]|^\s|\s$|^$|^\\N$/
 
-/** With its end. NULL is an empty cell, and the empty text is in quotes. */
+/** Formats a row with its line feed. NULL is an empty cell, and the empty string is quoted. */
 export function csvLine(cells: readonly (string | null)[], delimiter: string): string {
-  // An empty row would be passed over.
+  // An empty row would be skipped on import.
   if (cells.every((cell) => cell === null)) return `${NULL_MARK}${delimiter.repeat(cells.length - 1)}\n`
   const texts = cells.map((cell) => {
     if (cell === null) return ''

@@ -1,4 +1,4 @@
-/** The bytes of a file or of standard input, unpacked if they are gzip, and how far they were read. */
+/** The import input: the bytes of a file or standard input, decompressed if gzipped, and the read position. */
 import { type FileHandle, open } from 'node:fs/promises'
 import { Readable } from 'node:stream'
 import { createGunzip } from 'node:zlib'
@@ -6,9 +6,9 @@ import { readFailure } from '../../../lib/text-file.ts'
 import { usageError } from '../../exit.ts'
 import { BadInput } from '../bad-input.ts'
 
-/** What is read at once, and so about what is written while the next is read. */
+/** The read size, and so roughly the amount that is written while the next chunk is read. */
 const CHUNK_BYTES = 512 * 1024
-/** Enough to tell what a file is. */
+/** Enough to identify the file type. */
 const HEAD_BYTES = 6
 const GZIP = '1f8b'
 const OTHER_PACKINGS: readonly (readonly [RegExp, string, string])[] = [
@@ -20,10 +20,10 @@ const OTHER_PACKINGS: readonly (readonly [RegExp, string, string])[] = [
 
 export class Input {
   readonly name: string
-  /** In bytes as they are stored; 0: it is a stream, which can be read once only. */
+  /** The stored size in bytes, or 0 for a stream, which can only be read once. */
   readonly size: number
   position = 0
-  /** Null: standard input. */
+  /** Null for standard input. */
   readonly file: FileHandle | null
   #isRead = false
 
@@ -46,7 +46,7 @@ export class Input {
     this.file = file
   }
 
-  /** From the beginning. The first one tells what the content is. */
+  /** Reads from the start. The first chunk is long enough to identify the content. */
   async *chunks(): AsyncGenerator<Buffer> {
     const stored = this.#stored()
     let head = Buffer.alloc(0)
@@ -65,7 +65,7 @@ export class Input {
   async close(): Promise<void> {
     if (this.file === null && this.#isRead) process.stdin.destroy()
     const closed = this.file?.close().catch(() => {})
-    // A named pipe closes only when its writer has said something more.
+    // Closing a named pipe blocks until its writer sends more.
     if (this.size > 0) await closed
   }
 
@@ -88,7 +88,7 @@ export class Input {
   }
 }
 
-/** `rest` with what was taken from it put in front again. */
+/** Yields `first`, then `rest`: puts back an item that was read ahead. */
 export async function* preceded<T>(first: T, rest: AsyncIterable<T>): AsyncGenerator<T> {
   yield first
   yield* rest

@@ -1,4 +1,4 @@
-/** JSON lines: an object on each line, whose members are kept as they are written. */
+/** The JSON Lines reader: one object per line, with member values kept as source text. */
 import { BadInput, type Records, shown } from '../bad-input.ts'
 import type { Cell, Row, RowFile } from './rows.ts'
 import { type Line, linesOf } from './text.ts'
@@ -14,7 +14,7 @@ async function* rowsOf(lines: Records<Line>): Records<Row> {
   for await (const batch of lines) {
     const rows: (Row | BadInput)[] = []
     for (const { place, text } of batch as readonly Line[]) {
-      // Files that were joined bring their byte order marks along, which this takes away as well.
+      // This also strips the byte order marks in concatenated files.
       const line = text.trim()
       if (line === '') continue
       if (names === null && (line.startsWith('[') || line === '{')) {
@@ -52,7 +52,7 @@ function rowOf(line: string, place: number, before: readonly string[]): Row | Ba
   return { place, names: isSame ? before : names, cells }
 }
 
-/** Behind its closing quote. */
+/** The offset after the closing quote. */
 function endOfString(json: string, opening: number): number {
   for (let at = json.indexOf('"', opening + 1); ; at = json.indexOf('"', at + 1)) {
     let first = at
@@ -61,7 +61,7 @@ function endOfString(json: string, opening: number): number {
   }
 }
 
-/** At the comma or bracket behind it. */
+/** The offset of the comma or brace that follows the value. */
 function endOfValue(json: string, from: number): number {
   for (let at = from, depth = 0; ; at++) {
     const sign = json[at]
@@ -76,12 +76,12 @@ function stringIn(json: string): string {
   return json.includes('\\') ? (JSON.parse(json) as string) : json.slice(1, -1)
 }
 
-/** What a JSON string says; of any other value, how it is written. Throws BadInput. */
+/** The contents of a JSON string, or the source text of any other value. Throws BadInput. */
 export function jsonText(json: string): string {
   return json.startsWith('"') ? wholeText(stringIn(json)) : json
 }
 
-/** JSON can escape half of a letter, which no bytes stand for. */
+/** JSON can escape a lone surrogate, which has no UTF-8 encoding. */
 export function wholeText(text: string): string {
   if (!HALF_LETTER.test(text)) return text
   throw new BadInput(`${shown(text)} has half of a letter (\\ud800 to \\udfff)`, 'write bytes in base64')

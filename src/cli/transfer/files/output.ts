@@ -1,4 +1,4 @@
-/** Where an export goes: standard output, or a file that gets its name only when all of it is on the disk. */
+/** The export output: standard output, or a temporary file that is renamed once it is complete on disk. */
 import { randomBytes } from 'node:crypto'
 import { createWriteStream } from 'node:fs'
 import { link, open, realpath, rename, rm, stat } from 'node:fs/promises'
@@ -19,10 +19,10 @@ export interface OutputFile {
   readonly isDryRun: boolean
 }
 
-/** As all data of a node is. */
+/** The same mode as a node's data files. */
 const OWNER_ONLY = 0o600
 
-/** Before anything is read. */
+/** Validates the output path before any data is read. */
 export async function checkOutput({ path, isForced }: OutputFile): Promise<void> {
   if (path === '-') return
   const there = await stat(path).catch(() => null)
@@ -37,7 +37,7 @@ export async function checkOutput({ path, isForced }: OutputFile): Promise<void>
   if (folder?.isDirectory() !== true) throw usageError(`Cannot write ${path}: there is no such folder`)
 }
 
-/** Gives the bytes that were written. */
+/** Returns the number of bytes written. */
 export async function writeOutput(file: OutputFile, content: Content, stop: AbortSignal): Promise<number> {
   const isPacked = /\.gz$/i.test(file.path)
   if (file.isDryRun)
@@ -64,7 +64,7 @@ export async function writeOutput(file: OutputFile, content: Content, stop: Abor
   }
 }
 
-/** What is stored must not command the terminal. */
+/** Escapes control characters, so that stored data cannot control the terminal. */
 async function* visible(content: Content): Content {
   for await (const piece of content) {
     if (typeof piece !== 'string')
@@ -90,7 +90,7 @@ async function pour(content: Content, isPacked: boolean, end: Writable, stop: Ab
   return bytes
 }
 
-/** A link fails where somebody has made the file meanwhile; not every file system has links. */
+/** link() fails if the file was created in the meantime. Not every file system supports links. */
 async function publish(unfinished: string, path: string): Promise<void> {
   try {
     await link(unfinished, path)

@@ -1,8 +1,8 @@
-/** What CSV, JSON lines and Parquet have in common: rows of named cells. */
+/** The row model shared by CSV, JSON Lines and Parquet: rows of named cells. */
 import type { SqlType } from '../../../sql/types/sql-type.ts'
 import type { Records } from '../bad-input.ts'
 
-/** A JSON value as it stands in its file, so that numbers keep their digits. */
+/** A JSON value as source text, so that numbers keep all their digits. */
 export interface JsonCell {
   readonly json: string
 }
@@ -11,20 +11,20 @@ export type Cell = null | string | Buffer | JsonCell
 
 export interface Row {
   readonly place: number
-  /** The same array as that of the row before, where they are the same. */
+  /** The same array object as in the previous row if the names are equal. */
   readonly names: readonly string[]
   readonly cells: readonly Cell[]
 }
 
 export interface RowFile {
-  /** Of all rows; null: each has its own. */
+  /** The column names of all rows, or null if each row has its own. */
   readonly names: readonly string[] | null
-  /** Where they stand. */
+  /** The position of the header. */
   readonly namesAt: number
-  /** By column, where the file says them. */
+  /** The column types, if the file declares them. */
   readonly types?: readonly SqlType[]
   readonly primaryKey?: readonly string[]
-  /** Where semicolons stand between cells, a point may stand between thousands. */
+  /** In a file delimited by semicolons, a point may be a thousands separator. */
   readonly hasSemicolons?: boolean
   readonly rows: Records<Row>
   readonly close?: () => void
@@ -34,7 +34,7 @@ export function isJsonCell(cell: Cell): cell is JsonCell {
   return typeof cell === 'object' && cell !== null && 'json' in cell
 }
 
-/** Names that differ in capitals, blanks and signs only mean the same: "First Name" is first_name. */
+/** Normalizes case, spaces and punctuation: "First Name" becomes first_name. */
 export function plainName(name: string): string {
   return name
     .normalize('NFKD')

@@ -1,6 +1,6 @@
 /**
- * Bytes that wait on the disk: what comes faster than it is taken, or cannot be used before its end. The files have no
- * names, so nothing stays behind, however the process ends.
+ * A disk spool for data that arrives faster than it is consumed, or is unusable until complete. The files are unlinked
+ * at once, so nothing remains however the process ends.
  */
 import { randomUUID } from 'node:crypto'
 import { closeSync, openSync, readSync, unlinkSync, writeFileSync } from 'node:fs'
@@ -9,7 +9,7 @@ import { join } from 'node:path'
 import { CliError, exitCodes } from '../../exit.ts'
 import { bytesText } from '../../progress.ts'
 
-/** A file goes as soon as it was read. */
+/** The size of one spool file. Each is deleted as soon as it has been read. */
 const FILE_BYTES = 256 * 1024 * 1024
 const WAITING_BYTES_MAX = 200e9
 const READ_BYTES = 256 * 1024
@@ -48,14 +48,14 @@ function onDisk<T>(action: () => T): T {
   }
 }
 
-/** First in, first out. */
+/** A FIFO queue of bytes. */
 export class Spool {
   readonly #files: TemporaryFile[] = []
   #readAt = 0
   #isEnded = false
   #failure: Error | null = null
   #wake = (): void => {}
-  /** Bytes that were written and not read. */
+  /** The number of bytes written and not yet read. */
   waiting = 0
 
   write(bytes: Buffer): void {
@@ -69,7 +69,7 @@ export class Spool {
     this.#wake()
   }
 
-  /** `failure` is thrown behind what waits. */
+  /** `failure` is thrown after the remaining bytes have been read. */
   end(failure: Error | null = null): void {
     if (!this.#isEnded) this.#failure = failure
     this.#isEnded = true

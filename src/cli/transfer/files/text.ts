@@ -1,4 +1,4 @@
-/** Bytes as text while they come, however they were saved. Letters are never read as others. */
+/** Streaming text decoding with encoding detection. Invalid input is an error, never wrong characters. */
 import { isUtf8 } from 'node:buffer'
 import { TextDecoder } from 'node:util'
 import { markOf } from '../../../lib/text-file.ts'
@@ -6,7 +6,7 @@ import { usageError } from '../../exit.ts'
 import { BadInput, placed, type Records, shown } from '../bad-input.ts'
 import { preceded } from './input.ts'
 
-/** Of a line, or a record of CSV, in characters: the largest value fits, in any form. */
+/** The maximum length of a line or CSV record, in characters. The largest value fits in any notation. */
 export const RECORD_LENGTH_MAX = 48 * 1024 * 1024
 export const TOO_LONG = `it is longer than ${RECORD_LENGTH_MAX / 2 ** 20} MiB`
 
@@ -17,7 +17,7 @@ const BINARY: readonly (readonly [RegExp, string])[] = [
   [/^PGDMP\p{Cc}/u, 'pg_dump --data-only --rows-per-insert=500, without --format'],
 ]
 
-/** Throws BadInput without a place, behind the last line that can be read. */
+/** Throws BadInput, without a position, after the last readable line. */
 export async function* textOf(
   chunks: AsyncGenerator<Buffer>,
   encoding: string | undefined,
@@ -36,7 +36,7 @@ export async function* textOf(
   }
 }
 
-/** No text begins with a zero, but half of a letter of UTF-16 does. */
+/** Text never starts with NUL, so a zero byte there is half of a UTF-16 code unit. */
 function unmarkedEncoding(head: Buffer): string {
   if (head[0] === 0) return 'utf-16be'
   return head[1] === 0 ? 'utf-16le' : 'utf-8'
@@ -73,7 +73,7 @@ async function* fromUtf8(chunks: AsyncIterable<Buffer>): AsyncGenerator<string> 
   yield* checked(rest)
 }
 
-/** In front of the last letter, if it has several bytes: more of them may follow. */
+/** The offset before a trailing multi-byte character, which may be incomplete. */
 function endOfLetters(bytes: Buffer): number {
   for (let at = bytes.length - 1; at >= Math.max(0, bytes.length - 3); at--) {
     const byte = bytes[at] as number
@@ -98,7 +98,7 @@ function* checked(bytes: Buffer): Generator<string> {
 
 export interface Line {
   readonly place: number
-  /** Without its line feed. */
+  /** Excludes the line feed. */
   readonly text: string
 }
 

@@ -1,4 +1,4 @@
-/** Reads a collection of any size in pages, from a cluster or from Redis. It may change meanwhile. */
+/** A paged reader for collections of any size, from a cluster or Redis. The collection may change meanwhile. */
 import type { Reply } from '../../../client/reply.ts'
 import { CliError, exitCodes } from '../../exit.ts'
 import {
@@ -26,10 +26,10 @@ import { fieldEntry } from './wholes.ts'
 export type Ask = (words: Words) => Promise<Reply>
 
 export const WITHOUT_GROUPS = 'Streams come without their consumer groups'
-/** Nothing says how long entries are before some were read. */
+/** The first page is small, because the size of the entries is not known yet. */
 const FIRST_PAGE_ENTRIES = 8
 const PAGE_BYTES = 2 * 1024 * 1024
-/** What HPEXPIRETIME says of a field that is gone. */
+/** HPEXPIRETIME's result for a field that no longer exists. */
 const NO_FIELD = -2
 
 export async function* pagedCollection(
@@ -64,13 +64,13 @@ export async function* pagedCollection(
   yield parts.end(factsIn(facts, count))
 }
 
-/** Other errors say that there is nothing to tell; this one hides what there is. */
+/** Other errors mean that there is nothing to read, but a permission error hides existing data. */
 function allowed(key: Buffer, reply: Reply): Reply {
   if (reply.kind !== 'error' || !/NOPERM|ACL failure/.test(reply.text)) return reply
   throw new CliError(exitCodes.forbidden, `Cannot read key ${shown(key)}: ${reply.text}`)
 }
 
-/** Before Redis 7.4 the question is refused, and no field ends. */
+/** Redis before 7.4 rejects the command, and has no field expiry. */
 async function withTimes(ask: Ask, key: Buffer, fields: readonly Entry[]): Promise<readonly Entry[]> {
   if (fields.length === 0) return fields
   const names = fields.map(([name]) => name as Buffer)

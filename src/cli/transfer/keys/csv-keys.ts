@@ -1,4 +1,4 @@
-/** Keys in CSV: strings that are text, each with its lifetime, database and media type. */
+/** The CSV format for keys: text strings only, each with its expiry, database and media type. */
 import { isUtf8 } from 'node:buffer'
 import { CliError, exitCodes } from '../../exit.ts'
 import { converted, placed, type Records, shown } from '../bad-input.ts'

@@ -1,6 +1,6 @@
 /**
- * A collection that no command takes whole. It grows under a name of its own, which ends by itself if nobody finishes
- * it, and gets its key when it is complete: nobody sees a part of it there.
+ * A staged collection, too large for one command. It is built under a temporary key, which expires if it is abandoned,
+ * and is renamed when complete, so the real key never holds partial data.
  */
 import { randomBytes } from 'node:crypto'
 import type { Sent } from '../loader.ts'
@@ -8,19 +8,19 @@ import type { ConflictRule } from '../options.ts'
 import { type KeyCommands, SCRIPT_WORDS_MAX, type Words } from './key-commands.ts'
 import { bytesOf, type PartRecord } from './key-record.ts'
 
-/** How long a part may take. */
+/** The TTL of the temporary key, which bounds the time to write one part. */
 const LEASE_MS = 60 * 60 * 1000
-/** The name begins as the key does: rights to keys go by their beginnings. */
+/** The temporary key starts like the real one, because key privileges match by prefix. */
 const KEY_BYTES_KEPT = 1_000
 
 export class GrowingCollection {
-  /** Of its first part. */
+  /** The input position of its first part. */
   readonly place: number
   readonly #commands: KeyCommands
   readonly #database: number
   readonly #key: Buffer
   readonly #name: Buffer
-  /** 0: it was given up. */
+  /** 0 once it has been discarded. */
   #nextPart = 1
 
   constructor(commands: KeyCommands, { place, database, key }: PartRecord) {
@@ -40,9 +40,9 @@ export class GrowingCollection {
     const name = this.#name
     const { type, key, expiresAt, part, isLast } = record
     const commands = [
-      // Fails when the lease has ended: what would be there then is a part only.
+      // This fails if the lease has expired, in which case the earlier parts are lost.
       ...(part === 1 ? [] : [['RENAME', name, name]]),
-      // A field of its own keeps a hash there whose first fields have all expired.
+      // A placeholder field keeps the hash alive even if all fields so far have expired.
       ...(type === 'hash' ? [['HSET', name, name, '']] : []),
       ...additionsOf(name, record),
       ['PEXPIRE', name, `${LEASE_MS}`],
@@ -64,7 +64,7 @@ export class GrowingCollection {
       : { done: 0, taken, refusal, of: 'next' }
   }
 
-  /** Where this fails, the lease does it. */
+  /** If this fails, the key still expires with its lease. */
   async discard(): Promise<void> {
     this.#nextPart = 0
     await this.#commands.write(this.#database, ['UNLINK', this.#name], 0).catch(() => {})

@@ -1,4 +1,4 @@
-/** Keys from any source on their way in: which of them are wanted, under which names, and whether they may be. */
+/** The key import pipeline for all sources: filters keys, adds the prefix and checks limits. */
 import { globMatches } from '../../../protocol/glob.ts'
 import { converted, type Records, shown } from '../bad-input.ts'
 import { openCsv } from '../files/csv.ts'

@@ -1,4 +1,4 @@
-/** The entries of each type of collection as JSON. Bytes that are no text are {"base64": …}. */
+/** The JSON encoding of the entries of each collection type. Binary values are {"base64": …}. */
 import { isJsonObject, type Json, readJson, writeJson } from '../../../lib/exact-json.ts'
 import { parseDouble } from '../../../protocol/doubles.ts'
 import type { Entry } from '../../restore-missing/large-forms.ts'
@@ -55,7 +55,7 @@ function entryIn(type: CollectionType, item: readonly Json[]): Entry | null {
   return [first, ...words].map(wordIn)
 }
 
-/** What is no string stands for its JSON. */
+/** A value that is not a string is stored as its JSON text. */
 function wordIn(json: Json): Buffer {
   if (typeof json === 'string') return Buffer.from(wholeText(json))
   if (json === null) throw new BadInput('null stands in a collection', '"" is the empty value')

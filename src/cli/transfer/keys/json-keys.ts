@@ -1,6 +1,6 @@
 /**
- * Keys in JSON lines, with all that they have. A line is a key; a large collection has several, which are numbered,
- * so that one that is missing is noticed.
+ * The lossless JSON Lines format for keys. Each line is one key. A large collection spans several lines, which are
+ * numbered so that a missing one is detected.
  */
 import { parseId } from '../../../engine/values/stream/ids.ts'
 import type { Entry } from '../../restore-missing/large-forms.ts'
@@ -22,7 +22,7 @@ export async function* keysInJson({ rows }: RowFile, wishes: KeyWishes): Records
   yield reader.breakOff()
 }
 
-/** A collection whose last line has not come yet. */
+/** A collection whose last line has not been read yet. */
 interface Open {
   readonly parts: Parts
   lines: number
@@ -53,7 +53,7 @@ class LineReader {
       const bad = placed(error, row.place)
       const first = this.#open?.parts.head.place
       this.#open = null
-      // A key stands at the line of its first part: that is where to go on.
+      // Report the key at the line of its first part, which is where an import must resume.
       return [
         ...records,
         first === undefined ? bad : new BadInput(`line ${bad.place}: ${bad.message}`, bad.remedy, first),
@@ -61,7 +61,7 @@ class LineReader {
     }
   }
 
-  /** What is open stays so for ever. */
+  /** Reports the open collection, if any, as incomplete. */
   breakOff(): BadInput[] {
     if (this.#open === null) return []
     const { parts, lines } = this.#open

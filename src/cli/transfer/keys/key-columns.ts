@@ -1,4 +1,4 @@
-/** What the columns of CSV and the members of JSON lines say of a key: its name, database, lifetime and media type. */
+/** Column mapping for keys in CSV and JSON Lines: the name, database, TTL and media type. */
 import { suggestion } from '../../../lib/suggest.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { readTimestamp } from '../../../sql/types/times.ts'
@@ -12,21 +12,21 @@ import type { KeyHead, KeyRecord, Word } from './key-record.ts'
 const OF_HEADS = ['key', 'key_base64', 'ttl', 'expires_at', 'db']
 const OF_STRINGS = [...OF_HEADS, 'value', 'value_base64', 'media_type']
 const UNIT_MS: Readonly<Record<string, number>> = { ms: 1, s: 1e3, m: 6e4, h: 36e5, d: 864e5 }
-/** In 1973: a smaller number was meant as seconds. */
+/** A time in 1973. A smaller number was probably meant as seconds. */
 const FIRST_MS = 1e11
 /** The end of the year 9999. */
 const LAST_DATE_MS = 253_402_300_799_999
 const MEDIA_TYPE = /^[\x20-\x7e]{1,255}$/
 
-/** Finds the cells of rows that have the same names. */
+/** Locates the cells in rows that share the same column names. */
 export class KeyColumns {
   readonly names: readonly string[]
   readonly #wishes: KeyWishes
   readonly #places = new Map<string, number>()
-  /** Where no column has the value, these become the fields of a hash. */
+  /** If there is no value column, these columns become the fields of a hash. */
   readonly #fields: number[] = []
 
-  /** `more`: what a format knows besides strings. Throws BadInput. */
+  /** `more` lists the format's columns beyond those for strings. Throws BadInput. */
   constructor(names: readonly string[], wishes: KeyWishes, more: readonly string[] = []) {
     this.names = names
     this.#wishes = wishes
@@ -63,7 +63,7 @@ export class KeyColumns {
     return { place: row.place, database: number, key, expiresAt: this.#expiresAt(row) }
   }
 
-  /** A string, or the hash of all other columns. */
+  /** Returns a string, or a hash of all other columns. */
   record(row: Row): KeyRecord {
     const { place, database, key, expiresAt } = this.head(row)
     if (!this.#has('value')) {
@@ -104,7 +104,7 @@ export class KeyColumns {
       )
     }
     const other = this.names[this.#fields[0] ?? -1]
-    // With --value-column its base64 would be taken for the values.
+    // Suggesting --value-column would import the base64 text as the values.
     if (!isChosen && `${this.names}` === 'key,flags,value') {
       const remedy = "jq -c '.[] | {key, value_base64: .value}' FILE | kvorum import - --format jsonl"
       throw new BadInput('it is of consul kv export, whose values are base64', remedy)
@@ -126,7 +126,7 @@ export class KeyColumns {
   #expiresAt(row: Row): number {
     const ttl = this.text(row, 'ttl')?.trim() ?? ''
     const end = this.text(row, 'expires_at')?.trim() ?? ''
-    // As Redis' TTL says of a key that stays.
+    // -1 is what Redis' TTL returns for a key without expiry.
     if (ttl === '' || ttl === '-1') return end === '' ? 0 : momentOf(end)
     if (end !== '') throw new BadInput('it has both ttl and expires_at', 'keep one of them')
     const [, amount, unit = 's'] = /^(\d+)(?:\.0)?\s?(ms|[smhd])?$/.exec(ttl) ?? []
@@ -149,7 +149,7 @@ export function fromBase64(text: string): Buffer {
   throw new BadInput(`${shown(text)} is not base64`)
 }
 
-/** Milliseconds since 1970. A time without its zone could be any of two dozen. */
+/** Parses to Unix milliseconds. A time without a zone is ambiguous and is rejected. */
 export function momentOf(text: string): number {
   if (/^\d{1,16}$/.test(text) && Number(text) >= FIRST_MS && Number.isSafeInteger(Number(text)))
     return Number(text)
@@ -157,7 +157,7 @@ export function momentOf(text: string): number {
     const micros = /:.*(?:Z|UTC|[+-][\d:]+)$/i.test(text) ? readTimestamp(text) : null
     if (micros !== null) return Math.max(1, Number(BigInt(micros) / 1000n))
   } catch {
-    // A day that there is not is told like any other text.
+    // An invalid date is reported below, like any other bad text.
   }
   throw new BadInput(
     `expires_at is ${shown(text)}`,
@@ -165,7 +165,7 @@ export function momentOf(text: string): number {
   )
 }
 
-/** What momentOf() reads. */
+/** The inverse of parseExpiry(). */
 export function momentText(ms: number): string {
   return ms <= LAST_DATE_MS ? new Date(ms).toISOString() : `${ms}`
 }

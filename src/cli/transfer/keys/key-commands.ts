@@ -1,4 +1,4 @@
-/** Redis' commands over HTTP, where they can be made to take effect once: one by itself, or many in a script. */
+/** Redis commands over HTTP, where idempotency keys make them apply once: singly, or batched in a script. */
 
 import { isUtf8 } from 'node:buffer'
 import { CliError, exitCodes } from '../../exit.ts'
@@ -10,15 +10,15 @@ import type { Word } from './key-record.ts'
 
 export type Words = readonly Word[]
 
-/** A script can hand so many words to a command. */
+/** The maximum number of arguments that a script can pass to a command. */
 export const SCRIPT_WORDS_MAX = 5_000
-/** In JSON a longer text may take six times its bytes, and more than a request has. */
+/** JSON escaping can make a string six times larger, so a longer one could exceed the request limit. */
 const TEXT_BYTES_MAX = 1024 * 1024
 export const KEY_EXISTS = 'BUSYKEY'
 
 /**
- * Runs commands up to the first that fails. ARGV: the rule for keys that exist, then each command behind the number of
- * its words. Answers how many were run, how many of them found their key taken, and the error.
+ * Runs commands until one fails. ARGV holds the conflict rule, then each command preceded by its argument count.
+ * Returns the number of commands run, the number that found their key existing, and the error.
  */
 const IN_TURN = `local rule, at, done, taken = ARGV[1], 2, 0, 0
 while at <= #ARGV do
@@ -36,7 +36,7 @@ const EXISTING = `local found = {}
 for at, key in ipairs(KEYS) do found[at] = redis.call('EXISTS', key) end
 return found`
 
-/** Bytes as JSON has them: text where they are text. */
+/** Bytes in JSON: a string if they are text, otherwise base64. */
 export type JsonWord = string | { readonly base64: string }
 
 export function jsonWord(word: Word): JsonWord {
@@ -47,7 +47,7 @@ export function jsonWord(word: Word): JsonWord {
   return { base64: Buffer.from(word).toString('base64') }
 }
 
-/** `{name: text}` or `{name_base64: …}`, as the HTTP API has keys and values. */
+/** `{name: text}` or `{name_base64: …}`, as the HTTP API encodes keys and values. */
 export function jsonMember(name: string, word: Word): Record<string, string> {
   const json = jsonWord(word)
   return typeof json === 'string' ? { [name]: json } : { [`${name}_base64`]: json.base64 }
@@ -60,7 +60,7 @@ export class KeyCommands {
     this.#link = link
   }
 
-  /** The result, or what the command was refused with. */
+  /** Returns the result, or the command's error. */
   async tryRead(database: number, words: Words): Promise<unknown> {
     const { status, text } = await this.#link.post(`/v1/command?db=${database}`, words.map(jsonWord), 'read')
     return status === 200 ? JSON.parse(text).result : { error: refusalIn(text).reason }
@@ -73,14 +73,14 @@ export class KeyCommands {
     return result as T
   }
 
-  /** A clock that shows the cluster's time, by which lifetimes end. */
+  /** Returns a clock that shows the cluster's time, which governs expiry. */
   async clock(): Promise<() => number> {
     const [seconds, micros] = await this.read<readonly string[]>(0, ['TIME'])
     const aheadMs = Math.round(Number(seconds) * 1000 + Number(micros) / 1000) - Date.now()
     return () => Date.now() + aheadMs
   }
 
-  /** How many keys each database has that has any. INFO would tell what one node knows, which may be behind. */
+  /** The key count of each non-empty database. INFO would report one node's view, which may be stale. */
   async sizes(only?: number): Promise<ReadonlyMap<number, number>> {
     const sizes = new Map<number, number>()
     for (const database of only === undefined ? Array(DATABASES).keys() : [only]) {
@@ -100,12 +100,12 @@ export class KeyCommands {
     return found.map((count) => count > 0)
   }
 
-  /** One command that stands for so many records. */
+  /** Sends one command that writes `records` records. */
   async write(database: number, words: Words, records: number): Promise<Sent> {
     return sentBy(await this.#link.post(`/v1/command?db=${database}`, words.map(jsonWord), 'once'), records)
   }
 
-  /** All at one moment. `keys` are fetched beforehand; SELECT is not counted among what is done. */
+  /** Runs the commands atomically. `keys` are prefetched. SELECT does not count towards `done`. */
   async inTurn(
     database: number,
     commands: readonly Words[],
@@ -118,11 +118,11 @@ export class KeyCommands {
       for (const word of command) words.push(jsonWord(word))
     }
     const answer = await this.#link.post(`/v1/command?db=${database}`, words, 'once')
-    // Only its answer tells how far it came, and what it did before an error of its own stays.
+    // Only the reply says how far the script got, and a script error does not undo its earlier writes.
     if (answer.isLost || (answer.status !== 200 && !statesNoEffect(answer.text))) {
       throw new UnknownOutcome(refusalIn(answer.text).reason)
     }
-    // It was not begun, or was too much work: then nothing of it is kept.
+    // The script never started or exceeded its cost limit, so none of it was applied.
     if (answer.status !== 200) return { ...sentBy(answer, commands.length), taken: 0 }
     const [done, taken, failure] = JSON.parse(answer.text).result as [number, number, JsonWord]
     if (failure === '') return { done, taken, refusal: null }
@@ -131,7 +131,7 @@ export class KeyCommands {
   }
 }
 
-/** Of a request that is taken as a whole or not at all. */
+/** The result of an all-or-nothing request. */
 export function sentBy({ status, text, isLost }: HttpAnswer, records: number): Sent {
   if (status === 200 || isLost) return { done: records, refusal: null }
   return { done: 0, refusal: { message: refusalIn(text).reason }, of: 'any' }

@@ -1,4 +1,4 @@
-/** The keys of a cluster on their way out: strings as a listing has them, collections as they are a moment later. */
+/** The key source of an export: strings come from the listing's snapshot, and collections are read just after. */
 import type { Reply } from '../../../client/reply.ts'
 import { decodeDump } from '../../../engine/values/any/rdb/dump-form.ts'
 import { globMatches } from '../../../protocol/glob.ts'
@@ -19,9 +19,9 @@ import {
 import { expiryOf, keyOf, type ListedItem, listingPages } from './listing-pages.ts'
 import { entriesOf, factsOf, typeOf } from './wholes.ts'
 
-/** Collections that are asked for together. */
+/** The number of collections fetched by one request. */
 const DUMPS_MAX = 500
-/** Dumps of the first keys, until they have a megabyte. */
+/** Dumps the keys in order, until the dumps exceed a megabyte. */
 const DUMPS = `local dumps, bytes = {}, 0
 for at, key in ipairs(KEYS) do
   dumps[at] = redis.pcall('DUMP', key)
@@ -29,7 +29,7 @@ for at, key in ipairs(KEYS) do
   if bytes > 1048576 then break end
 end
 return dumps`
-/** XINFO wants a connection, or a script. */
+/** XINFO needs a connection or a script. */
 const STREAM_INFO = "return redis.call('XINFO', 'STREAM', KEYS[1])"
 const LATER_MOMENT = 'A node lost the moment of the export; the keys behind that place are of a later one'
 
@@ -98,7 +98,7 @@ async function* recordsOf(
   for (const item of large) yield* pagedCollection(ask, headOf(item), item.type as CollectionType, task.tally)
 }
 
-/** Null: it has grown too large for a dump. */
+/** Returns null if the collection has grown too large to dump. */
 function dumped(head: KeyHead, dump: JsonWord | null): KeyRecord[] | null {
   if (dump === null) return []
   const whole = decodeDump(bytesIn(dump))
@@ -112,7 +112,7 @@ function bytesIn(word: JsonWord): Buffer {
   return typeof word === 'string' ? Buffer.from(word) : Buffer.from(word.base64, 'base64')
 }
 
-/** A result of /v1/command as the Redis port would have given it. */
+/** Converts a result of /v1/command to the equivalent RESP reply. */
 function replyOf(result: unknown): Reply {
   if (result === null) return { kind: 'null' }
   if (Array.isArray(result)) return { kind: 'array', items: result.map(replyOf) }

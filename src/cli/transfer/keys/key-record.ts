@@ -1,4 +1,6 @@
-/** A key on its way between a file and a cluster. Large collections travel in parts, so that memory is bounded. */
+/**
+ * Key records: a key in transit between a file and a cluster. Large collections are split into parts to bound memory.
+ */
 import { parseServerUrl } from '../../../client/url.ts'
 import { limits } from '../../../protocol/limits.ts'
 import type { Entry } from '../../restore-missing/large-forms.ts'
@@ -6,11 +8,11 @@ import type { TargetOptions } from '../../target.ts'
 import { BadInput, shown } from '../bad-input.ts'
 import { DATABASES, type KeyType } from '../options.ts'
 
-/** Bytes; a string stands for its UTF-8. */
+/** Bytes. A string stands for its UTF-8 encoding. */
 export type Word = string | Buffer
 export type CollectionType = Exclude<KeyType, 'string'>
 
-/** What one command adds without coming near a limit. */
+/** The size of a part, which one command can add while staying well within the limits. */
 export const PART_ENTRIES = 1_000
 const PART_BYTES = 1024 * 1024
 
@@ -18,7 +20,7 @@ export interface KeyHead {
   readonly place: number
   readonly database: number
   readonly key: Word
-  /** Milliseconds since 1970; 0 = never. */
+  /** Unix milliseconds, or 0 for no expiry. */
   readonly expiresAt: number
 }
 
@@ -28,7 +30,7 @@ export interface StringRecord extends KeyHead {
   readonly mediaType: string | null
 }
 
-/** What a stream knows besides its entries. */
+/** A stream's state apart from its entries. */
 export interface StreamFacts {
   readonly lastId: string
   readonly highestDeletedId: string
@@ -37,18 +39,18 @@ export interface StreamFacts {
 
 export interface PartRecord extends KeyHead {
   readonly type: CollectionType
-  /** [element], [member, score], [field, value] or [field, value, its end in ms], [id, field, value, …]. */
+  /** [element], [member, score], [field, value], [field, value, expiry in ms] or [id, field, value, …]. */
   readonly entries: readonly Entry[]
-  /** From 1. */
+  /** The 1-based part number. */
   readonly part: number
   readonly isLast: boolean
-  /** With the last part of a stream. */
+  /** Set in the last part of a stream. */
   readonly facts: StreamFacts | null
 }
 
 export type KeyRecord = StringRecord | PartRecord
 
-/** Cuts the entries of one collection into parts. */
+/** Splits the entries of one collection into parts. */
 export class Parts {
   readonly head: KeyHead
   readonly type: CollectionType
@@ -61,7 +63,7 @@ export class Parts {
     this.type = type
   }
 
-  /** Gives the parts that are full. */
+  /** Returns the parts that are full. */
   add(entries: readonly Entry[]): PartRecord[] {
     const full: PartRecord[] = []
     for (const entry of entries) {
@@ -73,7 +75,7 @@ export class Parts {
     return full
   }
 
-  /** The last part. Only a stream can be empty: other collections are no keys then. */
+  /** Returns the last part. Only a stream can be empty; any other empty collection yields no key. */
   end(facts: StreamFacts | null): PartRecord[] {
     return this.#entries.length === 0 && this.type !== 'stream' ? [] : [this.#take(true, facts)]
   }
@@ -90,7 +92,7 @@ function entryBytes(entry: Entry): number {
   return entry.reduce((sum, { length }) => sum + length, 0)
 }
 
-/** About what it takes. */
+/** The approximate size in bytes. */
 export function weightOf(record: KeyRecord): number {
   if (record.type === 'string') return record.key.length + record.value.length
   return record.entries.reduce((sum, entry) => sum + entryBytes(entry) + 32, record.key.length)
@@ -108,11 +110,11 @@ export function bytesOf(word: Word): Buffer {
   return typeof word === 'string' ? Buffer.from(word) : word
 }
 
-/** Throws BadInput for what no cluster takes. */
+/** Throws BadInput if the record exceeds a cluster limit. */
 export function checkLimits(record: KeyRecord): void {
   const { key, database } = record
   const check = (what: string, word: Word, most: number): void => {
-    // A character has three bytes at most.
+    // A UTF-16 code unit takes at most three bytes.
     if (3 * word.length <= most || Buffer.byteLength(word) <= most) return
     const problem = `key ${shown(key)}: ${what} has ${Buffer.byteLength(word)} bytes, and may have ${most}`
     throw new BadInput(problem, 'split it, or leave it out')
@@ -132,7 +134,7 @@ export function checkLimits(record: KeyRecord): void {
   }
 }
 
-/** The database that the URL of the cluster names. */
+/** The database number in the cluster's URL. */
 export function databaseIn({ url, node }: TargetOptions): number {
   const [first = ''] = (url?.[0] ?? (node === undefined ? process.env.KVORUM_URL : '') ?? '').split(',')
   try {

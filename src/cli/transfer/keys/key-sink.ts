@@ -1,4 +1,4 @@
-/** Writes keys: by the thousand where they are small, each by the cheapest command that says all of it. */
+/** The key sink: writes small keys in batches of thousands, using the cheapest command that preserves everything. */
 import { encodeDump } from '../../../engine/values/any/rdb/dump-form.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { shown } from '../bad-input.ts'
@@ -20,11 +20,11 @@ import {
 } from './key-record.ts'
 import { wholeOf } from './wholes.ts'
 
-/** A node does nothing else while it applies one request. */
+/** Requests are bounded, because a node does nothing else while it applies one. */
 const REQUEST_KEYS = 2_000
 const REQUEST_BYTES = 512 * 1024
 
-/** `taken` of those that are done were there already. */
+/** `taken` counts the processed records whose key already existed. */
 export type KeysSent = Sent & { readonly taken: number }
 
 export class KeySink implements Sink<KeyRecord> {
@@ -44,7 +44,7 @@ export class KeySink implements Sink<KeyRecord> {
     return this.#growing?.place ?? null
   }
 
-  /** Media types take a request that knows neither collections nor a key twice. */
+  /** Media types need a request that allows neither collections nor duplicate keys. */
   fitting(records: readonly KeyRecord[]): number {
     const { database } = records[0] as KeyRecord
     let bytes = 0
@@ -65,7 +65,7 @@ export class KeySink implements Sink<KeyRecord> {
   async send(records: readonly KeyRecord[]): Promise<Sent> {
     const { tally, isDryRun } = this.#task
     const first = records[0] as KeyRecord
-    // An earlier part of it was refused, and has said so.
+    // An earlier part of this collection was rejected, and that has been reported.
     if (!isDryRun && first.type !== 'string' && first.part > 1 && this.#growing?.expects(first) !== true) {
       return { done: 1, refusal: null }
     }
@@ -81,7 +81,7 @@ export class KeySink implements Sink<KeyRecord> {
     return { ...sent, refusal }
   }
 
-  /** Takes away what there is of a collection that was not finished. */
+  /** Deletes the temporary key of an unfinished collection. */
   async close(): Promise<void> {
     await this.#growing?.discard()
     this.#growing = null
@@ -131,21 +131,21 @@ export class KeySink implements Sink<KeyRecord> {
     return sent
   }
 
-  /** Whether each is in the way of its record. */
+  /** For each record, whether an existing key conflicts with it. */
   async #existing(records: readonly KeyRecord[]): Promise<readonly boolean[]> {
     if (this.#rule === 'replace') return []
     const found = await this.#commands.existing((records[0] as KeyRecord).database, keysOf(records))
     return records.map((record, at) => isLast(record) && found[at] === true)
   }
 
-  /** What comes of records when `existing` are in their way. */
+  /** Predicts the result of writing the records, given the conflicts in `existing`. */
   #foreseen({ length }: readonly KeyRecord[], existing: readonly boolean[]): KeysSent {
     const done = this.#rule === 'error' ? existing.indexOf(true) : -1
     if (done >= 0) return { done, taken: 0, refusal: { message: KEY_EXISTS }, of: 'next' }
     return { done: length, taken: existing.filter(Boolean).length, refusal: null }
   }
 
-  /** Only the native API knows media types; it takes lifetimes, whose ends are put right afterwards. */
+  /** Only the native API sets media types. It takes relative TTLs, so expiry times are corrected afterwards. */
   async #writeTyped(records: readonly StringRecord[]): Promise<KeysSent> {
     const { database } = records[0] as StringRecord
     for (;;) {
@@ -159,7 +159,7 @@ export class KeySink implements Sink<KeyRecord> {
       const answer = await this.#task.link.post(`/v1/txn?db=${database}`, body, 'once')
       const sent = sentBy(answer, records.length)
       if (sent.refusal !== null) return { ...sent, taken: 0 }
-      // Somebody has made one of the keys meanwhile.
+      // Another client has created one of the keys in the meantime.
       if (!answer.isLost && JSON.parse(answer.text).succeeded !== true) continue
       const ending = fresh.filter(({ expiresAt }) => expiresAt !== 0)
       const ends = ending.map(({ key, expiresAt }) => ['PEXPIREAT', key, `${expiresAt}`])
@@ -172,7 +172,7 @@ export class KeySink implements Sink<KeyRecord> {
   }
 }
 
-/** A dump is one argument, which has a limit of its own. */
+/** A dump is a single argument, which has its own size limit. */
 function isOneCommand(record: KeyRecord): boolean {
   return record.type === 'string' || (isWhole(record) && weightOf(record) < limits.valueBytes / 2)
 }
@@ -185,7 +185,7 @@ function keysOf(records: readonly KeyRecord[]): Words {
   return records.map(({ key }) => key)
 }
 
-/** Long enough to be put right, whatever this machine's clock shows. */
+/** Long enough for the correction to arrive, even if this machine's clock is wrong. */
 const LIFETIME_MS_MIN = 60_000
 
 function setOperation({ key, value, mediaType, expiresAt }: StringRecord): object {

@@ -1,20 +1,20 @@
-/** The pages of a listing of one database, which show one moment for as long as their node keeps it. */
+/** A paged listing of one database. The pages come from one snapshot, for as long as the node keeps it. */
 import { CliError, exitCodes } from '../../exit.ts'
 import { type ClusterLink, refusalIn } from '../cluster-link.ts'
 import { bytesOf, type Word } from './key-record.ts'
 
 const PAGE_KEYS = 5_000
-/** Of a key in a URL, where each byte may take three. */
+/** The most key bytes put in a URL, where each byte may take three characters. */
 const URL_KEY_BYTES = 4_000
 const GONE = 410
 
-/** As GET /v1/kv tells of a key. */
+/** An item of GET /v1/kv. */
 export interface ListedItem {
   readonly key?: string
   readonly key_base64?: string
   readonly value?: string
   readonly value_base64?: string
-  /** A media type, or with `members` the type of a collection. */
+  /** The media type or, if `members` is set, the collection type. */
   readonly type: string | null
   readonly members?: number
   readonly expires_at: string | null
@@ -22,10 +22,10 @@ export interface ListedItem {
 
 export interface ListingWishes {
   readonly database: number
-  /** Keys that do not begin so are left out. */
+  /** Only keys with this prefix are listed. */
   readonly prefix: Buffer
   readonly isKeysOnly: boolean
-  /** The moment was lost; what follows is of a later one. */
+  /** Called when the snapshot is lost. The remaining pages come from a later one. */
   readonly onBreak: () => void
 }
 

@@ -1,4 +1,4 @@
-/** Between the entries of a collection and the engine's form of it, which DUMP and RESTORE are made of. */
+/** Conversion between collection entries and the engine's representation for DUMP and RESTORE. */
 import type { Whole } from '../../../engine/values/any/whole.ts'
 import { packFields, unpackFields } from '../../../engine/values/stream/entries.ts'
 import { FIRST_ID, idText, parseId } from '../../../engine/values/stream/ids.ts'
@@ -45,7 +45,7 @@ export function factsOf(whole: WholeCollection): StreamFacts | null {
   }
 }
 
-/** Of a member that comes twice the last one counts. */
+/** If a member occurs twice, the last one wins. */
 export function wholeOf({ type, entries, facts }: PartRecord): WholeCollection {
   const first = (entry: Entry): Buffer => entry[0] as Buffer
   if (type === 'list') return { type, elements: entries.map(first) }

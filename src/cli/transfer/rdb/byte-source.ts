@@ -1,4 +1,4 @@
-/** Bytes that come in chunks, for readers that want so many at a time. */
+/** A buffered reader over a stream of chunks, for parsers that need an exact number of bytes. */
 import { BadInput } from '../bad-input.ts'
 import { Checksum } from './checksum.ts'
 
@@ -10,7 +10,7 @@ export class ByteSource {
   readonly #chunks: AsyncIterator<Buffer> | Iterator<Buffer>
   #bytes: Buffer = Buffer.alloc(0)
   #at = 0
-  /** Bytes in front of those that are held. */
+  /** The number of bytes before the buffer. */
   #before = 0
   #checksum: Checksum | null = null
   #summedTo = 0
@@ -19,17 +19,17 @@ export class ByteSource {
     this.#chunks = chunks
   }
 
-  /** Bytes that were taken. */
+  /** The number of bytes consumed. */
   get offset(): number {
     return this.#before + this.#at
   }
 
-  /** Bytes that can be taken without waiting. */
+  /** The number of bytes available without waiting. */
   get held(): number {
     return this.#bytes.length - this.#at
   }
 
-  /** Waits for so many. False: the input ends before. */
+  /** Waits until `count` bytes are buffered. Returns false if the input ends first. */
   async has(count: number): Promise<boolean> {
     if (this.held >= count) return true
     this.#sum()
@@ -48,7 +48,7 @@ export class ByteSource {
     return size >= count
   }
 
-  /** A view. Throws BadInput where the input ends before. */
+  /** Returns a view, not a copy. Throws BadInput if the input ends first. */
   async take(count: number): Promise<Buffer> {
     if (this.held < count && !(await this.has(count))) throw cutOff()
     this.#at += count
@@ -64,7 +64,7 @@ export class ByteSource {
     for (let left = count; left > 0; left -= PASSED_BYTES) await this.take(Math.min(left, PASSED_BYTES))
   }
 
-  /** Without its end. */
+  /** Reads a line, without its terminator. */
   async line(): Promise<string> {
     for (;;) {
       const end = this.#bytes.indexOf(LINE_FEED, this.#at)
@@ -74,7 +74,7 @@ export class ByteSource {
     }
   }
 
-  /** What is taken from here on is summed up. */
+  /** Starts a checksum over the bytes consumed from here on. */
   beginChecksum(): void {
     this.#checksum = new Checksum()
     this.#summedTo = this.#at

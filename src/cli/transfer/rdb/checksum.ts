@@ -1,4 +1,4 @@
-/** The CRC-64 of bytes that come in pieces. */
+/** An incremental CRC-64. */
 import { crc64 } from '../../../lib/crc64.ts'
 
 export const CHECKSUM_BYTES = 8

@@ -1,4 +1,4 @@
-/** The numbers of RDB files: what stands in front of a key says its type, all else has one of the highest. */
+/** RDB type codes and opcodes. A key is preceded by its type code; opcodes use the highest byte values. */
 
 export const RdbType = {
   string: 0,
@@ -31,7 +31,7 @@ export const Opcode = {
   end: 0xff,
 } as const
 
-/** In front of a length of 64 bits. */
+/** The prefix of a 64-bit length. */
 export const LENGTH_64 = 0x81
-/** Behind the value of a dump: version and checksum. */
+/** The version and checksum that follow the value in a dump. */
 export const DUMP_FOOTER_BYTES = 10

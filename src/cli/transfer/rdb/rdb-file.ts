@@ -1,4 +1,4 @@
-/** The keys of an RDB file, as Redis up to 7.4 saves it and sends it to a replica. */
+/** The RDB file reader, for the format that Redis up to 7.4 saves and sends to replicas. */
 import { BadInput, placed, type Records } from '../bad-input.ts'
 import type { Input } from '../files/input.ts'
 import { type KeyRecord, weightOf } from '../keys/key-record.ts'
@@ -13,10 +13,10 @@ const NEWEST_VERSION = 12
 const FIRST_WITH_CHECKSUM = 5
 const BATCH_KEYS = 4_000
 const BATCH_BYTES = 1024 * 1024
-/** What Redis sends behind a snapshot that it has not saved; `redis-cli --rdb -` passes it on. */
+/** The EOF marker that Redis sends after a diskless snapshot. `redis-cli --rdb -` passes it through. */
 export const END_MARK_BYTES = 40
 
-/** The checksum stands at the end: a file that can be read twice is checked before any of it is written. */
+/** The checksum is at the end, so a file that can be read twice is verified before any key is written. */
 export async function* keysInRdbFile(task: Task, input: Input): Records<KeyRecord> {
   if (input.size > 0 && !task.isDryRun) {
     for await (const _ of wholeFile(input, new Tally())) {
@@ -38,10 +38,10 @@ async function* wholeFile(input: Input, tally: Tally): Records<KeyRecord> {
   }
 }
 
-/** Of the facts that a file has beside its keys. */
+/** Receives the file's auxiliary fields. */
 type OnFact = (name: string, value: string) => void
 
-/** Takes `source` up to the end of the checksum. */
+/** Consumes `source` through the checksum. */
 export async function* keysInRdb(
   source: ByteSource,
   tally: Tally,
@@ -77,7 +77,7 @@ class FileReader {
   readonly #onFact: OnFact
   #version = 0
   #database = 0
-  /** Where the key began that is being read. */
+  /** The offset at which the current key began. */
   place = 0
 
   constructor(source: ByteSource, tally: Tally, onFact: OnFact) {
@@ -99,7 +99,7 @@ class FileReader {
     }
   }
 
-  /** Null behind the last one. */
+  /** Returns null after the last key. */
   async nextKey(): Promise<{ readonly code: number; readonly value: RdbValue } | null> {
     const source = this.#source
     let expiresAt = 0
@@ -163,7 +163,7 @@ class FileReader {
   }
 }
 
-/** Times are exact numbers here, and 0 is none. */
+/** Clamps an expiry time to a positive safe integer, since 0 means no expiry. */
 function expiryOf(ms: number): number {
   return Math.min(Math.max(ms, 1), Number.MAX_SAFE_INTEGER)
 }

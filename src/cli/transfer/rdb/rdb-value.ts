@@ -1,6 +1,6 @@
 /**
- * The value of one key of an RDB file, in parts. It may be larger than any dump: what is packed goes to the engine's
- * reader piece by piece, each dressed up as a dump of its own.
+ * The RDB value reader: yields one key's value in parts. A value may be larger than any dump, so each packed node is
+ * wrapped as a dump of its own and passed to the engine's decoder.
  */
 import { decodeDump } from '../../../engine/values/any/rdb/dump-form.ts'
 import { readListpack } from '../../../engine/values/any/rdb/listpack.ts'
@@ -22,7 +22,7 @@ import type { Tally } from '../task.ts'
 import { DUMP_FOOTER_BYTES, LENGTH_64, RdbType } from './rdb-codes.ts'
 import { damaged, type RdbWords } from './rdb-words.ts'
 
-/** Of each type of collection: those whose entries follow their number, and those that are one packed string. */
+/** Type codes by collection type: `counted` has a count and then entries, `packed` is one packed string. */
 const CODES: Readonly<Record<CollectionType, { counted: readonly number[]; packed: readonly number[] }>> = {
   list: { counted: [RdbType.list, RdbType.listOfZiplists, RdbType.listOfListpacks], packed: [10] },
   set: { counted: [RdbType.set], packed: [11, 20] },
@@ -38,10 +38,10 @@ const FORMS = new Map<number, { readonly type: CollectionType; readonly isPacked
     ]),
   ),
 )
-/** In the place of the length of a score's text. */
+/** Special values of the length byte of a textual score. */
 const SCORE_WORDS: Readonly<Record<number, string>> = { 254: 'inf', 255: '-inf' }
 const TIME_BYTES = 8
-/** The highest id there is, as two lengths. */
+/** The highest possible stream ID, encoded as two lengths. */
 const HIGHEST_ID = Buffer.alloc(2 * 9, 0xff)
   .fill(LENGTH_64, 0, 1)
   .fill(LENGTH_64, 9, 10)
@@ -54,7 +54,7 @@ export class RdbValue {
   readonly #words: RdbWords
   readonly #code: number
   readonly #head: KeyHead
-  /** Why the key cannot come along; it is read to its end all the same. */
+  /** The reason why the key cannot be imported. Its value is still read to the end. */
   #refusal = ''
 
   constructor(words: RdbWords, code: number, head: KeyHead) {
@@ -69,7 +69,7 @@ export class RdbValue {
     return this.#problem() ?? { place, database, key, expiresAt, type: 'string', value, mediaType: null }
   }
 
-  /** Of every other type. */
+  /** Reads a value of any type other than string. */
   async *parts(tally: Tally): AsyncGenerator<KeyRecord | BadInput> {
     const form = FORMS.get(this.#code)
     if (form === undefined) {
@@ -103,7 +103,7 @@ export class RdbValue {
     )
   }
 
-  /** The next of those that were counted: an entry, or a packed string of them. */
+  /** Reads the next counted item: one entry, or a packed string of entries. */
   async #entries(firstTime: Buffer): Promise<readonly Entry[]> {
     const words = this.#words
     switch (this.#code) {
@@ -133,13 +133,13 @@ export class RdbValue {
     }
   }
 
-  /** As a stream of this node alone, whose first element says how many entries it has. */
+  /** Decodes one node as a stream of its own. The listpack's first element is its entry count. */
   #streamNode(firstId: Buffer, listpack: Buffer): readonly Entry[] {
     const count = new ByteWriter()
     try {
       writeLength(count, Number(readListpack(listpack)[0]))
     } catch {
-      // The reader of dumps finds the same, and says so.
+      // The dump decoder hits the same error and reports it.
     }
     const node = [Buffer.of(1), sized(firstId), sized(listpack)]
     return this.#unpacked(RdbType.streamBefore7, ...node, count.finish(), HIGHEST_ID, Buffer.of(0))
@@ -171,7 +171,7 @@ export class RdbValue {
     return { lastId, highestDeletedId, added }
   }
 
-  /** Its name, how far it has read, its pending entries, and its consumers with theirs. */
+  /** Skips a consumer group: its name, read position, pending entries, and consumers with theirs. */
   async #passGroup(isOld: boolean): Promise<void> {
     const words = this.#words
     await words.string()
@@ -188,7 +188,7 @@ export class RdbValue {
   }
 }
 
-/** Behind its length. */
+/** Prefixes the bytes with their length. */
 function sized(bytes: Buffer): Buffer {
   const writer = new ByteWriter()
   writeLength(writer, bytes.length)

@@ -1,4 +1,4 @@
-/** Lengths and strings of an RDB file while it comes; the engine's readers want all of a dump at once. */
+/** A streaming reader of RDB lengths and strings. The engine's readers need the whole dump in memory. */
 import { decompress } from '../../../engine/values/any/rdb/lzf.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { BadInput } from '../bad-input.ts'
@@ -7,7 +7,7 @@ import { LENGTH_64 } from './rdb-codes.ts'
 
 const LENGTH_14 = 0x40
 const LENGTH_32 = 0x80
-/** Strings that are integers of 1, 2 and 4 bytes begin with this and the two next. */
+/** This byte and the next two mark strings encoded as integers of 1, 2 and 4 bytes. */
 const INTEGER = 0xc0
 const COMPRESSED = 0xc3
 const MODULE_LETTERS = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_'
@@ -19,7 +19,7 @@ export function damaged(what: string): BadInput {
 
 export class RdbWords {
   readonly source: ByteSource
-  /** Bytes of a string that was passed over because no command takes it; who has seen it sets it to 0 again. */
+  /** The size of a string that was skipped as too large for any command. The caller resets it to 0. */
   tooLong = 0
 
   constructor(source: ByteSource) {
@@ -35,7 +35,7 @@ export class RdbWords {
     return Number((await this.source.take(8)).readBigUInt64BE())
   }
 
-  /** A length whose 64 bits all count. */
+  /** Reads a length with full 64-bit precision. */
   async exact(): Promise<bigint> {
     const first = await this.source.byte()
     return first === LENGTH_64
@@ -65,7 +65,7 @@ export class RdbWords {
     }
   }
 
-  /** Passes over what a module has stored, and gives the name of its type. */
+  /** Skips a module's data and returns the name of its type. */
   async module(): Promise<string> {
     const id = await this.exact()
     for (let field = await this.length(); field !== ModuleField.end; field = await this.length()) {
@@ -75,7 +75,7 @@ export class RdbWords {
       else await this.source.pass(field === ModuleField.float ? 4 : 8)
     }
     this.tooLong = 0
-    // Nine letters of six bits, then a version of ten.
+    // The ID is nine 6-bit characters followed by a 10-bit version.
     return Array.from(
       { length: 9 },
       (_, at) => MODULE_LETTERS[Number((id >> BigInt(58 - 6 * at)) & 63n)],

@@ -1,4 +1,4 @@
-/** Keys as an RDB file that Redis loads from 7.0 on. */
+/** The RDB file writer. Redis 7.0 and later can load its output. */
 import { encodeDump } from '../../../engine/values/any/rdb/dump-form.ts'
 import { RdbReader } from '../../../engine/values/any/rdb/rdb-reader.ts'
 import {
@@ -19,7 +19,7 @@ import { Checksum } from './checksum.ts'
 import { DUMP_FOOTER_BYTES, LENGTH_64, Opcode, RdbType } from './rdb-codes.ts'
 import { RdbWords } from './rdb-words.ts'
 
-/** The oldest version that has streams as they are written here. Fields that expire are told by their type. */
+/** The oldest version with this stream encoding. Field expiry is indicated by the type code. */
 const HEAD = 'REDIS0010'
 const FLUSH_FIELDS = 1_000
 
@@ -93,15 +93,15 @@ function writeHead(writer: ByteWriter, { key, expiresAt }: KeyHead, code: number
   writeString(writer, bytesOf(key))
 }
 
-/** A file has the number of entries in front of them, which is known only behind the last: they wait on the disk. */
+/** RDB puts the entry count first, but it is only known at the end, so entries are spooled to disk. */
 class LargeValue {
   readonly #spool = new Spool()
   #code = 0
-  /** Entries, or the nodes of a stream. */
+  /** The number of entries, or of nodes for a stream. */
   #count = 0
   #entries = 0
   #firstId = '0-0'
-  /** Of the field that ends first. */
+  /** The earliest expiry time of any field. */
   #firstTime = Number.POSITIVE_INFINITY
 
   add(part: PartRecord): void {
@@ -145,7 +145,7 @@ class LargeValue {
     this.#spool.close()
   }
 
-  /** Times are written as what lies between them and the first, plus one; 0 = none. */
+  /** Expiry times are written as the offset from the earliest, plus one. 0 means none. */
   async *#fields(): AsyncGenerator<Buffer> {
     const words = new RdbWords(new ByteSource(this.#spool.chunks()))
     let writer = new ByteWriter()

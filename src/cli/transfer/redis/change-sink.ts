@@ -1,4 +1,4 @@
-/** Applies the changes of a Redis that is followed: each once, in their order, a transaction at one moment. */
+/** The sink for a Redis replication stream: applies each change once, in order, and transactions atomically. */
 import { encodeDump } from '../../../engine/values/any/rdb/dump-form.ts'
 import { FIRST_ID } from '../../../engine/values/stream/ids.ts'
 import { shown } from '../bad-input.ts'
@@ -11,14 +11,14 @@ import type { Change, Replica } from './replica.ts'
 
 const REQUEST_CHANGES = 1_000
 const REQUEST_BYTES = 512 * 1024
-/** They change no data. */
+/** Commands that change no data. */
 const SILENT = new Set(['PING', 'REPLCONF', 'SELECT', 'MULTI', 'EXEC', 'PUBLISH', 'SPUBLISH'])
-/** They change what does not come along. */
+/** Commands that change state which is not imported. */
 const LEFT_OUT: ReadonlyMap<string, string> = new Map([
   ...['XGROUP', 'XCLAIM', 'XAUTOCLAIM', 'XACK'].map((name) => [name, WITHOUT_GROUPS] as const),
   ['FUNCTION', 'Functions do not come along'],
 ])
-/** No script may call them. Redis before 7 may send scripts in the place of their effects. */
+/** Commands that a script cannot call. Redis before 7 may replicate scripts instead of their effects. */
 const ALONE = new Set(['EVAL', 'EVALSHA', 'SCRIPT'])
 const WITHOUT_KEY = new Set(['FLUSHALL', 'FLUSHDB', 'SWAPDB', 'BITOP'])
 const MAKE_STREAM =
@@ -32,7 +32,7 @@ const EMPTY_STREAM = encodeDump({
 })
 
 export class ChangeSink implements Sink<Change> {
-  /** For transactions, which are not cut before that. */
+  /** Larger than a normal request, so that transactions up to this size are not split. */
   readonly recordsMax = 10 * REQUEST_CHANGES
   readonly #task: Task
   readonly #commands: KeyCommands
@@ -96,7 +96,7 @@ export class ChangeSink implements Sink<Change> {
   }
 }
 
-/** XGROUP CREATE … MKSTREAM: its group does not come along, but its stream does. */
+/** XGROUP CREATE … MKSTREAM: the group is not imported, but the stream is. */
 function makesStream({ name, args }: Change): boolean {
   return name === 'XGROUP' && args.slice(4).some((word) => /^mkstream$/i.test(word.toString()))
 }

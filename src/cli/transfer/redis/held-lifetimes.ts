@@ -1,6 +1,7 @@
 /**
- * While a Redis is followed, it alone says when a key is over, as to any replica: a key that expired here by itself
- * would be missing when its renewal comes out of the backlog. So lifetimes are moved far away, and back at the end.
+ * TTL suspension for `import --follow`. As for any replica, only the source decides when a key expires: a key that
+ * expired here would be missing when its renewal arrives from the backlog. So expiry times are shifted far into the
+ * future, and shifted back at the end.
  */
 import { CliError, exitCodes } from '../../exit.ts'
 import { KeyCommands, type Words } from '../keys/key-commands.ts'
@@ -9,16 +10,16 @@ import { amount } from '../summary.ts'
 import type { Task } from '../task.ts'
 import type { Change } from './replica.ts'
 
-/** 142 000 years: no other lifetime is so long, and the sum is an exact number. */
+/** 142 000 years: longer than any real TTL, and the sum is still an exact integer. */
 const HOLD_MS = 2 ** 52
 const RELEASED_KEYS = 1_000
-/** Looks at each key again: programs may be writing here already. */
+/** Reads each expiry again, because applications may already be writing to this cluster. */
 const RELEASE = `for _, key in ipairs(KEYS) do
   local at = redis.call('PEXPIRETIME', key) - ${HOLD_MS}
   if at > 0 then redis.call('PEXPIREAT', key, string.format('%.0f', at)) end
 end`
 
-/** By the commands and options that say a time: its unit in ms, and whether it counts from now. */
+/** For each command or option that takes a time: its unit in ms, and whether it is relative. */
 const TIMES = new Map<string, readonly [number, boolean]>([
   ...['EX', 'SETEX', 'EXPIRE'].map((word) => [word, [1000, true]] as const),
   ...['PX', 'PSETEX', 'PEXPIRE'].map((word) => [word, [1, true]] as const),
@@ -30,7 +31,7 @@ export function held(expiresAt: number): number {
   return expiresAt === 0 ? 0 : Math.min(expiresAt, HOLD_MS - 1) + HOLD_MS
 }
 
-/** The command with its lifetime held. From 7.0 on Redis sends only PXAT, PEXPIREAT and ABSTTL. */
+/** Rewrites a command to suspend its TTL. Redis 7.0 and later only send PXAT, PEXPIREAT and ABSTTL. */
 export function withHeldLifetime({ name, args }: Change, nowMs: number): Words {
   const [key = '', second = '', third = ''] = args
   const wordAt = (at: number): string => args[at]?.toString('latin1', 0, 16).toUpperCase() ?? ''

@@ -1,4 +1,4 @@
-/** Moves a running Redis: as its replica where it lets one, else key by key. */
+/** Live migration from Redis: as a replica if the source allows it, otherwise with SCAN. */
 import type { ServerUrl } from '../../../client/url.ts'
 import { CliError, exitCodes, usageError } from '../../exit.ts'
 import { bytesText } from '../../progress.ts'
@@ -15,7 +15,7 @@ import { RedisSource, sourceUrl } from './redis-source.ts'
 import { Replica } from './replica.ts'
 import { databasesIn, scannedKeys } from './scanned-keys.ts'
 
-/** Changes are about all keys, under their own names. */
+/** The replication stream covers all keys, under their original names. */
 const NOT_WITH_FOLLOW = ['scan', 'dryRun', 'match', 'database', 'keyPrefix'] as const
 const KEY_BY_KEY = 'Read key by key, which is no single moment: what was written meanwhile may be missing'
 
@@ -79,7 +79,7 @@ async function withSource<T>(
   }
 }
 
-/** What the source says of its keys. */
+/** Fetches the source's keyspace statistics. */
 async function survey({ task }: Move, source: RedisSource): Promise<{ keyspace: string; total: number }> {
   if (/^cluster_enabled:1/m.test(await unlessStopped(source.info('cluster'), task.stop))) {
     task.tally.warn('The source is one shard of a Redis Cluster: import each of its masters')
@@ -103,13 +103,13 @@ async function scan(move: Move, source: RedisSource): Promise<void> {
   await loadKeys(task, loader, withProgress(task, keys, total), wishes)
 }
 
-/** Gives what the source refuses with; null when it is done. */
+/** Returns the source's error if it refuses replication, or null on success. */
 async function replicate(move: Move, source: RedisSource): Promise<string | null> {
   const { task, loader, wishes } = move
   const { total } = await survey(move, source)
   task.listener.progress('Waiting for the snapshot of', total, 0, (count) => amount(count, 'key'))
   const replica = await unlessStopped(Replica.begin(source), task.stop).catch((error: Error) => {
-    // Proxies hang up on what they do not know.
+    // Proxies close the connection on an unknown command.
     if (error instanceof CliError && error.exitCode === exitCodes.unreachable) return error.message
     throw error
   })
@@ -145,7 +145,7 @@ async function withHeldLifetimes(task: Task, run: () => Promise<void>): Promise<
   await release()
 }
 
-/** Until Ctrl-C, and then up to all that Redis had done at that moment. */
+/** Applies changes until Ctrl-C, then catches up to the source's offset at that time. */
 async function follow({ task, loader, url, wishes }: Move, replica: Replica): Promise<void> {
   const { listener, tally, stop, abort } = task
   const finish = async (): Promise<void> => {

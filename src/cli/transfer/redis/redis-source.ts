@@ -1,4 +1,4 @@
-/** A connection to the Redis that is moved. It speaks RESP2, which every version does, and reads only when asked. */
+/** A connection to the source Redis. It uses RESP2, which every version supports, and reads on demand. */
 import { once } from 'node:events'
 import type { Socket } from 'node:net'
 import { encodeWords } from '../../../client/connection.ts'
@@ -15,19 +15,19 @@ import { ByteSource } from '../rdb/byte-source.ts'
 import { unlessStopped } from '../task.ts'
 
 const CONNECT_MS = 10_000
-/** Redis sends something to its replicas every ten seconds, and each second while it makes a snapshot. */
+/** Redis pings its replicas every ten seconds, and every second while it creates a snapshot. */
 const SILENCE_MS = 90_000
-/** Redis' own bound for a string. */
+/** Redis' own limit for a string. */
 const BULK_BYTES_MAX = 512 * 1024 * 1024
 const DEPTH_MAX = 8
 
-/** No message repeats the text: where it is no URL, nobody knows which part is the password. */
+/** Errors never quote the text: in a malformed URL, any part could be the password. */
 export function sourceUrl(text: string): ServerUrl {
   if (text.includes('@')) process.title = 'kvorum'
   try {
     if (!/[#?].*@/.test(text)) return parseServerUrl(text)
   } catch {
-    // Told below.
+    // Reported below.
   }
   const form = 'redis[s]://[[user]:password@]host[:port][/database]'
   throw usageError(
@@ -43,7 +43,7 @@ export function sourceName(text: string): string {
 export class RedisSource {
   readonly name: string
   readonly bytes: ByteSource
-  /** Of a replica: Redis drops one that does not take at once what it is sent. */
+  /** Only for a replica, because Redis disconnects one that does not read promptly. */
   readonly spool: Spool | null
   readonly #socket: Socket
 
@@ -113,13 +113,13 @@ export class RedisSource {
     return replies
   }
 
-  /** A part of what INFO says; '' where it is not told. */
+  /** Returns a section of INFO, or '' if it is refused. */
   async info(section: string): Promise<string> {
     const reply = await this.ask(['INFO', section])
     return reply.kind === 'bulk' ? reply.bytes.toString() : ''
   }
 
-  /** Empty lines in front of it only say that Redis is alive. */
+  /** Skips empty lines, which are keepalives. */
   async line(): Promise<string> {
     for (;;) {
       const line = await this.bytes.line()
@@ -145,7 +145,7 @@ export class RedisSource {
     return { kind: 'array', items }
   }
 
-  /** What has come can still be read. */
+  /** Data that has already been received remains readable. */
   hangUp(): void {
     this.#socket.destroy()
   }
@@ -161,7 +161,7 @@ export class RedisSource {
       password === '' ? ['PING'] : ['AUTH', ...(user === '' ? [] : [user]), password],
     )
     if (reply.kind !== 'error' || reply.text.startsWith('NOPERM')) return
-    // A server that does not know AUTH repeats its arguments.
+    // A server that does not know AUTH echoes its arguments.
     const text = password === '' ? reply.text : reply.text.replaceAll(password, '***')
     const isLogin = password !== '' || text.startsWith('NOAUTH')
     const remedy = isLogin ? 'its password in KVORUM_SOURCE_PASSWORD' : ''
@@ -172,7 +172,7 @@ export class RedisSource {
     )
   }
 
-  /** Never the end: a connection has none that is meant. */
+  /** Never reports the end of the stream, because a closed connection is always an error. */
   async #next(chunks: AsyncIterator<Buffer>): Promise<IteratorResult<Buffer>> {
     const timer = setTimeout(() => this.#socket.destroy(new Error(`silent for ${SILENCE_MS} ms`)), SILENCE_MS)
     try {

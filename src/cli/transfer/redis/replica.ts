@@ -1,4 +1,4 @@
-/** Stands before Redis as a replica does: it gets a snapshot of one moment, and then every change behind that. */
+/** A Redis replication client (PSYNC): receives a snapshot and then every later change. */
 import { CliError, exitCodes } from '../../exit.ts'
 import { itemsOf } from '../../restore-missing/large-forms.ts'
 import type { Records } from '../bad-input.ts'
@@ -10,36 +10,36 @@ import type { RedisSource } from './redis-source.ts'
 const ACKNOWLEDGE_MS = 1_000
 const BATCH_CHANGES = 2_000
 const BATCH_BYTES = 512 * 1024
-/** A transaction waits in memory for its end. */
+/** A transaction is buffered in memory until its EXEC. */
 const TRANSACTION_BYTES_MAX = 256 * 1024 * 1024
 
-/** A command of the stream of changes. */
+/** A command of the replication stream. */
 export interface Change {
-  /** Redis' offset of replication behind it. */
+  /** Redis' replication offset after this command. */
   readonly place: number
   readonly database: number
-  /** In capitals. */
+  /** In upper case. */
   readonly name: string
   readonly args: readonly Buffer[]
-  /** More of its transaction follows. */
+  /** More commands of the same transaction follow. */
   readonly isOpen: boolean
 }
 
 export class Replica {
   readonly #source: RedisSource
   readonly #timer: NodeJS.Timeout
-  /** What turns bytes of the connection into offsets, once the snapshot was read. */
+  /** Converts the connection's byte count to a replication offset. Set after the snapshot. */
   #shift = 0
   #offset: number
-  /** Of the changes. A Redis that is a replica itself passes on its master's, with no SELECT in front of them. */
+  /** The stream's current database. A source that is itself a replica forwards changes without a first SELECT. */
   #database = 0
   #endAt = Number.POSITIVE_INFINITY
-  /** Up to where changes are in the cluster: what Redis is told, and counts for WAIT. */
+  /** The offset applied to the cluster. It is acknowledged to Redis, and counts for WAIT. */
   applied = 0
 
-  /** What Redis refuses with, where it does. */
+  /** Returns the error text if Redis refuses. */
   static async begin(source: RedisSource): Promise<Replica | string> {
-    // Without it Redis would have to save a file. One that is too old for it does so.
+    // Without this capability Redis must save a file. Versions too old for it do so anyway.
     await source.ask(['REPLCONF', 'capa', 'eof'])
     const reply = await source.ask(['PSYNC', '?', '-1'])
     const text = reply.kind === 'status' || reply.kind === 'error' ? reply.text : 'no answer of a master'
@@ -53,7 +53,7 @@ export class Replica {
     this.#timer = setInterval(() => this.acknowledge(), ACKNOWLEDGE_MS)
   }
 
-  /** Bytes that have come and are not read yet. */
+  /** The number of bytes received and not yet read. */
   get waiting(): number {
     return (this.#source.spool?.waiting ?? 0) + this.#source.bytes.held
   }
@@ -72,11 +72,11 @@ export class Replica {
     })
     if (head.startsWith('$EOF:')) await bytes.pass(END_MARK_BYTES)
     this.#shift = this.#offset - bytes.offset
-    // Redis sends changes only when it has heard that the snapshot is in.
+    // Redis only starts sending changes once the snapshot has been acknowledged.
     this.acknowledge()
   }
 
-  /** Whole transactions, as soon as they are there; up to what endAt() says. */
+  /** Yields whole transactions as soon as they arrive, up to the offset set by endAt(). */
   async *changes(): Records<Change> {
     const { bytes } = this.#source
     let batch: Change[] = []
@@ -104,7 +104,7 @@ export class Replica {
     yield batch
   }
 
-  /** Changes end at this offset of Redis. Null: with what has come, and as a lost connection. */
+  /** Ends the stream at this offset. With null, it ends after the received data, as a lost connection. */
   endAt(offset: number | null): void {
     this.#endAt = offset ?? this.#endAt
     if (offset === null || this.#offset >= offset) this.#source.hangUp()

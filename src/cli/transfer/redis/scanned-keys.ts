@@ -1,4 +1,4 @@
-/** The keys of a Redis that lets nobody be its replica: one after the other, each as it is when its turn comes. */
+/** A SCAN reader for a Redis that refuses replication. Each key is read as it is when the scan reaches it. */
 import type { Reply } from '../../../client/reply.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { CliError, exitCodes } from '../../exit.ts'
@@ -16,7 +16,7 @@ import type { RedisSource } from './redis-source.ts'
 
 const SCAN_COUNT = '500'
 const BATCH_BYTES = 1024 * 1024
-/** What tells the size of each type. */
+/** The command that returns the size of each type. */
 const SIZES: ReadonlyMap<string, string> = new Map(
   Object.entries({
     string: 'STRLEN',
@@ -40,7 +40,7 @@ export interface ScanWishes {
   readonly nowMs: () => number
 }
 
-/** By what INFO keyspace says; of a server that does not say, all. */
+/** The databases listed by INFO keyspace, or all of them if the server does not report it. */
 export function databasesIn(keyspace: string): number[] {
   if (keyspace === '') return [...Array(DATABASES).keys()]
   return Array.from(keyspace.matchAll(/^db(\d+):/gm), ([, number]) => Number(number))
@@ -52,7 +52,7 @@ export async function* scannedKeys(
   wishes: ScanWishes,
 ): Records<KeyRecord> {
   for (const database of wishes.databases) {
-    // Some servers have one database, and no SELECT.
+    // Some servers have a single database and no SELECT.
     const selected = await source.ask(['SELECT', `${database}`])
     if (selected.kind === 'error' && database !== 0) {
       tally.warn(`Not read: ${selected.text}`, `database ${database}`)
@@ -70,7 +70,7 @@ export async function* scannedKeys(
   }
 }
 
-/** Of those that are still there. */
+/** Fetches the type, expiry and size of the keys that still exist. */
 async function factsOf(
   source: RedisSource,
   database: number,
@@ -109,7 +109,7 @@ async function* recordsOf(source: RedisSource, found: readonly Found[], tally: T
     if (reply.kind === 'null') continue
     if (type === 'string' && reply.kind === 'error') batch.push(leftOut(head, reply.text))
     else if (type === 'string') batch.push({ ...head, type, value: bytesIn(reply), mediaType: null })
-    // DUMP may be refused, or newer than this program.
+    // DUMP may be refused, or use a format that is too new for this version.
     else if (!isKnownType(bytesIn(reply)[0] ?? -1)) others.push(one)
     else batch.push(...(await dumped(head, bytesIn(reply), tally)))
     bytes += bytesIn(reply).length

@@ -1,4 +1,4 @@
-/** A cell of a file as a value of its column, judged by the code that the cluster judges with. Nothing is guessed. */
+/** Cell conversion: validates a cell against its column's type with the cluster's own cast code. Nothing is guessed. */
 import { isUtf8 } from 'node:buffer'
 import { SqlFailure } from '../../../sql/errors/failure.ts'
 import { castValue } from '../../../sql/types/cast.ts'
@@ -41,10 +41,10 @@ export function readCell(
     if (maxLength === 0 || given.length <= maxLength || [...given].length <= maxLength) return given
     throw new BadInput(`column ${name}: ${shown(given)} is longer than ${maxLength} characters`, 'shorten it')
   }
-  // Programs that put every cell in quotes have no other way to say NULL.
+  // Tools that quote every cell have no other way to write NULL.
   if (type.kind !== 'bytes' && given.trim() === '') return null
   try {
-    // A number of JSON has no spelling of its own.
+    // A JSON number does not depend on the locale.
     const isSpelled = typeof cell === 'string' || (isJsonCell(cell) && cell.json.startsWith('"'))
     const text = respelled(given, type, isSpelled ? spelling : {})
     castValue(text, TEXT_TYPE, type)
@@ -68,7 +68,7 @@ function givenText(cell: NonNullable<Cell>, { name, type }: Pick<Column, 'name' 
   throw new BadInput(`column ${name}: ${shown(cell)} is no text`, 'a column of type BYTES')
 }
 
-/** As SQL reads it. Throws BadInput for what can be read in two ways. */
+/** Rewrites a value in the form that SQL parses. Throws BadInput if it is ambiguous. */
 export function respelled(
   given: string,
   { kind }: SqlType,
@@ -90,7 +90,7 @@ export function respelled(
     const both = `${Number(text)} or ${text.replace('.', '')}`
     throw new BadInput(`${shown(given)} may be ${both}`, '--decimal point, or --decimal comma')
   }
-  // Data frames write whole numbers so, once a column has gaps.
+  // Data frames write integers like 1.0 once a column has missing values.
   return WHOLE_KINDS.has(kind) ? text.replace(/(?<=\d)\.0+$/, '') : text
 }
 

@@ -1,4 +1,4 @@
-/** Rows of CSV, JSON lines or Parquet on their way into a table. */
+/** The row import pipeline: loads CSV, JSON Lines or Parquet into a table. */
 import { usageError } from '../../exit.ts'
 import { BadInput, converted, placed, shown } from '../bad-input.ts'
 import { NULL_MARK, openCsv } from '../files/csv.ts'
@@ -70,7 +70,7 @@ async function openRows(
   })
 }
 
-/** What is wrong with a header is told once, and not of each row. */
+/** Validates the header, so that a problem is reported once instead of for every row. */
 function checkNames({ names, namesAt }: RowFile, reader: RowReader, { columns = [] }: ImportOptions): void {
   if (names === null || names.length === 0) return
   const missing = columns.find((wanted) => !names.some((name) => plainName(name) === plainName(wanted)))

@@ -1,4 +1,4 @@
-/** Runs the statements of a file. Each takes effect once; INSERTs that follow each other share a commit. */
+/** The import of a SQL file. Each statement is applied once, and consecutive INSERTs share a commit. */
 import { limits } from '../../../protocol/limits.ts'
 import type { Input } from '../files/input.ts'
 import { linesOf, textOf } from '../files/text.ts'
@@ -39,7 +39,7 @@ class StatementSink implements Sink<Statement> {
   readonly recordsMax = SHARED_STATEMENTS
   readonly #task: Task
   readonly #trial: StatementTrial
-  /** How many statements were run of the last line that had any. */
+  /** The last line on which statements ran, and how many did. */
   last = { line: -1, count: 0 }
 
   constructor(task: Task) {

@@ -1,4 +1,4 @@
-/** The table that --create makes: of the types that a file declares, or that all of its first rows fit. */
+/** Schema inference for --create: uses the types that the file declares, or ones that fit all of its first rows. */
 import { SqlFailure } from '../../../sql/errors/failure.ts'
 import { printName } from '../../../sql/expression/print.ts'
 import { checkQuotedName } from '../../../sql/schema/names.ts'
@@ -16,13 +16,13 @@ import { AS_TEXT, columnName } from './row-reader.ts'
 import { resultOf, runSql, textsOf } from './sql-requests.ts'
 import { type Column, namesText, plainColumn, type Table, type TableName, tableText } from './table.ts'
 
-/** They wait in memory until the table is there. */
+/** The sample is held in memory until the table exists. */
 const SAMPLE_ROWS = 100_000
 const SAMPLE_LENGTH = 16 * 1024 * 1024
 
 const CLOCK = /\d{1,2}:\d\d(?::\d\d(?:\.\d{1,6})?)?/.source
 const DAY = /\d{4}-\d\d?-\d\d?/.source
-/** The first that fits counts. Nothing that a type would show otherwise fits it: 007 and +49 are texts. */
+/** The first match wins. A value that the type would print differently does not match: 007 and +49 are text. */
 const SHAPES: readonly (readonly [PlainKind, RegExp])[] = [
   ['bigint', /^(?:0|-?[1-9]\d*)$/],
   ['double', /^-?(?:0|[1-9]\d*)(?:\.\d+(?:[eE][+-]?\d+)?|[eE][+-]\d+)$/],
@@ -33,24 +33,24 @@ const SHAPES: readonly (readonly [PlainKind, RegExp])[] = [
   ['time', /^\d\d:\d\d:\d\d(?:\.\d{1,6})?$/],
   ['uuid', /^[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}$/],
 ]
-/** What holds both, by their names in the order of the alphabet; else TEXT does. */
+/** The common type of two types, keyed by their names in alphabetical order. The fallback is TEXT. */
 const WIDER: Readonly<Record<string, PlainKind>> = {
   'bigint double': 'double',
   'date timestamp': 'timestamp',
 }
-/** A DOUBLE tells all numbers of so many digits apart. */
+/** A DOUBLE distinguishes all numbers with this many digits. */
 const DOUBLE_DIGITS = 15
 
 export interface Planned {
   readonly table: Table
-  /** All of them, from the first. */
+  /** All rows, including the sample. */
   readonly rows: Records<Row>
 }
 
 export async function planTable(name: TableName, file: RowFile, options: ImportOptions): Promise<Planned> {
   const { sample, rows } = await sampleOf(file.rows)
   const [first] = sample
-  // Such a file is read in the wrong way, and its table would be wrong as well.
+  // The file is probably being parsed wrongly, so the inferred table would be wrong too.
   if (first instanceof BadInput) throw first
   const seen = new Map<string, Seen>()
   const seenIn = (names: readonly string[]): (Seen | undefined)[] =>
@@ -83,7 +83,7 @@ export async function planTable(name: TableName, file: RowFile, options: ImportO
   return { table, rows: heldToTypes(rows, sample.at(-1)?.place ?? 0, table, options.columns, spelling) }
 }
 
-/** SQL would take 007 for a BIGINT, and cut the time off a DATE: a type that was guessed must change no value. */
+/** An inferred type must not change any value, but SQL would cast 007 to BIGINT and drop a DATE's time. */
 function heldToTypes(
   rows: Records<Row>,
   sampledTo: number,
@@ -171,7 +171,7 @@ async function sampleOf(all: Records<Row>): Promise<{ sample: (Row | BadInput)[]
 
 interface Seen {
   readonly kinds: Set<PlainKind>
-  /** It has a whole number that no DOUBLE holds. */
+  /** The column has an integer too long for a DOUBLE. */
   isLong: boolean
 }
 
@@ -182,7 +182,7 @@ function look(seen: Seen, cell: Cell, spelling: Spelling): void {
   try {
     const text = isJsonCell(cell) ? jsonText(cell.json) : cell
     const kind = shapeOf(text, isJsonCell(cell) ? {} : spelling)
-    // JSON says itself what is a number.
+    // JSON has its own types, so a quoted number or boolean is text.
     const isQuoted =
       isJsonCell(cell) && cell.json.startsWith('"') && ['bigint', 'double', 'boolean'].includes(kind)
     seen.kinds.add(isQuoted ? 'text' : kind)
@@ -203,7 +203,7 @@ function shapeOf(given: string, spelling: Spelling): PlainKind {
   return kind
 }
 
-/** Whether a DOUBLE gives these digits back: printed in the shortest way, or with so many. */
+/** Whether the digits round-trip through a DOUBLE, printed in shortest form or with the same precision. */
 function isExactDouble(text: string): boolean {
   const digitsOf = (number: string): string => number.replace(/[eE].*|\D/g, '').replace(/^0+|0+$/g, '')
   const digits = digitsOf(text)
@@ -221,7 +221,7 @@ function kindOf({ kinds, isLong }: Seen): PlainKind {
   return (isLong ? undefined : WIDER[[...kinds].sort().join(' ')]) ?? 'text'
 }
 
-/** Makes it, and its namespace if that is not there; a dry run only says what it would. */
+/** Creates the table, and its namespace if necessary. A dry run only prints the definition. */
 export async function createTable({ link, listener, isDryRun }: Task, table: Table): Promise<void> {
   const { namespace, columns, primaryKey } = table
   const parts = columns.map(({ name, type }) => `${printName(name)} ${typeText(type)}`)
@@ -229,7 +229,7 @@ export async function createTable({ link, listener, isDryRun }: Task, table: Tab
   const definition = `${tableText(table)} (${parts.join(', ')})`
   if (isDryRun) return listener.note(`Would make the table ${definition}`)
   const question = 'SELECT schema_name FROM information_schema.schemata WHERE lower(schema_name) = lower($1)'
-  // Without idempotency keys: they may be repeated, also when a node has died amid them.
+  // These statements need no idempotency key: they are safe to repeat, even after a node died during one.
   if ((await textsOf(link, question, namespace)).length === 0) {
     await resultOf(link, { sql: `CREATE SCHEMA IF NOT EXISTS ${printName(namespace)}` })
   }

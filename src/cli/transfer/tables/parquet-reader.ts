@@ -1,4 +1,4 @@
-/** The rows of a Parquet file, one group of them at a time. */
+/** The Parquet reader: yields the rows of a file, one row group at a time. */
 import { brotliDecompressSync, gunzipSync } from 'node:zlib'
 import { decompress } from 'fzstd'
 import {
@@ -19,7 +19,7 @@ import { TemporaryFile } from '../files/spool.ts'
 import { asStored, type ColumnForm, formOf, TABLE_FACTS } from './parquet-types.ts'
 import { columnName } from './row-reader.ts'
 
-/** A group is read as a whole. */
+/** A row group is read into memory whole. */
 const GROUP_BYTES_MAX = 1e9
 const GROUP_VALUES_MAX = 100e6
 const BATCH_ROWS = 5_000
@@ -36,7 +36,7 @@ const parsers = {
   timestampFromNanoseconds: (nanos: bigint) => nanos,
 }
 
-/** `only`: the columns that are wanted. */
+/** `only` lists the columns to read. */
 export async function openParquet(input: Input, only: readonly string[] | undefined): Promise<RowFile> {
   const { file, close } = await seekable(input)
   try {
@@ -66,7 +66,7 @@ export async function openParquet(input: Input, only: readonly string[] | undefi
   }
 }
 
-/** What a file has stands at its end: a stream waits on the disk. */
+/** Parquet metadata is at the end of the file, so a stream is first copied to disk. */
 async function seekable(input: Input): Promise<{ readonly file: AsyncBuffer; readonly close: () => void }> {
   const { file: handle, size } = input
   if (
@@ -95,7 +95,7 @@ async function seekable(input: Input): Promise<{ readonly file: AsyncBuffer; rea
   return { file: { byteLength: copy.size, slice }, close: () => copy.close() }
 }
 
-/** Types that Parquet cannot tell from others. Whatever else stands there is not believed. */
+/** Reads the types that Parquet cannot express from our metadata. Any other type there is not trusted. */
 function factsIn({ key_value_metadata }: FileMetaData): {
   types: Map<string, SqlType>
   primaryKey?: string[]
@@ -145,7 +145,7 @@ async function* rowsOf(opened: Opened): Records<Row> {
   }
 }
 
-/** Column by column. */
+/** Returns one array per column. */
 async function readGroup(
   { file, metadata, names }: Opened,
   rowStart: number,

@@ -1,6 +1,6 @@
 /**
- * The types of Parquet as those of SQL, and their values as cells. Values are taken as they are stored: the library
- * would make doubles of decimals, and milliseconds of microseconds.
+ * Type mapping from Parquet to SQL, and conversion of values to cells. Values are read in their physical form, because
+ * the library would convert decimals to doubles and microseconds to milliseconds.
  */
 import type { SchemaElement, SchemaTree } from 'hyparquet'
 import { decimalText, MAX_PRECISION } from '../../../sql/types/decimal.ts'
@@ -12,12 +12,12 @@ import { BadInput, shown } from '../bad-input.ts'
 import type { Cell } from '../files/rows.ts'
 import { NUMBER_KINDS } from './cell-reader.ts'
 
-/** Under this name a file says the types and the key of the table that it was made of. */
+/** The metadata key under which an exported file records its table's types and primary key. */
 export const TABLE_FACTS = 'kvorum.table'
 
 export interface ColumnForm {
   readonly type: SqlType
-  /** Of a value that is not null. */
+  /** Converts a non-null value. */
   readonly cell: (value: unknown) => NonNullable<Cell>
 }
 
@@ -33,10 +33,10 @@ const PLAIN: Readonly<Record<string, PlainKind>> = {
   INT64: 'bigint',
   DOUBLE: 'double',
 }
-/** Annotations by which the library does what is wanted here. */
+/** Annotations for which the library's own conversion is the desired one. */
 const KEPT = /^(?:UTF8|STRING|UUID|FLOAT16|UINT_\d+|INT_\d+|INTEGER)$/
 
-/** The element as the library is to see it. */
+/** The schema element to pass to the library, stripped of other annotations. */
 export function asStored(element: SchemaElement): SchemaElement {
   const { converted_type, logical_type, ...stored } = element
   return element.type === undefined || KEPT.test(annotationOf(element)) ? element : stored
@@ -46,7 +46,7 @@ function annotationOf({ converted_type, logical_type }: SchemaElement): string {
   return converted_type ?? logical_type?.type ?? ''
 }
 
-/** What is nested is JSON. Throws BadInput for a type that is not read. */
+/** Nested types become JSON. Throws BadInput for an unsupported type. */
 export function formOf(tree: SchemaTree): ColumnForm {
   if (tree.children.length === 0 && tree.element.repetition_type !== 'REPEATED') {
     const { type, text } = leafForm(tree.element)
@@ -127,7 +127,7 @@ function decimalForm({ logical_type, ...element }: SchemaElement): LeafForm {
   }
 }
 
-/** Nanoseconds are cut off. */
+/** Nanoseconds are truncated. */
 function momentForm(element: SchemaElement): LeafForm {
   const { logical_type: logical } = element
   const [name, unit = 'NANOS'] = (annotationOf(element) || 'TIMESTAMP').split('_')

@@ -1,4 +1,4 @@
-/** Rows as a Parquet file, a group for each page, with the types that the files of FLUSH TABLE have. */
+/** The Parquet writer: one row group per page, with the same types as the files of FLUSH TABLE. */
 import type { DecodedArray } from 'hyparquet'
 import { ByteWriter, ParquetWriter } from 'hyparquet-writer'
 import { columnsOf, type FileColumn, schemaOf } from '../../../query/parquet/writer/columns.ts'
@@ -11,7 +11,7 @@ import { TABLE_FACTS } from './parquet-types.ts'
 import type { Rows } from './table-rows.ts'
 
 export async function* rowsAsParquet({ columns, primaryKey, pages }: Rows): Content {
-  // A FLOAT is kept with the digits of a DOUBLE.
+  // A FLOAT is stored with the precision of a DOUBLE.
   const types = columns.map(({ type }): SqlType => (type.kind === 'float' ? { kind: 'double' } : type))
   const fileColumns = fileColumnsOf(columns.map(({ name }, at) => ({ name, type: types[at] as SqlType })))
   const facts = {
@@ -44,7 +44,7 @@ export async function* rowsAsParquet({ columns, primaryKey, pages }: Rows): Cont
   yield written()
 }
 
-/** columnsOf() looks at no more of a definition than this, and adds columns of its own. */
+/** A partial table definition is enough here. The system columns that the export adds are removed. */
 function fileColumnsOf(columns: readonly { name: string; type: SqlType }[]): readonly FileColumn[] {
   const table = {
     columns: columns.map((column, at) => ({ ...column, id: at + 1, droppedIn: 0 })),

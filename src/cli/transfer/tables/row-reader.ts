@@ -1,4 +1,4 @@
-/** Rows of a file as rows of a table: which column each cell belongs to, and whether it fits. */
+/** Row mapping: assigns each cell of a file row to a table column and validates it. */
 import { nearestWord } from '../../../lib/suggest.ts'
 import { BadInput, shown } from '../bad-input.ts'
 import { jsonText } from '../files/json-lines.ts'
@@ -8,21 +8,21 @@ import { readCell, type Spelling } from './cell-reader.ts'
 import type { Text } from './sql-requests.ts'
 import type { Column, Table } from './table.ts'
 
-/** Behind the name of a member of JSON lines: its string is the value as text, whatever the column's type. */
+/** A suffix for JSON Lines member names: the string is the value's text form, whatever the column type. */
 export const AS_TEXT = ':text'
-/** What the files of FLUSH TABLE, and `SELECT *` in KalamDB's ways, have beside the columns. */
+/** System columns in the files of FLUSH TABLE and in KalamDB-style `SELECT *` results. */
 const DELETED = '_deleted'
 const BOOKKEEPING = new Set(['_seq', DELETED, '_row_id'])
 
 export interface TableRow {
   readonly place: number
-  /** By the table's columns; undefined: its default. */
+  /** Indexed by table column. Undefined means the column's default. */
   readonly values: readonly (Text | undefined)[]
-  /** Places of the columns that the file has for this row. */
+  /** The indexes of the columns that the file provides for this row. */
   readonly given: readonly number[]
 }
 
-/** The column that a name of a file means, as a table could have it. Null: none. */
+/** Converts a name in the file to a valid column name. Returns null if the column is ignored. */
 export function columnName(name: string, only: readonly string[] | undefined): string | null {
   const plain = plainName(name.endsWith(AS_TEXT) ? name.slice(0, -AS_TEXT.length) : name)
   const isWanted = only === undefined || only.some((one) => plainName(one) === plain)
@@ -32,7 +32,7 @@ export function columnName(name: string, only: readonly string[] | undefined): s
 
 interface Layout {
   readonly names: readonly string[]
-  /** By cell: the place of its column, or -1. */
+  /** For each cell, the index of its column, or -1. */
   readonly places: readonly number[]
   readonly given: readonly number[]
   readonly deletedAt: number
@@ -52,7 +52,7 @@ export class RowReader {
     this.#tally = tally
   }
 
-  /** Throws BadInput when rows of these names cannot be rows of the table. */
+  /** Throws BadInput if rows with these names do not fit the table. */
   layoutOf(names: readonly string[]): Layout {
     if (this.#layout?.names === names) return this.#layout
     const { columns } = this.#table
@@ -68,7 +68,7 @@ export class RowReader {
     return this.#layout
   }
 
-  /** Null: it is the trace of a deleted row. Throws BadInput. */
+  /** Returns null for the tombstone of a deleted row. Throws BadInput. */
   read({ place, names, cells }: Row): TableRow | null {
     const { places, given, deletedAt } = this.layoutOf(names)
     const { columns } = this.#table

@@ -1,4 +1,4 @@
-/** Writes rows, many by one INSERT. A dry run has the cluster try that, and take it back. */
+/** The row sink: writes rows with multi-row INSERTs. A dry run executes them and rolls back. */
 import { limits } from '../../../protocol/limits.ts'
 import { printName, printText } from '../../../sql/expression/print.ts'
 import { usageError } from '../../exit.ts'
@@ -9,7 +9,7 @@ import type { TableRow } from './row-reader.ts'
 import { runSql, type SqlOutcome, SqlState, type Text } from './sql-requests.ts'
 import { namesText, type Table, tableText } from './table.ts'
 
-/** A node does nothing else while it applies one statement. */
+/** Statements are bounded, because a node does nothing else while it applies one. */
 const STATEMENT_ROWS = 1_000
 const STATEMENT_VALUES = 20_000
 const STATEMENT_LENGTH = 256 * 1024
@@ -33,7 +33,7 @@ export class RowSink implements Sink<TableRow> {
     this.#isThere = isThere
   }
 
-  /** A statement that replaces sets the same columns in all of its rows, and changes no row twice. */
+  /** An upsert must set the same columns in all its rows, and may not change a row twice. */
   fitting(rows: readonly TableRow[]): number {
     const { columns, primaryKey } = this.#table
     const keyPlaces = primaryKey.map((name) => columns.findIndex((column) => column.name === name))
@@ -76,7 +76,7 @@ export class RowSink implements Sink<TableRow> {
     return runSql(this.#task.link, { sql, params }, 'once')
   }
 
-  /** Null: the cluster cannot be asked. Parameters are for requests of one statement. */
+  /** Returns null if the rows cannot be tried. Uses literals, since only single statements take parameters. */
   async #try(rows: readonly TableRow[]): Promise<SqlOutcome | null> {
     if (!this.#isThere) return null
     const sql = `BEGIN; ${this.#insert(rows, (value) => (value === null ? 'NULL' : printText(value)))}; ROLLBACK`

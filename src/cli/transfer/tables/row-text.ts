@@ -1,4 +1,4 @@
-/** Rows as CSV and as JSON lines, so that an import reads the same rows again. */
+/** The CSV and JSON Lines writers for rows. Importing their output yields the same rows. */
 import { csvLine } from '../files/csv.ts'
 import type { Content } from '../files/output.ts'
 import { JSON_KINDS, NUMBER_KINDS } from './cell-reader.ts'
@@ -7,7 +7,7 @@ import type { Text } from './sql-requests.ts'
 import type { Column } from './table.ts'
 import type { Rows } from './table-rows.ts'
 
-/** JSON that would not be the same as a member of a line. */
+/** JSON text that would not round-trip if it were embedded in the line. */
 const NOT_EMBEDDED = /[\r\n]|^\s|\s$|^null$/
 
 export async function* rowsAsCsv({ columns, pages }: Rows, delimiter: string): Content {

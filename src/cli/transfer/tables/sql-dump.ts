@@ -1,4 +1,4 @@
-/** Tables as the SQL that makes them again: namespaces, definitions, indexes, and INSERTs that one request takes. */
+/** The SQL dump: namespaces, table definitions, indexes, and INSERTs that each fit in one request. */
 import { printName, printText } from '../../../sql/expression/print.ts'
 import { SIGN, Tokens } from '../../../sql/parser/tokens.ts'
 import { columnTypeText } from '../../../sql/schema/describe.ts'
@@ -23,7 +23,7 @@ import { queryRows, type Rows, tableRows } from './table-rows.ts'
 
 const INSERT_ROWS = 500
 const INSERT_VALUES = 20_000
-/** In characters, of three bytes at most. */
+/** In characters, each of which takes at most three bytes. */
 const INSERT_LENGTH = 256 * 1024
 
 export async function* tablesAsSql(task: Task, { table, query }: ExportOptions): Content {
@@ -55,14 +55,14 @@ export async function* tablesAsSql(task: Task, { table, query }: ExportOptions):
   }
 }
 
-/** `options` is a JSON object, or nothing. */
+/** `options` is a JSON object, or absent. */
 function withText(options: Text | undefined, nameOf: (name: string) => string): string {
   const all = Object.entries<string | number>(JSON.parse(options ?? '{}'))
   if (all.length === 0) return ''
   return ` WITH (${all.map(([name, value]) => `${nameOf(name)} = ${printText(`${value}`)}`).join(', ')})`
 }
 
-/** Indexes come before the rows: an index for all of them at once could take longer than a request may. */
+/** Indexes are created before the rows, because a backfill could exceed the request timeout. */
 async function definitionOf(
   { link, tally }: Task,
   table: Table,
@@ -103,7 +103,7 @@ function columnText(column: Column, isGenerated: boolean): string {
   return column.default === null ? own : `${own} DEFAULT (${column.default})`
 }
 
-/** No table of the system says which they are; the plan of an INSERT is refused for them. */
+/** No system table lists GENERATED ALWAYS columns, but EXPLAIN INSERT fails for them. */
 async function alwaysGenerated(link: ClusterLink, table: Table): Promise<Column[]> {
   const found: Column[] = []
   for (const column of table.columns.filter((one) => one.type.kind === 'bigint' && one.default !== null)) {
@@ -113,7 +113,7 @@ async function alwaysGenerated(link: ClusterLink, table: Table): Promise<Column[
   return found
 }
 
-/** Their conditions are told by the plan of an INSERT alone, in a list: `…, name CHECK condition, …`. */
+/** CHECK conditions only appear in the plan of an INSERT, as a list: `…, name CHECK condition, …`. */
 async function checksOf(link: ClusterLink, table: Table): Promise<string[]> {
   const plan = await textsOf(link, `EXPLAIN INSERT INTO ${tableText(table)} DEFAULT VALUES`)
   const list = plan

@@ -1,4 +1,4 @@
-/** SQL for the cluster, and its answers as far as imports and exports read them. */
+/** The SQL requests of import and export, and the parts of the responses that they read. */
 import { type Json, readJson } from '../../../lib/exact-json.ts'
 import { namedType } from '../../../sql/types/named-type.ts'
 import type { SqlType } from '../../../sql/types/sql-type.ts'
@@ -6,22 +6,22 @@ import { CliError, exitCodes } from '../../exit.ts'
 import type { Answer, AnswerResult } from '../../sql/answer.ts'
 import type { ClusterLink, Repetition } from '../cluster-link.ts'
 
-/** A value as SQL prints it and reads it again. */
+/** A value in the text form that SQL prints and parses. */
 export type Text = string | null
 
 export interface SqlRefusal {
   readonly message: string
   readonly hint: string
-  /** PostgreSQL's code. */
+  /** The SQLSTATE. */
   readonly state: string
-  /** In the text of the request; 0: nowhere in particular. */
+  /** The line within the request, or 0 if there is none. */
   readonly line: number
 }
 
 export interface SqlOutcome {
   readonly results: readonly AnswerResult[]
   readonly refusal: SqlRefusal | null
-  /** Of the answer. */
+  /** The size of the response. */
   readonly bytes: number
 }
 
@@ -46,14 +46,14 @@ export async function runSql(
   return { results, refusal: { message, hint, state: sqlstate, line }, bytes: text.length }
 }
 
-/** The one result of a statement that must not fail. */
+/** Returns the single result of a statement, and throws if it fails. */
 export async function resultOf(link: ClusterLink, request: SqlRequest): Promise<AnswerResult> {
   const { results, refusal } = await runSql(link, request, 'read')
   if (refusal !== null) throw new CliError(exitCodes.failed, refusal.message, refusal.hint)
   return results[0] ?? { row_count: 0 }
 }
 
-/** Of a query whose cells are all text. */
+/** Returns the rows of a query whose columns are all text. */
 export async function textsOf(
   link: ClusterLink,
   sql: string,
@@ -62,7 +62,7 @@ export async function textsOf(
   return ((await resultOf(link, { sql, params })).rows ?? []) as readonly (readonly Text[])[]
 }
 
-/** What an answer says of a column's type. */
+/** Parses the column type in a response. */
 export function typeIn(said: Json): SqlType {
   if (typeof said === 'string')
     return namedType({ name: said.toLowerCase(), parameters: [], isArray: false, at: -1 })

@@ -1,4 +1,4 @@
-/** The statements of a file of SQL, each read here before it is sent: what is no SQL is told with its line. */
+/** The SQL file reader. Each statement is parsed before it is sent, so a syntax error is reported with its line. */
 import { limits } from '../../../protocol/limits.ts'
 import { SqlFailure } from '../../../sql/errors/failure.ts'
 import { unquote } from '../../../sql/parser/literals.ts'
@@ -10,19 +10,19 @@ import { type Piece, StatementReader } from '../../sql/statements.ts'
 import { BadInput, type Records } from '../bad-input.ts'
 import type { Line } from '../files/text.ts'
 
-/** Texts from this length on go beside a statement that is too long with them. */
+/** In an oversized statement, string literals of at least this length become parameters. */
 const LIFTED_LENGTH = 100
 const SMALLER = 'fewer rows in one statement or transaction; look for a quote that is not closed'
-/** Comments, and what pg_dump says to psql alone. */
+/** Comments, and pg_dump's commands for psql. */
 const PASSED_LINES = /^(?:\s*(?:--|\\(?:un)?restrict )[^\n]*(?:\n|$))+/
-/** What pg_dump says to PostgreSQL alone. It names its tables in full, and ids that are made here have no sequence. */
+/** pg_dump's PostgreSQL-only statements. It qualifies all table names, and generated IDs here use no sequence. */
 const PASSED_STATEMENTS = [
   /^SELECT pg_catalog\.(?:set_config\('search_path', '',|setval\()/,
   /^SET (?:\w+_timeout = 0|client_encoding = 'UTF8'|standard_conforming_strings = on);$/,
   /^SET (?:check_function_bodies|xmloption|client_min_messages|row_security|default_table\w+) = /,
 ]
 const BY_CSV = 'each table as CSV, and kvorum import FILE --table NAME --create'
-/** By their first line. Their statements are not ours, and MySQL's texts have escapes that would be misread. */
+/** Recognized by their first line. Their dialects differ, and MySQL's string escapes would be misread. */
 const OTHER_DUMPS: readonly (readonly [RegExp, string, string])[] = [
   [/^PRAGMA foreign_keys=OFF;/, 'SQLite', 'sqlite3 -header -csv'],
   [/^(?:-- (?:MySQL|MariaDB) dump |\/\*M?!\d+)/, 'MySQL', 'a client'],
@@ -34,7 +34,7 @@ export interface Statement {
   readonly text: string
   readonly params: readonly string[]
   readonly parsed: readonly ParsedStatement[]
-  /** As the last USE has said. */
+  /** The namespace set by the last USE. */
   readonly namespace: string
 }
 
@@ -47,7 +47,7 @@ export async function* statementsIn(lines: Records<Line>): Records<Statement> {
     const passed = PASSED_LINES.exec(piece.text)?.[0] ?? ''
     const text = piece.text.slice(passed.length).trimStart()
     const place = piece.line + piece.text.slice(0, piece.text.length - text.length).split('\n').length - 1
-    // The lines behind it are no SQL.
+    // The lines that follow are data, not SQL.
     if (/^COPY\b[^;]*\bFROM stdin\b/i.test(text)) {
       throw new BadInput(
         'COPY is not supported',
@@ -116,12 +116,12 @@ function read(given: string, place: number, namespace: string): Statement | BadI
   }
 }
 
-/** A statement is told by its first line, where an import can go on; `line` counts from there. */
+/** Errors are reported at a statement's first line, where an import can resume. `line` is relative to it. */
 export function withLine(message: string, place: number, line: number): string {
   return line > 1 ? `line ${place + line - 1}: ${message}` : message
 }
 
-/** A row may be larger than the text of a request; its parameters may, too. */
+/** Moves long strings into parameters, which, like a row, may exceed the limit for SQL text. */
 function withoutTexts(sql: string, params: string[]): string {
   const tokens = new Tokens()
   tokens.read(sql)

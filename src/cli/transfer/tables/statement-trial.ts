@@ -1,6 +1,6 @@
 /**
- * The dry run of a file of SQL. The cluster tries INSERTs and takes them back, as long as nothing in front of them
- * would have changed what they meet. Values for tables that the file itself makes are checked here.
+ * The dry run of a SQL file. The cluster executes INSERTs and rolls them back, as long as no earlier statement would
+ * have changed their outcome. Values for tables that the file itself creates are validated locally.
  */
 import { SqlFailure } from '../../../sql/errors/failure.ts'
 import { placeOf } from '../../../sql/parser/place.ts'
@@ -14,16 +14,16 @@ import { runSql, type SqlRefusal } from './sql-requests.ts'
 import type { Statement } from './statement-file.ts'
 import { type Column, findTable, plainColumn } from './table.ts'
 
-/** They take nothing out of the way of an INSERT. */
+/** Statements that cannot remove an obstacle to an INSERT. */
 const HARMLESS = new Set(
   'insert,select,set,begin,commit,use namespace,create namespace,alter namespace,create table,create index'.split(
     ',',
   ),
 )
-/** What a number that is written bare can be checked against here. */
+/** The types against which an unquoted number can be validated locally. */
 const BARE_NUMBERS = new Set(['smallint', 'int', 'bigint', 'float', 'double', 'decimal', 'uuid'])
 
-/** The rows of INSERT … VALUES; null of every other statement. */
+/** The rows of INSERT … VALUES, or null for any other statement. */
 export function valueRows(
   parsed: ParsedStatement | undefined,
 ): readonly (readonly ExpressionSyntax[])[] | null {
@@ -88,7 +88,7 @@ function keyOf(table: QualifiedName, used: string): string {
   return Object.values(nameOf(table, used)).join('.').toLowerCase()
 }
 
-/** Throws BadInput, whose place is a token. */
+/** Throws BadInput, whose position is that of a token. */
 function checkValues(insert: InsertSyntax, parsed: ParsedStatement, all: readonly Column[]): void {
   const named = insert.columns.map(({ text, at }) => {
     const column = all.find(({ name }) => name === text.toLowerCase())

@@ -1,4 +1,4 @@
-/** Rows on their way out, as text that SQL reads again: those of a table page by page, those of a query at once. */
+/** The row source of an export, in SQL text form. A table is read in pages, and a query in one request. */
 import { type Json, JsonNumber, writeJson } from '../../../lib/exact-json.ts'
 import { printName } from '../../../sql/expression/print.ts'
 import { parse } from '../../../sql/parser/parse.ts'
@@ -11,9 +11,9 @@ import type { Task } from '../task.ts'
 import { resultOf, runSql, type Text, textsOf, typeIn } from './sql-requests.ts'
 import { type Column, plainColumn, type Table, tableText } from './table.ts'
 
-/** Nothing says how long rows are before some were read. */
+/** The first page is small, because the size of the rows is not known yet. */
 const FIRST_PAGE_ROWS = 100
-/** Without a primary key each page costs a pass through the table. */
+/** Without a primary key, each page costs a full table scan. */
 const PAGES = { keyed: { rows: 20_000, bytes: 2e6 }, keyless: { rows: 100_000, bytes: 8e6 } } as const
 const READS = new Set(['select', 'show', 'describe'])
 const TIME_KINDS = new Set(['timestamp', 'datetime', 'date', 'time'])
@@ -29,8 +29,8 @@ export function tableRows(task: Task, table: Table): Rows {
 }
 
 /**
- * Each page goes on behind the last row. With a key (a, b) that is `a = last AND b > last` until there are no more,
- * then `a > last`: conditions that the key leads to, which `(a, b) > (…)` is not.
+ * Keyset pagination. With a key (a, b), it reads `a = last AND b > last` until exhausted, then `a > last`. These
+ * conditions can use the primary key, unlike `(a, b) > (…)`.
  */
 async function* pagesOf({ link, tally, listener }: Task, table: Table): Rows['pages'] {
   const { columns, primaryKey } = table
@@ -84,7 +84,7 @@ export async function queryRows({ link, tally }: Task, sql: string): Promise<Row
   return { columns, primaryKey: [], pages: pages() }
 }
 
-/** An export changes nothing, and so may be asked again. */
+/** The query must be read-only, so that it is safe to retry. */
 function checkQuery(sql: string): void {
   let kinds: readonly string[]
   try {

@@ -1,4 +1,4 @@
-/** What the cluster says of a table, asked so that everybody who may read it gets an answer. */
+/** Table introspection, using only queries that any user who may read the table can run. */
 import { suggestion } from '../../../lib/suggest.ts'
 import { printName } from '../../../sql/expression/print.ts'
 import type { SqlType } from '../../../sql/types/sql-type.ts'
@@ -16,9 +16,9 @@ export interface Column {
   readonly name: string
   readonly type: SqlType
   readonly isNullable: boolean
-  /** As SQL. */
+  /** The default, as a SQL expression. */
   readonly default: string | null
-  /** Of a VARCHAR; 0: any. */
+  /** The length limit of a VARCHAR, or 0 for none. */
   readonly maxLength: number
 }
 
@@ -27,7 +27,7 @@ export interface Table extends TableName {
   readonly primaryKey: readonly string[]
 }
 
-/** Names are the same whatever their capitals. */
+/** Names are case-insensitive. */
 const OF_TABLE = 'lower(table_schema) = lower($1) AND lower(table_name) = lower($2)'
 
 export function tableNamed(text: string): TableName {
@@ -48,7 +48,7 @@ export function plainColumn(name: string, type: SqlType): Column {
   return { name, type, isNullable: true, default: null, maxLength: 0 }
 }
 
-/** Null: there is none, as far as this user may know. */
+/** Returns null if the table does not exist or is not visible to this user. */
 export async function findTable(link: ClusterLink, wanted: TableName): Promise<Table | null> {
   const facts = await textsOf(
     link,

@@ -1,4 +1,4 @@
-/** Imports and exports in the process of a test, with files in a folder of its own. */
+/** A test fixture that runs imports and exports in-process, with files in a directory of its own. */
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Connection } from '../../../client/connection.ts'
@@ -13,14 +13,14 @@ import type { ExportSummary, ImportSummary } from '../summary.ts'
 import { textsOf } from '../tables/sql-requests.ts'
 import type { Listener, Surroundings } from '../task.ts'
 
-/** Nobody looks on, and nobody interrupts, but for what is given. */
+/** A context that is silent and never interrupted, apart from the given overrides. */
 export function surroundingsOf(listener: Partial<Listener> = {}, stop?: AbortSignal): Surroundings {
   const never = new AbortController().signal
   const silent = { progress: () => {}, note: () => {}, error: () => {} }
   return { stop: stop ?? never, abort: never, listener: { ...silent, ...listener } }
 }
 
-/** Follows the Redis at `url`; settles when its snapshot is in. `stop` is Ctrl-C, and gives what came of it. */
+/** Follows the Redis at `url`, and resolves after its snapshot. `stop` acts as Ctrl-C and returns the summary. */
 export async function follow(
   url: string,
   target: TargetOptions,
@@ -53,7 +53,7 @@ export class Workbench {
     return join(this.folder, name)
   }
 
-  /** Gives its path. */
+  /** Returns the file's path. */
   write(name: string, content: string | Buffer): string {
     writeFileSync(this.path(name), content)
     return this.path(name)
@@ -75,7 +75,7 @@ export class Workbench {
     return runExport(this.path(name), options, this.target, surroundings)
   }
 
-  /** The rows of its first result. */
+  /** Returns the rows of the first result. */
   async sql(text: string, ...params: string[]): Promise<readonly (readonly unknown[])[]> {
     const link = await ClusterLink.open(this.target, surroundingsOf())
     try {
@@ -86,13 +86,13 @@ export class Workbench {
   }
 }
 
-/** What a summary says went wrong, one text for each. */
+/** The failures in a summary, one string each. */
 export function troubleOf({ errors, stopped }: ImportSummary): string[] {
   const told = errors.map(({ line, row, offset, message }) => `${line ?? row ?? offset ?? '-'}: ${message}`)
   return stopped === null || errors.length > 0 ? told : [stopped.reason]
 }
 
-/** All that Redis' commands tell of the keys of some databases, by `database:key`; read by no code of an export. */
+/** The full state of the keys in `databases`, by `database:key`, read without any export code. */
 export async function keysIn(connection: Connection, databases = [0, 3]): Promise<Record<string, unknown>> {
   const found: Record<string, unknown> = {}
   for (const database of databases) {
