@@ -1,4 +1,4 @@
-/** The effect that errors state over HTTP, and what the client and the command line make of it. */
+/** Tests of the outcome that HTTP errors report, and of how the client and the CLI handle it. */
 import assert from 'node:assert/strict'
 import { after, before, test } from 'node:test'
 import { connect } from '../client/client.ts'

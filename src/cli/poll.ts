@@ -1,7 +1,7 @@
-/** Waiting for something outside this program to become true, by asking again and again. */
+/** Polling helper for conditions outside this process. */
 import { setTimeout as pause } from 'node:timers/promises'
 
-/** Asks every `intervalMs` until the answer is not null; null when `timeoutMs` has passed first. */
+/** Calls `probe` every `intervalMs` until it returns non-null. Returns null after `timeoutMs`. */
 export async function poll<T>(
   timing: { readonly timeoutMs: number; readonly intervalMs: number },
   ask: () => Promise<T | null> | T | null,

@@ -1,4 +1,4 @@
-/** The verbs of `kvorum` with their arguments and help: every help text begins with real examples. */
+/** The command tree of `kvorum`: global options, subcommands and help. Every help text begins with examples. */
 import { Command, Option } from 'commander'
 import { packageVersion } from '../server/package-file.ts'
 import { addBackupCommands } from './backup/commands.ts'
@@ -30,7 +30,7 @@ export function buildProgram(): Command {
     .version(packageVersion(), '-V, --version', 'Print the version.')
     .helpOption('-h, --help', 'Print help.')
     .helpCommand('help [command]', 'Print help for a command.')
-    // Groups of verbs keep that one; the program's own knows the commands of Redis, too.
+    // Command groups inherit the help command above. The top level has its own, which also covers Redis commands.
     .helpCommand(false)
     .addOption(
       new Option(
@@ -85,7 +85,7 @@ export function buildProgram(): Command {
   return inheritSettings(program)
 }
 
-/** The program takes its options wherever they stand; a verb that declares one of them as well gets its value. */
+/** The root parses its options at any position, so copy their values to a subcommand that declares them too. */
 function handDown(program: Command, verb: Command): void {
   for (const option of verb.options) {
     const name = option.attributeName()
@@ -105,7 +105,7 @@ function exitStatusHelp(): string {
   return ['Exit status:', ...lines].join('\n')
 }
 
-/** Subcommands made before exitOverride reached them would end the process by themselves. */
+/** Subcommands that did not inherit exitOverride would exit the process themselves. */
 function inheritSettings(command: Command): Command {
   for (const child of command.commands) {
     child.exitOverride()

@@ -1,4 +1,4 @@
-/** What a progress bar says, and that it says nothing where nobody looks. */
+/** Tests of the progress bar's text, and that it prints nothing to a pipe. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { bytesText, ProgressBar, progressLine } from './progress.ts'

@@ -1,9 +1,9 @@
-/** How far something is that takes its time: one line on a terminal, and nothing where no one looks, as in a pipe. */
+/** Progress bar for long operations: one line on a terminal, and no output otherwise. */
 
 const STEP_MS = 100
 const CLEAR = '\r\x1b[K'
 const BAR_WIDTH = 24
-/** Before that nobody can say how long the rest takes. */
+/** The remaining time is estimated only after this long. */
 const ESTIMATE_MS = 2_000
 const UNITS = ['bytes', 'kB', 'MB', 'GB', 'TB'] as const
 
@@ -16,24 +16,24 @@ export class ProgressBar {
   readonly #sinceMs = performance.now()
   #shownMs = Number.NEGATIVE_INFINITY
 
-  /** `label` says what is done: 'Copying'. `textOf` writes amounts, which are bytes when it is not given. */
+  /** `label` names the activity, such as 'Copying'. `textOf` formats amounts, which are bytes by default. */
   constructor(label: string, terminal: Terminal = process.stderr, textOf = bytesText) {
     this.#label = label
     this.#terminal = terminal
     this.#textOf = textOf
   }
 
-  /** Call it as often as there is something new. `total` 0: not known. */
+  /** May be called on every update; redraws are throttled. A `total` of 0 means unknown. */
   show(done: number, total: number): void {
     const nowMs = performance.now()
     if (this.#terminal.isTTY !== true || nowMs - this.#shownMs < STEP_MS) return
     this.#shownMs = nowMs
     const line = progressLine(this.#label, { done, total, ms: nowMs - this.#sinceMs }, this.#textOf)
-    // A line that wraps would stay.
+    // Truncate, because a wrapped line could not be erased.
     this.#terminal.write(CLEAR + line.slice(0, (this.#terminal.columns || 80) - 1))
   }
 
-  /** The line is gone: before anything else is written there, and at the end. */
+  /** Erases the line. Call it before any other output, and at the end. */
   clear(): void {
     if (this.#shownMs > 0) this.#terminal.write(CLEAR)
     this.#shownMs = Number.NEGATIVE_INFINITY

@@ -1,9 +1,9 @@
-/** The checkout this program was built from: for documents and tests about the sources, not for a running node. */
+/** Locates the source checkout, for doc generation and tests. A running node must not use it. */
 import { existsSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 
-/** The nearest folder above the compiled code that holds package.json and src/; throws in an installed package. */
+/** The nearest ancestor directory that holds package.json and src/. Throws in an installed package. */
 export function projectRoot(): string {
   let folder = dirname(fileURLToPath(import.meta.url))
   while (!existsSync(join(folder, 'package.json')) || !existsSync(join(folder, 'src'))) {

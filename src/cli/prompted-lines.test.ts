@@ -1,4 +1,4 @@
-/** Lines at a prompt when the input ends early, and when they come before the prompt does. */
+/** Tests of prompted input that ends early or arrives before the prompt. */
 import assert from 'node:assert/strict'
 import { createInterface } from 'node:readline'
 import { PassThrough } from 'node:stream'
@@ -11,7 +11,7 @@ test('input that ends while a line is being answered loses none of its lines, an
   const output = new PassThrough()
   const lines = createInterface({ input, output })
   const ended = new Promise((resolve) => lines.once('close', resolve))
-  // A stream of the test's own would hand the lines over at once; a real one does so in a later turn.
+  // A real stream delivers the lines in a later event-loop iteration, so the test does too.
   setImmediate(() => input.end('one\ntwo\nthree'))
   const seen: string[] = []
   for await (const line of promptedLines(lines, () => turn('> '))) {

@@ -1,7 +1,9 @@
-/** Lines that somebody types at a prompt or pipes in, none lost when the input ends while one is being answered. */
+/**
+ * Line reader with a prompt, for typed or piped input. No line is lost if the input ends while one is being handled.
+ */
 import type { Interface } from 'node:readline'
 
-/** Each line of `lines` in turn, which it closes at the end; `prompt` gives the text to ask for the next one with. */
+/** Yields each line and closes `lines` at the end. `prompt` returns the prompt for the next line. */
 export async function* promptedLines(
   lines: Interface,
   prompt: () => string | Promise<string>,
@@ -12,10 +14,10 @@ export async function* promptedLines(
   })
   const ask = async (): Promise<void> => {
     lines.setPrompt(await prompt())
-    // A closed interface still gives the lines that it has read, but throws when it is to show a prompt.
+    // A closed interface still yields its buffered lines, but prompt() throws.
     if (isOpen) lines.prompt()
   }
-  // Made before anything is awaited: lines that come earlier would be nobody's.
+  // Create the iterator before the first await, or lines that arrive earlier would be lost.
   const typed = lines[Symbol.asyncIterator]()
   try {
     await ask()

@@ -1,4 +1,4 @@
-/** `npm run docs`: writes the generated parts of the documents. */
+/** Entry point of `npm run docs`, which rewrites the generated sections of the docs. */
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { print } from './exit.ts'

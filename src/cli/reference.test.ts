@@ -1,4 +1,4 @@
-/** The documents say what the tables in the code say. */
+/** Tests that the generated sections of the docs match the tables in the code. */
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'

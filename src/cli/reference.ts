@@ -1,6 +1,6 @@
 /**
- * The parts of the documents that are made from tables in the code: settings, command line, errors, limits. Each stands
- * in its document between two marks; `npm run docs` writes them, a test compares them.
+ * Generator of the reference docs (settings, CLI, errors, limits) from tables in the code. Each section sits between
+ * two markers in its document. `npm run docs` writes them, and a test checks that they are current.
  */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -36,7 +36,7 @@ const SECTIONS: Readonly<Record<string, () => string>> = {
   'sql aggregates': aggregateTable,
 }
 
-/** Every document with generated parts, by its path in the project. */
+/** Every document with generated sections, by its path in the project. */
 export const GENERATED_DOCUMENTS = [
   'docs/reference/configuration.md',
   'docs/reference/cli.md',
@@ -51,7 +51,7 @@ export const GENERATED_DOCUMENTS = [
 const SETTING_FLAGS = new Set<string | undefined>(settingRows().map(([, { flag }]) => `--${flag}`))
 const MARKED = /<!-- begin generated: (.+?) -->\n[\s\S]*?<!-- end generated -->/g
 
-/** The document with its generated parts made anew. Throws for a mark whose section does not exist. */
+/** Returns the document with its sections regenerated. Throws if a marker names an unknown section. */
 export function regenerate(document: string): string {
   return document.replace(MARKED, (_whole, name: string) => {
     const section = SECTIONS[name]
@@ -79,7 +79,7 @@ function environment(setting: Setting<unknown>): string {
   return setting.secret ? `${code(name)}, ${code(`${name}_FILE`)}` : code(name)
 }
 
-/** One section per verb that does something; groups only lead to their verbs. */
+/** One section per runnable subcommand. Command groups get none. */
 function commandSections(command: Command, parents: string): string {
   const path = `${parents}${parents === '' ? '' : ' '}${command.name()}`
   // A group does nothing by itself, and has no options.
@@ -95,7 +95,7 @@ function commandSection(command: Command, path: string): string {
     return argument.required ? `<${name}>` : `[${name}]`
   })
   const title = isRoot ? 'Options of every command' : `\`${[path, ...words].join(' ')}\``
-  // The table of settings has a page of its own.
+  // Node settings have their own page.
   const isNodes = command.options.some(({ long }) => long === '--config')
   const options = isNodes ? command.options.filter(({ long }) => !SETTING_FLAGS.has(long)) : command.options
   const lines = options.filter((option) => !option.hidden).map(optionLine)
@@ -139,7 +139,7 @@ function errorTable(): string {
   )
 }
 
-/** Meanings are the comments above the rows of the table in the source. */
+/** The descriptions are the doc comments in protocol/limits.ts. */
 function limitTable(): string {
   const source = readFileSync(join(projectRoot(), 'src', 'protocol', 'limits.ts'), 'utf8')
   const meanings = commentsByProperty(source)
@@ -158,7 +158,7 @@ function limitValue(name: string, value: number): string {
   return name.endsWith('Ms') ? `${value} ms` : String(value)
 }
 
-/** A comment holds for the properties that follow it, until the next comment. */
+/** A comment applies to the properties that follow it, up to the next comment. */
 export function commentsByProperty(source: string): Map<string, string> {
   const found = new Map<string, string>()
   let comment = ''

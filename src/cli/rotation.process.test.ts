@@ -1,4 +1,4 @@
-/** R19 with real processes: secrets and certificates change while everything runs. */
+/** Tests of R19 with real processes: secrets and certificates rotate without downtime. */
 import assert from 'node:assert/strict'
 import { createPrivateKey } from 'node:crypto'
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -26,7 +26,7 @@ after(() => {
   authority.remove()
 })
 
-/** Writes the configuration file of a node and gives its path. */
+/** Writes a node's configuration file and returns its path. */
 function configure(name: string, settings: Record<string, string>): string {
   const path = join(folder, `${name}.toml`)
   const lines = Object.entries(settings).map(([key, value]) => `${key} = '${value}'\n`)
@@ -45,7 +45,7 @@ function tlsSettings(name: string): Record<string, string> {
   return { tls_cert: at(`${name}.crt`), tls_key: at(`${name}.key`), tls_ca: at('ca.crt') }
 }
 
-/** SIGHUP, and waits until the node has said what came of it. */
+/** Sends SIGHUP and waits for the node to log the result. */
 async function reload(node: NodeProcess): Promise<string> {
   const from = node.output.length
   node.signal('SIGHUP')
@@ -55,7 +55,7 @@ async function reload(node: NodeProcess): Promise<string> {
   )
 }
 
-/** Connects, counts a few times, parts, and begins anew, at one node after the other, until it is stopped. */
+/** A client that connects, increments a few times and disconnects, at each node in turn, until stopped. */
 class Worker {
   readonly #nodes: readonly NodeProcess[]
   readonly #password: () => string
@@ -100,7 +100,7 @@ async function rotate(cluster: TestCluster): Promise<void> {
     assert.match(await reload(node), /Reload: changed/)
   }
   await change(n3, secrets(NEW, OLD))
-  // It knows the new secret, the others do not: they must still let it in.
+  // Only this node uses the new secret. The others must still accept it.
   await n3.kill()
   await n3.restart()
   for (const node of [n1, n2]) await change(node, secrets(NEW, OLD))
@@ -110,7 +110,7 @@ async function rotate(cluster: TestCluster): Promise<void> {
     workers.every((worker, i) => worker.rounds > (rounds[i] ?? 0) + 2),
   )
   for (const node of cluster.nodes) await change(node, secrets(NEW))
-  // And between nodes that know nothing but the new one.
+  // Restart again, now that all nodes know only the new secret.
   await n3.kill()
   await n3.restart()
   for (const worker of workers) worker.isStopped = true
@@ -149,7 +149,7 @@ describe('SIGHUP', () => {
   })
 })
 
-/** SHA-256 of the certificate that a node shows now. */
+/** SHA-256 of the certificate that a node currently presents. */
 function shown(node: NodeProcess): Promise<string> {
   return new Promise((resolve, reject) => {
     const { redisPort: port } = node.options
@@ -161,7 +161,7 @@ function shown(node: NodeProcess): Promise<string> {
   })
 }
 
-/** A new certificate is shown to those who come; those who are here stay; a bad one changes nothing. */
+/** New connections get the new certificate, existing ones stay open, and an invalid certificate is ignored. */
 async function certificates(node: NodeProcess): Promise<void> {
   const standing = await node.connect(NEW.password)
   const before = await shown(node)
@@ -190,7 +190,7 @@ async function certificates(node: NodeProcess): Promise<void> {
   assert.ok(existsSync(cert))
 }
 
-/** What cannot change is named, what is wrong changes nothing, and nothing new is said to be so. */
+/** A reload names settings that need a restart, ignores an invalid file, and reports when nothing has changed. */
 async function settings(node: NodeProcess): Promise<void> {
   const present = { ...secrets(NEW), ...tlsSettings(node.name) }
   assert.match(await reload(node), /Reload: nothing has changed/)
@@ -221,8 +221,8 @@ describe('a password', () => {
   })
 
   /**
-   * Many wrong ones at once: most are not looked at, on either port; another address is not concerned. What an address
-   * may try grows with time, so a new one is taken until a round was not held up.
+   * A burst of wrong passwords is throttled on both ports, and other addresses are unaffected. An address's allowance
+   * refills over time, so this retries with a new address until a round runs without a stall.
    */
   async function guess(node: NodeProcess): Promise<void> {
     let address = 1
@@ -239,7 +239,7 @@ describe('a password', () => {
     assert.deepEqual(await login(node, '127.0.0.2', 'hunter2'), ['+OK'])
   }
 
-  /** Gives the passwords over one connection from that address; the replies. */
+  /** Tries the passwords over one connection from that address and returns the replies. */
   function login(node: NodeProcess, localAddress: string, ...passwords: string[]): Promise<string[]> {
     return new Promise((resolve, reject) => {
       let text = ''
@@ -306,7 +306,7 @@ describe('--tls-crl', () => {
     })
   })
 
-  /** A TLS connection: asks and answers, the session to resume, all that came until its end. */
+  /** Opens a TLS connection that exposes requests, the session to resume, and everything received until it closes. */
   async function handshake(port: number, options: ConnectionOptions) {
     const socket = connectTls({ host: '127.0.0.1', port, ...options })
     let text = ''
@@ -355,7 +355,7 @@ describe('--tls-clients required', () => {
     foreign.remove()
   })
 
-  /** What a TLS client is told before the connection ends. */
+  /** What a TLS client receives before the connection ends. */
   function answer(port: number, options: { cert?: Buffer; key?: Buffer }): Promise<string> {
     return new Promise((resolve) => {
       let text = ''

@@ -1,4 +1,4 @@
-/** The HTTP ports of a cluster as the command line uses them: the client's failover over keep-alive connections. */
+/** Connection pool for a cluster's HTTP ports: the client's failover over keep-alive connections. */
 import { Agent } from 'node:http'
 import { Agent as SecureAgent } from 'node:https'
 import { KvorumError } from '../client/link/error.ts'

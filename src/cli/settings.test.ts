@@ -1,11 +1,11 @@
-/** The table of settings: no row is only read, checked and shown. */
+/** Tests that every setting is actually used, and not only parsed and printed. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { settings } from '../server/config-settings.ts'
 import { readSources } from '../testing/source-tree.ts'
 import { projectRoot } from './project-root.ts'
 
-/** Where doors and node name the settings that they take. */
+/** The files in which the frontends and the node declare the settings that they use. */
 const USERS = ['src/frontends/settings/config.ts', 'src/node/node-options.ts']
 
 test('every setting reaches what it is a setting of', () => {

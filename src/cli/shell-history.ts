@@ -1,4 +1,4 @@
-/** The shell's history: newest first, in a file that only its owner can read, without lines that carry passwords. */
+/** Shell history file: newest line first, readable only by its owner, and without lines that contain passwords. */
 import { readFileSync, writeFileSync } from 'node:fs'
 
 const SECRET_LINE = /^\s*(auth|hello|config\s+set|migrate|acl)\b/i
@@ -13,7 +13,7 @@ export function loadHistory(path: string): string[] {
   }
 }
 
-/** Best effort: a home that cannot be written must not disturb the session. `secret`: which lines carry passwords. */
+/** Best effort: an unwritable home directory must not end the session. Lines that match `secret` are omitted. */
 export function saveHistory(path: string, history: readonly string[], secret = SECRET_LINE): void {
   try {
     writeFileSync(path, `${history.filter((line) => !secret.test(line)).join('\n')}\n`, { mode: 0o600 })

@@ -1,6 +1,6 @@
-/** Quotes what goes into a command that a user is told to give. */
+/** Shell quoting for the commands that messages suggest. */
 
-/** For a shell: one word, whatever is in it. */
+/** Quotes the text, if necessary, so that a shell reads it as one word. */
 export function shellWord(text: string): string {
   return /^[\w@%+=:,./-]+$/.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`
 }

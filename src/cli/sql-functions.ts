@@ -1,11 +1,11 @@
-/** The tables of docs/sql-functions.md, made from the table of functions that expressions are bound with. */
+/** Generator of the tables in docs/sql-functions.md, from the function table that expressions are bound against. */
 
 import { aggregateFunctions } from '../sql/functions/aggregates.ts'
 import type { Parameter, Signature, SqlFunction } from '../sql/functions/function.ts'
 import { functionGroups } from '../sql/functions/table.ts'
 import { code, table } from './markdown.ts'
 
-/** What stands for more than one type. */
+/** Names for parameters that accept more than one type. */
 const WORDS: Readonly<Partial<Record<Parameter, string>>> = {
   whole: 'WHOLE',
   any: 'ANY',
@@ -13,7 +13,7 @@ const WORDS: Readonly<Partial<Record<Parameter, string>>> = {
   same: 'SAME',
 }
 
-/** Forms of the syntax are told beside: they have no names to call. */
+/** Special syntax forms have no function name and are documented separately. */
 export function functionTables(): string {
   return functionGroups
     .map(({ title, functions }) => {
@@ -27,7 +27,7 @@ export function aggregateTable(): string {
   return table(['', 'Gives', 'Also called'], rowsOf(aggregateFunctions))
 }
 
-/** One row for each name, whatever types it takes. */
+/** One row per name, covering all of its overloads. */
 function rowsOf(functions: readonly Pick<SqlFunction, 'names' | 'signatures'>[]): string[][] {
   const rows = new Map<string, { calls: string[]; results: Set<string>; others: string }>()
   for (const { names, signatures } of functions) {
@@ -70,7 +70,7 @@ function parameterText(parameter: Parameter): string {
   return WORDS[parameter] ?? parameter.toUpperCase()
 }
 
-/** Of a signature as it is written in the table. */
+/** The result type, read from the signature's text. */
 function resultText({ text, parameters }: Signature): string {
   const result = text.split('->')[1]?.trim() ?? ''
   if (result === 'first') return parameterText(parameters[0] ?? 'any')

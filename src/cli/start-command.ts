@@ -1,4 +1,4 @@
-/** `kvorum start`: one node in this process. Its flags are the table of settings; the checks are the server's. */
+/** `kvorum start`: runs one node in this process. Its flags come from the settings table; the server validates them. */
 import { readFileSync } from 'node:fs'
 import { type Command, Option } from 'commander'
 import {
@@ -33,7 +33,7 @@ export function addStartCommand(program: Command): void {
   ])
 }
 
-/** An option for everything that a node can be told. */
+/** Adds an option for every node setting. */
 export function addSettingOptions(command: Command): void {
   command.option(
     '--config <FILE>',
@@ -66,7 +66,7 @@ async function startNode(options: Readonly<Record<string, string | boolean>>): P
   tellConsoleOf(config)
 }
 
-/** Of the options that commander has read; notes say what VikDB's flags became. */
+/** Converts commander's options to flags, and prints notes about translated VikDB flags. */
 export function flagsOf(options: Readonly<Record<string, string | boolean>>): Record<string, string> {
   const given: Record<string, string> = {}
   for (const [name, value] of Object.entries(options)) given[toFlag(name)] = String(value)
@@ -79,7 +79,7 @@ export function sourcesOf(flags: Readonly<Record<string, string>>): ConfigSource
   return { flags, env: process.env, readFile: (path) => readFileSync(path) }
 }
 
-/** From all sources as they are now, and the data folder; throws ConfigError. */
+/** Resolves the configuration from all current sources and the data directory. Throws ConfigError. */
 function resolve(flags: Readonly<Record<string, string>>): ResolvedConfig {
   return namedByFolder(resolveConfig(sourcesOf(flags)))
 }
@@ -97,7 +97,7 @@ function configure(flags: Readonly<Record<string, string>>): NodeConfig {
   }
 }
 
-/** commander hands options over by their camel-case names. */
+/** Commander passes options by their camel-case names. */
 function toFlag(name: string): string {
   return name.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)
 }

@@ -1,4 +1,4 @@
-/** VikDB's command lines, word for word. */
+/** Tests that VikDB's command lines work verbatim. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { translated, withTwoDashes } from './start-flags.ts'

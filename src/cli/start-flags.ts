@@ -1,9 +1,6 @@
-/**
- * Flags of `kvorum start` in the forms that VikDB's users type: with one dash, and under VikDB's names. Pure: words in,
- * words out.
- */
+/** VikDB compatibility for `kvorum start`: single-dash flags and VikDB's flag names. All functions are pure. */
 
-/** Flags that go under another name here, and what they become. */
+/** VikDB flags that have another name here, with their help texts. */
 export const otherFlags = {
   'replication-port': 'Port for the other nodes: --peer-port.',
   'memtable-max-size': 'Size in bytes at which a memtable is flushed: --memtable-bytes.',
@@ -11,12 +8,12 @@ export const otherFlags = {
   'sstable-dir': 'Tables lie in the data folder, which is DIR.kvorum when --wal-path is not given either.',
 } as const
 
-/** The least that --memtable-bytes takes. */
+/** The minimum of --memtable-bytes. */
 const MEMTABLE_BYTES_MIN = 64 * 1024
-/** Options of `kvorum` itself that take the next word as their value. */
+/** Global options that take the next word as their value. */
 const VALUED = new Set(['-u', '--url', '-n', '--node', '--user', '--timeout', '--cacert', '--cert', '--key'])
 
-/** `argv` with the second dash wherever one of `names` was given with one, behind `start` or `config check`. */
+/** Adds the second dash to single-dash flags in `names` that follow `start` or `config check`. */
 export function withTwoDashes(argv: readonly string[], names: ReadonlySet<string>): string[] {
   const verbAt = indexOfVerb(argv)
   const isNodes = argv[verbAt] === 'start' || (argv[verbAt] === 'config' && argv[verbAt + 1] === 'check')
@@ -27,14 +24,14 @@ export function withTwoDashes(argv: readonly string[], names: ReadonlySet<string
   })
 }
 
-/** The first word behind the program that is neither an option nor its value; `--` is such a word. */
+/** The index of the first argument that is neither an option nor an option's value. `--` counts as one. */
 export function indexOfVerb(argv: readonly string[]): number {
   let at = 2
   while (argv[at]?.startsWith('-') === true && argv[at] !== '--') at += VALUED.has(argv[at] as string) ? 2 : 1
   return at
 }
 
-/** Flags by name without dashes, VikDB's replaced by this program's; `notes` say what that means. */
+/** Replaces VikDB's flags with ours. Keys have no dashes in front. `notes` explain the effects to the user. */
 export function translated(flags: Readonly<Record<string, string>>): {
   readonly flags: Record<string, string>
   readonly notes: readonly string[]

@@ -1,4 +1,4 @@
-/** Plain tables: columns as wide as their widest cell, two spaces between them. */
+/** Plain-text table formatting: each column is as wide as its widest cell, with two spaces between columns. */
 
 export function formatTable(head: readonly string[], rows: readonly (readonly string[])[]): string {
   const all = [head, ...rows]

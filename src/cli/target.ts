@@ -1,7 +1,7 @@
 /**
- * Which server a command talks to: -u URL, -n NODE of the local cluster, KVORUM_URL, or whatever runs on this machine.
- * KVORUM_HOST and KVORUM_REDIS_PORT, which tell a node where to listen, tell it here too, as in a container. Any node
- * serves every request, so several candidates are tried in turn.
+ * Server selection for a command: -u URL, -n NODE of the local cluster, KVORUM_URL, or a node on this machine.
+ * KVORUM_HOST and KVORUM_REDIS_PORT, which set a node's listen address, apply here too, as in a container. Any node
+ * serves any request, so the candidates are tried in order.
  */
 import { readFileSync } from 'node:fs'
 import { Connection, ConnectionError, type ConnectOptions } from '../client/connection.ts'
@@ -29,19 +29,19 @@ import { CliError, exitCodes, note } from './exit.ts'
 export interface TargetOptions {
   readonly url?: readonly string[]
   readonly node?: string
-  /** In the place of the one that a URL names. */
+  /** Overrides the user in a URL. */
   readonly user?: string
   /** Milliseconds. */
   readonly timeout?: number
-  /** TLS whatever the URL says. */
+  /** Use TLS regardless of the URL's scheme. */
   readonly tls?: boolean
-  /** Paths of PEM files: the authority of the servers, and this client's own certificate. */
+  /** Paths of PEM files: the servers' CA, and the client's certificate and key. */
   readonly cacert?: string
   readonly cert?: string
   readonly key?: string
 }
 
-/** A server, and the authority that a cluster on this machine has made for itself. */
+/** A server, and the generated CA if it belongs to a local cluster. */
 export interface Candidate {
   readonly server: ServerUrl
   readonly caFile?: string | undefined
@@ -80,7 +80,7 @@ export async function connectTarget(options: TargetOptions, more: ConnectOptions
   throw failure
 }
 
-/** Connects to this one and no other. */
+/** Connects to exactly this candidate. */
 export async function connectCandidate(
   { server, caFile }: Candidate,
   options: TargetOptions,
@@ -97,7 +97,7 @@ export async function connectCandidate(
   })
   if (options.user === undefined || (server.password || (more.password ?? clientPassword())) !== '')
     return connection
-  // Without a password the greeting names no user, and would leave the rights of the default one.
+  // Without a password the handshake names no user, so the connection would keep the default user's privileges.
   await connection.command('AUTH', options.user, '').catch((error: unknown) => {
     connection.close()
     throw error
@@ -105,7 +105,7 @@ export async function connectCandidate(
   return connection
 }
 
-/** Where `connection` leads, for further connections there and to the other members: with login and authority. */
+/** The connection's server with its credentials and CA, for further connections to it or to other members. */
 export function candidateOf(connection: Connection, options: TargetOptions): Candidate {
   const { host, port } = connection.url
   const found = candidates(options).find(({ server }) => server.host === host && server.port === port)
@@ -113,8 +113,8 @@ export function candidateOf(connection: Connection, options: TargetOptions): Can
 }
 
 /**
- * An address that the node at `teller` has told, as it is reached from here. A node that knows no name of its machine
- * says 127.0.0.1: that is where the node was found, and a password sent to this machine would go to a stranger.
+ * Resolves an address advertised by the node at `reporter`. A node that knows no host name advertises 127.0.0.1, which
+ * means its own machine. Connecting to ours instead would send the password to an unrelated server.
  */
 export function placeTold(address: string, teller: HostPort): HostPort | null {
   const place = parseHostPort(address)
@@ -132,7 +132,7 @@ export function clientPassword(): string {
 
 function passwordIn(path: string): string {
   try {
-    // The node with the same file has warned of letters that are not UTF-8, and reads them in the same way.
+    // Decode non-UTF-8 bytes as a node does. A node that reads this file has already warned about them.
     const bytes = readFileSync(path)
     return foreignSecretIn(bytes) ?? secretIn(bytes)
   } catch (error) {
@@ -148,7 +148,7 @@ function usableUrl(text: string): ServerUrl {
   }
 }
 
-/** The HTTP port of a node takes commands as well. */
+/** A node's HTTP port also accepts Redis commands. */
 function asRedisUrl(text: string): string {
   if (!/^https?:\/\//i.test(text) || !URL.canParse(text)) return text
   const { protocol, username, password, hostname, port } = new URL(text)
@@ -160,7 +160,7 @@ function localPort(port: number, host = HOST): Candidate {
   return { server: { host, port, user: '', password: '', database: 0 } }
 }
 
-/** Of the node that is started with this environment. */
+/** The Redis port of a node started with this environment. */
 function ownPort(): Candidate {
   const { KVORUM_HOST = '', KVORUM_REDIS_PORT = '' } = process.env
   const port = /^[1-9]\d{0,4}$/.test(KVORUM_REDIS_PORT) ? Number(KVORUM_REDIS_PORT) : DEFAULT_PORTS.redis
@@ -171,13 +171,13 @@ function hostOfNode(setting: string): string {
   return setting === '' ? HOST : hostFromHere(setting)
 }
 
-/** A node of a cluster on this machine. */
+/** The candidate for a node of the local cluster. */
 export function localNode(node: LocalNode): Candidate {
   const { server } = localPort(node.redisPort)
   return node.caFile === undefined ? { server } : { server: { ...server, tls: true }, caFile: node.caFile }
 }
 
-/** What flags, or the variables of the same names, say of TLS. */
+/** TLS options from flags, or from the corresponding environment variables. */
 export function tlsOptions(options: TargetOptions, caFile?: string): TlsOptions {
   const ca = options.cacert ?? process.env.KVORUM_CACERT ?? caFile
   const cert = options.cert ?? process.env.KVORUM_CERT
@@ -185,7 +185,7 @@ export function tlsOptions(options: TargetOptions, caFile?: string): TlsOptions 
   return { ...pem('ca', ca), ...pem('cert', cert), ...pem('key', key) }
 }
 
-/** What a file holds, and the flag that names it. */
+/** The flag and the expected content of each PEM file. */
 const PEM = {
   ca: ['--cacert', 'certificate'],
   cert: ['--cert', 'certificate'],
@@ -204,7 +204,7 @@ function pem(name: keyof typeof PEM, path: string | undefined): TlsOptions {
   }
 }
 
-/** By the local cluster's layout, or, where none was started from this folder, by the default ports. */
+/** Looks the node up in the local cluster's layout, or uses the default ports if there is none. */
 function nodeNamed(name: string): Candidate {
   const layout = loadLayout(DEFAULT_FOLDER)
   if (layout !== null) return localNode(findNode(layout, name))

@@ -1,4 +1,7 @@
-/** Certificates and keys as people have them: they work, or are told by file, content and the command that converts. */
+/**
+ * Tests of certificate and key file formats: each works, or the error names the file, its content and a conversion
+ * command.
+ */
 import assert from 'node:assert/strict'
 import { createPrivateKey, X509Certificate } from 'node:crypto'
 import { readFileSync, writeFileSync } from 'node:fs'
@@ -20,7 +23,7 @@ const file = (name: string, content: string | Buffer): string => {
   return path
 }
 
-/** Each a form in which the same file comes. */
+/** Different encodings of the same file. */
 const FORMS: Readonly<Record<string, (pem: string) => string | Buffer>> = {
   'a byte order mark': (pem) => `\uFEFF${pem}`,
   'UTF-16': (pem) => Buffer.from(`\uFEFF${pem}`, 'utf16le'),

@@ -1,4 +1,4 @@
-/** What a node finds wrong with its certificate, key and revocation list before it uses them, in words for people. */
+/** Tests of how a node validates its certificate, key and CRL before using them, and of the error messages. */
 import assert from 'node:assert/strict'
 import { createPrivateKey } from 'node:crypto'
 import { readFileSync, writeFileSync } from 'node:fs'

@@ -1,4 +1,4 @@
-/** The network seam over TLS passes the suite that it passes over TCP; and a cluster changes from one to the other. */
+/** Tests of the network seam over TLS: it passes the TCP suite, and a cluster can migrate between TCP and TLS. */
 import assert from 'node:assert/strict'
 import { createConnection } from 'node:net'
 import { after, describe, test } from 'node:test'
@@ -54,7 +54,7 @@ function connect(network: RealNetwork, port: number): Promise<Connection> {
   })
 }
 
-/** How what `from` says arrives at `to`. */
+/** Sends a frame and returns whether it arrived over TLS or in plain text. */
 async function say(from: RealNetwork, to: RealNetwork): Promise<string> {
   let heard: (text: string) => void = () => {}
   const text = new Promise<string>((resolve) => {
@@ -64,7 +64,7 @@ async function say(from: RealNetwork, to: RealNetwork): Promise<string> {
     connection.onClose(() => {})
     connection.onDrain(() => {})
     connection.onData((bytes) => {
-      // Who speaks no TLS hears the attempt first.
+      // A plain-text listener first receives the TLS attempt.
       if (String(bytes) === 'frame') heard(connection.identity == null ? 'plain' : 'TLS')
       connection.destroy()
     })
@@ -93,7 +93,7 @@ test('R20: of more unfinished handshakes than the limit the oldest give way, and
       return socket
     })
     await realWaiter.wait(() => closed.length >= 20)
-    // Later their time is over, too.
+    // Count now, because the remaining handshakes time out later.
     const gaveWay = closed.length
     const connection = await connect(shared.on, listener.port)
     connection.onClose(() => {})

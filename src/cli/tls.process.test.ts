@@ -1,4 +1,6 @@
-/** R19 with real processes: TLS on every port of three nodes, the clients people have, and who must be refused. */
+/**
+ * Tests of R19 with real processes: TLS on every port of three nodes, common clients, and peers that must be rejected.
+ */
 import assert from 'node:assert/strict'
 import { existsSync } from 'node:fs'
 import { get as httpGet } from 'node:http'
@@ -50,12 +52,12 @@ after(async () => {
   foreign.remove()
 })
 
-/** What a TLS client sees: 'secure', or why not. The socket is closed. */
+/** Returns 'secure' or the reason for the failure, and closes the socket. */
 function handshake(port: number, options: ConnectionOptions): Promise<string> {
   return new Promise((resolve) => {
     const socket = connectTls({ host: '127.0.0.1', port, ...options })
     socket.once('secureConnect', () => {
-      // With TLS 1.3 the server judges the client's certificate behind the handshake.
+      // In TLS 1.3 the server validates the client's certificate after the handshake.
       socket.once('data', () => finishWith(socket, resolve, 'secure'))
       socket.once('close', () => resolve('closed by the server'))
       socket.write('PING\r\n')
@@ -165,7 +167,7 @@ describe('TLS on every port', () => {
   test('the command line connects with rediss:// and --cacert, and says why it does not', async () => {
     const url = `rediss://127.0.0.1:${cluster.node(0).options.redisPort}`
     const words = ['-u', url, '--cacert', authority.caFile]
-    // It waits two seconds for a handshake, in which a busy machine may not come to it.
+    // Retry, because a busy machine may miss the command's two-second handshake timeout.
     const runs = (more: string[], wanted: number, said: RegExp): Promise<unknown> =>
       until(`kvorum ${more.join(' ')} to end with ${wanted}`, async () => {
         const { status, stdout, stderr } = await runKvorum(more)
@@ -247,7 +249,7 @@ describe('refused', () => {
 })
 
 describe('a node that may not join', () => {
-  /** Starts a further node, which dials the cluster, and waits until a member logs why it is refused. */
+  /** Starts another node, which dials the cluster, and waits until a member logs why it was rejected. */
   async function refusedBy(name: string, flags: Record<string, string>, pattern: RegExp): Promise<void> {
     const stranger = await cluster.addProcess(name, TestCluster.members(cluster.nodes.slice(0, 3)))
     Object.assign(stranger.options.flags, flags)
@@ -321,7 +323,7 @@ describe('hostile clients', () => {
         socket.on('error', () => {})
         socket.on('close', () => closed++)
         socket.resume()
-        // A third says nothing, a third stops in the middle, a third does not go on behind its hello.
+        // A third of the clients send nothing, a third stop mid-hello, and a third stop after the hello.
         if (i % 3 === 1) socket.write(hello.subarray(0, 40))
         if (i % 3 === 2) socket.write(hello)
         sockets.push(socket)
@@ -352,7 +354,7 @@ describe('hostile clients', () => {
       socket.write(bytes)
       await isClosed
     }
-    // Garbage in the place of TLS records.
+    // Garbage instead of TLS records.
     await plain(redisPort, Buffer.concat([await clientHello(), Buffer.alloc(5_000, 0x41)]))
     await serves()
   })
@@ -378,7 +380,7 @@ describe('hostile clients', () => {
 describe('the loss of a leader', () => {
   test('a node that is killed is noticed at once over TLS, too', async () => {
     let wasNoticed = false
-    // A node that stands still at that moment hears of nothing before the time for an election is there, too.
+    // Retry, because a node that is stalled at that time notices nothing before its election timeout.
     for (let round = 0; round < 5 && !wasNoticed; round++) {
       const leader = await cluster.leader()
       const said = cluster.nodes.map((node) => node.output.length)

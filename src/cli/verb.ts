@@ -1,23 +1,23 @@
-/** What the definitions of all verbs share. */
+/** Helpers shared by all subcommand definitions. */
 import { type Command, InvalidArgumentError } from 'commander'
 import type { TargetOptions } from './target.ts'
 
-/** Examples before everything else, in the help of one command. */
+/** Adds examples at the top of a command's help. */
 export function withExamples(command: Command, examples: readonly string[]): Command {
   return command.addHelpText('before', `Examples:\n${examples.map((line) => `  ${line}`).join('\n')}\n`)
 }
 
-/** Every verb says what it prints with --json, which may stand before it as well. */
+/** Adds --json with a description of its output. The flag may also precede the subcommand. */
 export function withJson(command: Command, what: string): Command {
   return command.option('--json', `Print JSON: ${what}.`)
 }
 
-/** Whether --timeout was typed: what waits by its nature has no limit, or one of its own, without. */
+/** Whether --timeout was given. Without it, commands that wait by design use their own limit or none. */
 export function isTimeGiven(command: Command): boolean {
   return command.getOptionValueSourceWithGlobals('timeout') === 'cli'
 }
 
-/** The options that say which server is meant, from wherever on the line they were given. */
+/** The options that select the server, from any position on the command line. */
 export function targetOf(command: Command): TargetOptions {
   return command.optsWithGlobals()
 }
@@ -25,7 +25,7 @@ export function targetOf(command: Command): TargetOptions {
 const NUMBER_MAX = 999_999_999
 export const PORT_MAX = 65_535
 
-/** A reader of an option's value, for commander: a whole number from `least` to `most`, both of at most nine digits. */
+/** A commander option parser for an integer from `least` to `most`, which have at most nine digits. */
 export function wholeNumber(least: number, most = NUMBER_MAX): (text: string) => number {
   return (text) => {
     const number = /^\d{1,9}$/.test(text) ? Number(text) : -1

@@ -1,4 +1,4 @@
-/** The verbs that talk to a cluster, against three nodes with TLS and a password, which the last tests break. */
+/** Tests of the client subcommands against three nodes with TLS and a password. The last tests break the cluster. */
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { type AddressInfo, connect, createServer } from 'node:net'
@@ -18,7 +18,7 @@ import { runCli, startCli } from './testing/run-cli.ts'
 const PASSWORD = 'a long/secret@word'
 const TIMEOUT_MS = 60_000
 const HOSTILE = 'ü\x1b[2J\u202e'
-/** The program takes its pipes for a terminal. */
+/** Makes the CLI treat its pipes as a terminal. */
 const TERMINAL = {
   NODE_OPTIONS: '--import=data:text/javascript,process.stdout.isTTY=process.stderr.isTTY=true',
 }

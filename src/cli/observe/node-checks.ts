@@ -1,4 +1,4 @@
-/** The checks of `doctor` that are about each node by itself. Limits are those of deploy/prometheus/alerts.yml. */
+/** Per-node checks of `kvorum doctor`. The thresholds match deploy/prometheus/alerts.yml. */
 import { isLoopbackHost } from '../../lib/host-port.ts'
 import { bytesText, counted } from '../progress.ts'
 import { shellWord } from '../shell-word.ts'
@@ -10,14 +10,14 @@ const DELAYS = 'kvorum_event_loop_delay_seconds'
 const EXPIRY = 'kvorum_tls_certificate_expiry_timestamp_seconds'
 const SYNC_SECONDS = { slow: 0.5, verySlow: 1 }
 const DELAY_SECONDS = 0.1
-/** Fewer slow ones than this say nothing: every start has some. */
+/** Fewer slow observations than this are ignored, because every startup has some. */
 const SLOW_COUNT = 5
 const SKEW_SECONDS = 1
 const NEARLY_ALL = 0.9
-/** Earlier than the alert, which is heard every day: this is asked now and then. */
+/** Warns earlier than the alert, because the alert is evaluated continuously and `doctor` only occasionally. */
 const CERTIFICATE_DAYS = 30
 const DAY_MS = 86_400_000
-/** Told by checks of their own. */
+/** Readiness checks that other `doctor` checks report. */
 const TOLD_ELSEWHERE = new Set([...WITH_LEADER, 'data', 'applied'])
 
 const readiness = ofEachNode(
@@ -77,7 +77,7 @@ const eventLoop = ofEachNode(
   (nodes) => worstText(nodes, DELAYS),
 )
 
-/** More than one in a hundred since the node started, or most of them while it was looked at. */
+/** Reports if over 1% of observations since startup were slow, or over half of those between the two samples. */
 function slowness({ metrics, earlier }: Measured, name: string, seconds: number): string | null {
   const spans = [
     { buckets: metrics.buckets(name), share: 0.01, least: SLOW_COUNT, when: 'since it started' },
@@ -124,7 +124,7 @@ const clocks = ofEachNode(
   () => `within ${SKEW_SECONDS} s of the cluster and of this machine`,
 )
 
-/** Of something that a node has only so much of. */
+/** Builds a check of a limited resource. */
 function usage(
   what: string,
   [used, limit]: readonly [string, string],
@@ -177,7 +177,7 @@ function gauges(nodes: readonly Measured[], name: string): number[] {
   return nodes.flatMap(({ metrics }) => metrics.value(name) ?? [])
 }
 
-/** By name, in the order in which they are told. */
+/** The checks by name, in report order. */
 export const nodeChecks: Readonly<Record<string, Check>> = {
   nodes: readiness,
   'disk space': disk,

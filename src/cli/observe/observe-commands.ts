@@ -1,9 +1,9 @@
-/** `kvorum top` and `kvorum doctor`, which look at all members at once: their arguments. */
+/** Definitions of `kvorum top` and `kvorum doctor`, which query all members at once. */
 import { type Command, Option } from 'commander'
 import type { TargetOptions } from '../target.ts'
 import { isTimeGiven, targetOf, wholeNumber, withExamples, withJson } from '../verb.ts'
 
-/** One member that is frozen holds up the look at all of them for so long, unless --timeout says otherwise. */
+/** How long one stalled member can delay a sample, unless --timeout is given. */
 const PATIENCE_MS = { top: 1_500, doctor: 5_000 }
 
 export function addObserveCommands(program: Command): void {

@@ -1,6 +1,6 @@
 /**
- * Looks at every member of a cluster, again and again. The options lead to one; who the others are and where it learns
- * from all that answer, and remembers, so that it goes on when the first one dies.
+ * Cluster observer: polls every member repeatedly. The options name one node; the other members are discovered from the
+ * replies and remembered, so polling continues if the first node fails.
  */
 import { type Connection, ConnectionError } from '../../client/connection.ts'
 import { ReplyError } from '../../client/reply.ts'
@@ -20,31 +20,31 @@ import {
 } from '../target.ts'
 import { Metrics } from './metrics.ts'
 
-/** One member at one moment. */
+/** The result of polling one member. */
 export interface Sighting {
   readonly name: string
-  /** What the best informed node says of it. */
+  /** The member as reported by the most up-to-date node. */
   readonly peer: PeerReport
-  /** Null when it has not answered. */
+  /** Null if it did not respond. */
   readonly status: StatusReport | null
   readonly metrics: Metrics | null
-  /** Why one of the two is missing. */
+  /** Why the status or the metrics are missing. */
   readonly failure: string
-  /** It runs, and has answered with an error. */
+  /** True if it is running but replied with an error. */
   readonly refuses?: boolean
-  /** By performance.now(). */
+  /** A performance.now() timestamp. */
   readonly atMs: number
 }
 
 export class Observer {
   readonly #target: TargetOptions
-  /** The way that the options have led: others are reached with its login and authority. */
+  /** The first node reached. Its credentials and CA are used for the other members. */
   readonly #first: Candidate
   readonly #firstStatus: StatusReport
   readonly #connections = new Map<string, Connection>()
   #peers: readonly PeerReport[]
 
-  /** Throws when no node that the options name answers, or lets this user ask. */
+  /** Throws if none of the named nodes responds, or if the user is denied access. */
   static async open(target: TargetOptions): Promise<Observer> {
     let failure: unknown = null
     for (const candidate of candidates(target)) {
@@ -74,7 +74,7 @@ export class Observer {
     return this.#firstStatus.clusterId
   }
 
-  /** By name. Never throws. */
+  /** Polls all members and returns them sorted by name. Never throws. */
   async look(): Promise<readonly Sighting[]> {
     const seen = await Promise.all(this.#peers.map((peer) => this.#sight(peer)))
     const [best] = seen.flatMap(({ status }) => status ?? []).sort(betterInformed)
@@ -88,7 +88,7 @@ export class Observer {
     return (await Promise.all(all)).sort((a, b) => a.name.localeCompare(b.name, 'en', { numeric: true }))
   }
 
-  /** To a member that has answered at the last look. */
+  /** The connection to a member that responded to the last poll. */
   connection(name: string): Connection | undefined {
     return this.#connections.get(name)
   }
@@ -97,7 +97,7 @@ export class Observer {
     for (const connection of this.#connections.values()) connection.close()
   }
 
-  /** A node that has started since a member went down has never heard where that one serves. */
+  /** Keeps the known client addresses, because a node that started after a member went down does not know them. */
   #withKnownAddresses(peer: PeerReport): PeerReport {
     const known = this.#peers.find(({ member }) => member.name === peer.member.name)
     if (peer.redisAddress !== '' || known === undefined) return peer
@@ -150,7 +150,7 @@ export class Observer {
     return connection
   }
 
-  /** At the port of the connection: both serve metrics, and this one is known to be reached. */
+  /** Scrapes the connection's own port: both client ports serve metrics, and this one is known to be reachable. */
   async #scrape({ url }: Connection): Promise<Metrics> {
     const password = url.password || clientPassword()
     const tls = url.tls === true ? tlsOptions(this.#target, this.#first.caFile) : {}
@@ -165,18 +165,18 @@ export class Observer {
   }
 }
 
-/** Whether a node has refused because it takes no more clients. */
+/** Whether the error means that the node has reached its client limit. */
 export function isFull(refusal: string): boolean {
   return refusal.startsWith('ERR max number of clients')
 }
 
-/** Of those who claim to lead the one with the newest term. */
+/** The self-declared leader with the highest term. */
 export function leaderOf(sightings: readonly Sighting[]): Sighting | undefined {
   const leaders = sightings.filter(({ status }) => status?.role === 'leader')
   return leaders.sort((a, b) => (b.status?.term ?? 0) - (a.status?.term ?? 0))[0]
 }
 
-/** Entries of the leader's log that the member is not known to have; null when no leader tells. */
+/** Replication lag: entries of the leader's log that the member is not known to have. Null if no leader reports it. */
 export function lagOf({ name }: Sighting, leader: Sighting | undefined): number | null {
   return leader?.name === name
     ? 0
@@ -191,7 +191,7 @@ function betterInformed(a: StatusReport, b: StatusReport): number {
   )
 }
 
-/** The node that tells is among them even when it is no member: it has answered, and may have something to say. */
+/** Includes the reporting node even if it is not a member, because its status may be informative. */
 function membersOf({ name, peers, redisAddress, httpAddress }: StatusReport): readonly PeerReport[] {
   const members = peers.filter((peer) => peer.voter || peer.learner || peer.member.name === name)
   if (members.some(({ member }) => member.name === name)) return members

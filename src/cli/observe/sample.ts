@@ -1,11 +1,11 @@
-/** What `top` shows: the figures of each node between two looks. Null is what is not known, never 0. */
+/** The statistics that `kvorum top` shows for each node between two polls. Unknown values are null, never 0. */
 import { type Metrics, observations, quantileMs } from './metrics.ts'
 import { lagOf, leaderOf, type Sighting } from './observer.ts'
 
 export interface NodeFigures {
   readonly name: string
   readonly address: string
-  /** `down` when it does not answer here, `refuses` when it answers with an error. */
+  /** `down` if the node does not respond, `refuses` if it replies with an error. */
   readonly role: string
   readonly problem: string | null
   readonly lag_entries: number | null
@@ -29,11 +29,11 @@ export interface Sample {
   readonly term: number | null
   readonly keys: number | null
   readonly nodes: readonly NodeFigures[]
-  /** Of all nodes together, the busiest first. */
+  /** Command rates summed over all nodes, highest first. */
   readonly commands: readonly { readonly name: string; readonly per_second: number }[]
 }
 
-/** Two scrapes of one run of a node. */
+/** Two scrapes of the same node process. */
 interface Span {
   readonly before: Metrics
   readonly now: Metrics
@@ -41,7 +41,7 @@ interface Span {
 }
 
 const COMMANDS_SHOWN = 10
-/** What this program asks all the time. */
+/** The command that `top` itself polls with, which is not counted. */
 const OWN_COMMAND = 'kvorum|status'
 const DURATIONS = 'kvorum_command_duration_seconds'
 
@@ -51,7 +51,7 @@ export function sampleOf(before: readonly Sighting[], now: readonly Sighting[]):
   const spans = now.map((sighting) => spanOf(before, sighting))
   return {
     time: new Date().toISOString(),
-    // The leader may be one that does not answer here.
+    // The leader may be unreachable from this machine.
     leader:
       leader?.name ?? now.find((one) => one.status?.quorum && one.status.leader)?.status?.leader ?? null,
     term: status?.term ?? null,
@@ -61,7 +61,7 @@ export function sampleOf(before: readonly Sighting[], now: readonly Sighting[]):
   }
 }
 
-/** Null also when the node has started anew, and its counters with it. */
+/** Also returns null if the node has restarted, which resets its counters. */
 function spanOf(earlier: readonly Sighting[], { name, metrics: now, atMs }: Sighting): Span | null {
   const then = earlier.find((one) => one.name === name)
   const startOf = (metrics: Metrics): number | null => metrics.value('process_start_time_seconds')

@@ -1,8 +1,8 @@
-/** The whole terminal for the rest of this process: q or Ctrl-C ends that, and however it ends all is as it was. */
+/** Full-screen terminal mode for the rest of the process. q or Ctrl-C exits, and the terminal is restored on exit. */
 import { exitCodes } from '../exit.ts'
 import { cutText } from '../sql/text-width.ts'
 
-/** The second screen, without a cursor. */
+/** Switches to the alternate screen and hides the cursor. */
 const ENTER = '\x1b[?1049h\x1b[?25l'
 const LEAVE = '\x1b[?25h\x1b[?1049l'
 const HOME = '\x1b[H'
@@ -10,7 +10,7 @@ const REST_OF_LINE = '\x1b[K'
 const REST_OF_SCREEN = '\x1b[J'
 const CTRL_C = '\x03'
 
-/** Gives the function that draws lines, which must be visible text. */
+/** Returns a function that draws lines. The lines must already be escaped. */
 export function openScreen(): (lines: readonly string[]) => void {
   const { stdin, stdout } = process
   let shown: readonly string[] = []
@@ -24,7 +24,7 @@ export function openScreen(): (lines: readonly string[]) => void {
   const leave = (): void => void stdout.write(LEAVE)
   stdout.write(ENTER)
   stdout.on('resize', () => draw(shown))
-  // Node.js takes back the raw mode by itself.
+  // Node.js resets raw mode by itself.
   process.once('exit', leave)
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'])
     process.on(signal, () => process.exit(exitCodes.interrupted))

@@ -1,4 +1,4 @@
-/** `kvorum top`: samples as tables, one in a pipe, and on a terminal one after the other on a screen of their own. */
+/** Implementation of `kvorum top`: prints one sample to a pipe, or refreshes a full-screen view on a terminal. */
 import { setTimeout as pause } from 'node:timers/promises'
 import { printResult } from '../exit.ts'
 import { speaksJson } from '../output/json.ts'

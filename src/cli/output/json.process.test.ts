@@ -1,4 +1,4 @@
-/** `--json`: that every verb of the tree takes it, and what the verbs print that change things on this machine. */
+/** Tests of `--json`: every subcommand accepts it, and those that change local state print only JSON. */
 import assert from 'node:assert/strict'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -10,7 +10,7 @@ import { buildProgram } from '../program.ts'
 import { withCallVerb } from '../redis/call-command.ts'
 import { runCli } from '../testing/run-cli.ts'
 
-/** The words that lead to each verb which does something. */
+/** The argument path of every runnable subcommand. */
 function pathsBelow(command: Command): string[][] {
   return command.commands.flatMap((child) => {
     const isGroup = child.commands.length > 0 && child.options.length === 0

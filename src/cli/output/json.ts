@@ -1,9 +1,9 @@
-/** `--json`: whether this run of the program speaks JSON, and how bytes stand in it, which is as in the HTTP API. */
+/** JSON output mode (`--json`), and the encoding of bytes in JSON, which matches the HTTP API. */
 import { isUtf8 } from 'node:buffer'
 
 let isOn = false
 
-/** Once, before the arguments are parsed: mistakes in them are told in JSON, too. */
+/** Call once, before parsing the arguments, so that usage errors are also printed as JSON. */
 export function speakJson(isWanted: boolean): void {
   isOn = isWanted
 }
@@ -12,12 +12,12 @@ export function speaksJson(): boolean {
   return isOn
 }
 
-/** `{ key: 'text' }`, or `{ key_base64: '…' }` for what is no UTF-8. */
+/** Returns `{ key: 'text' }`, or `{ key_base64: '…' }` if the bytes are not UTF-8. */
 export function bytesJson(name: string, bytes: Buffer): Record<string, string> {
   return isUtf8(bytes) ? { [name]: bytes.toString() } : { [`${name}_base64`]: bytes.toString('base64') }
 }
 
-/** The way back; null when the object has neither member. */
+/** The inverse of bytesJson(). Returns null if the object has neither field. */
 export function bytesIn(json: object, name: string): Buffer | null {
   const { [name]: text, [`${name}_base64`]: base64 } = json as Record<string, unknown>
   if (typeof text === 'string') return Buffer.from(text)

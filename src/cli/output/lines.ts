@@ -1,4 +1,4 @@
-/** Output without an end: each part leaves at once, and the next is fetched only when the reader has taken it. */
+/** Backpressure for streaming output: the next part is fetched only after stdout has drained. */
 import { once } from 'node:events'
 
 export async function drained(): Promise<void> {

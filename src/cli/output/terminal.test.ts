@@ -1,4 +1,4 @@
-/** Text stays text, nothing is obeyed, and a field can be read back. */
+/** Tests of terminal escaping: text is preserved, control sequences are neutralized, and fields round-trip. */
 import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
 import { test } from 'node:test'

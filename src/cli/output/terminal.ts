@@ -1,32 +1,32 @@
-/** What keys, values, names and errors become on a terminal: text stays text, and nothing of it is obeyed. */
+/** Terminal escaping for keys, values, names and errors, so that they cannot inject control sequences. */
 import { isUtf8 } from 'node:buffer'
 import { visibleText } from '../sql/text-width.ts'
 
-/** The longest sequence of UTF-8. */
+/** The length of the longest UTF-8 sequence. */
 const LETTER_BYTES = 4
-/** What a terminal obeys or hides, and JSON.stringify() leaves as it is. */
+/** Control and invisible characters that JSON.stringify() does not escape. */
 const UNSEEN_IN_JSON = /[\x7f-\x9f\p{Cf}\p{Zl}\p{Zp}]/gu
 const SHORT: Readonly<Record<string, string>> = { '\n': '\\n', '\r': '\\r', '\t': '\\t' }
 
-/** Ends of lines and tabs stay what they are. */
+/** Escapes control characters except newlines and tabs. */
 export function terminalText(text: string): string {
   return text.replace(/[^\n\t]+/g, visibleText)
 }
 
-/** The same JSON, with escapes for all that a terminal would not show. */
+/** Returns equivalent JSON with invisible characters escaped. */
 export function terminalJson(json: string): string {
   const escaped = (unit: string): string => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`
   return json.replace(UNSEEN_IN_JSON, (letter) => letter.split('').map(escaped).join(''))
 }
 
-/** Text as text, every other byte as \xNN. */
+/** Decodes valid UTF-8 as text and shows every other byte as \xNN. */
 export function terminalBytes(bytes: Buffer): string {
   return terminalText(decoded(bytes, (text) => text))
 }
 
 /**
- * Bytes as one field of a line, without loss: as they are where they are plain text, else in double quotes with the
- * escapes that the shell and `txn` read.
+ * Formats bytes losslessly as one field of a line: unchanged if they are plain text, otherwise in double quotes with
+ * the escapes that the shell and `txn` accept.
  */
 export function field(bytes: Buffer): string {
   const text = bytes.toString()
@@ -39,7 +39,7 @@ function quotedLetter(letter: string): string {
   return SHORT[letter] ?? (visibleText(letter) === letter ? letter : hexEscapes(Buffer.from(letter)))
 }
 
-/** What is UTF-8 goes through `show`. */
+/** Passes valid UTF-8 through `show` and hex-escapes the rest. */
 function decoded(bytes: Buffer, show: (text: string) => string): string {
   if (isUtf8(bytes)) return show(bytes.toString())
   let text = ''
@@ -52,7 +52,7 @@ function decoded(bytes: Buffer, show: (text: string) => string): string {
   return text
 }
 
-/** 0: no letter begins there. */
+/** Returns 0 if no valid character starts at `at`. */
 function letterLength(bytes: Buffer, at: number): number {
   for (let length = 1; length <= LETTER_BYTES; length++) {
     if (isUtf8(bytes.subarray(at, at + length))) return length

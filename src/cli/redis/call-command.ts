@@ -1,9 +1,9 @@
-/** `kvorum shell` and `kvorum call`, whose short form is `kvorum -- CMD …`: their arguments. */
+/** Definitions of `kvorum shell` and `kvorum call`, whose short form is `kvorum -- CMD …`. */
 import type { Command } from 'commander'
 import { indexOfVerb } from '../start-flags.ts'
 import { isTimeGiven, targetOf, withExamples, withJson } from '../verb.ts'
 
-/** Behind `--` these names are those of Redis' commands, never of the verbs. */
+/** After `--`, these names always mean the Redis command and not the subcommand. */
 const REDIS_FIRST = new Set(['scan', 'watch'])
 
 export function addRedisCommands(program: Command): void {
@@ -36,8 +36,9 @@ export function addRedisCommands(program: Command): void {
 }
 
 /**
- * `argv` with `call` before a `--` that stands where the verb would. Words that are a verb with its arguments stay that
- * verb, as `--` ends the options of any program: `-- get x` is the verb, `-- GET x` and `-- set x 1 EX 9` are Redis'.
+ * Inserts `call` before a `--` in the subcommand's position. Words that form a valid subcommand stay one, since `--`
+ * conventionally just ends options: `-- get x` is the subcommand, while `-- GET x` and `-- set x 1 EX 9` are Redis
+ * commands.
  */
 export function withCallVerb(argv: readonly string[], program: Command): readonly string[] {
   const at = indexOfVerb(argv)

@@ -1,4 +1,4 @@
-/** `kvorum -- CMD …`: one command, its reply, and an exit status that tells what kind of error it was. */
+/** Implementation of `kvorum -- CMD …`: sends one command and prints its reply. The exit status classifies errors. */
 import { withConnection } from '../data-commands.ts'
 import { note } from '../exit.ts'
 import { speaksJson } from '../output/json.ts'
@@ -13,7 +13,7 @@ export async function runCall(
   isTimeGiven: boolean,
 ): Promise<void> {
   const [name = '', ...args] = words
-  // redis-cli speaks RESP2; JSON is better off with the types of RESP3, where UNSUBSCRIBE has no reply.
+  // Use RESP2 like redis-cli. JSON benefits from RESP3's types, but in RESP3 UNSUBSCRIBE has no reply.
   const protocol = speaksJson() && !/unsubscribe$/i.test(name) ? 3 : 2
   const isEndless = streams(words) || (blocks(words) && !isTimeGiven)
   const found = await withConnection(target, async (connection) => {

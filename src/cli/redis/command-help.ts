@@ -1,4 +1,4 @@
-/** What `help` and the Tab key know of the commands of Redis: the tables that nodes execute, so no node is asked. */
+/** Help and tab completion for Redis commands. They use the built-in command tables and need no server. */
 import { refusedCommands } from '../../frontends/registry/redis-commands.ts'
 import { shownSyntax } from '../../protocol/command-syntax.ts'
 import type { CommandSpec } from '../../protocol/commands.ts'
@@ -9,7 +9,7 @@ const specs = publicSpecs().toSorted((a, b) => (a.name < b.name ? -1 : 1))
 const names = specs.map(({ name }) => name.replace('|', ' '))
 const groups = [...new Set(specs.map(({ group }) => `@${group}`))].sort()
 
-/** Of a command, of all subcommands of one, or of a group: `@hash`. Throws CliError when there is none. */
+/** Prints help for a command, all its subcommands, or a group (`@hash`). Throws CliError if nothing matches. */
 export function printCommandHelp(words: readonly string[]): void {
   const [first = '', second = ''] = words.map((word) => word.toLowerCase())
   const exact = specs.filter(({ name }) => name === `${first}|${second}`)
@@ -40,7 +40,7 @@ function textOf(spec: CommandSpec): string {
   return [...lines, ...(note ? [`Unlike Redis: ${note}`] : [])].join('\n  ')
 }
 
-/** For readline: how the last word of `line` may go on, in the case that it was begun in, and that word. */
+/** Readline completer: returns the completions of the last word, in the case typed so far, and that word. */
 export function completeCommand(line: string): [string[], string] {
   const isHelp = /^\s*help\s/i.test(line)
   const words = line

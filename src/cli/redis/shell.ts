@@ -1,6 +1,6 @@
 /**
- * `kvorum shell`: one line, one command, one reply. On a terminal with prompt, history and completion; on a pipe bare
- * replies, and exit status 1 when one of them was an error.
+ * Implementation of `kvorum shell`, a REPL for Redis commands. A terminal gets a prompt, history and completion. A pipe
+ * gets bare replies, and exit status 1 if any of them was an error.
  */
 import { homedir } from 'node:os'
 import { join } from 'node:path'
@@ -38,9 +38,9 @@ export async function runShell(target: TargetOptions): Promise<void> {
 class Shell {
   readonly #target: TargetOptions
   #connection: Connection | null = null
-  /** The last login that was accepted, as an AUTH. */
+  /** The last accepted login, as an AUTH command. */
   #login: readonly Buffer[] | undefined
-  /** Ends the command that is waited for on a connection of its own. */
+  /** Aborts the blocking or streaming command that runs on a separate connection. */
   #waiting: AbortController | null = null
   #node = ''
   #isLeader = false
@@ -102,7 +102,7 @@ class Shell {
     }
   }
 
-  /** What waits gets a connection of its own, which Ctrl-C ends without harm to this one. */
+  /** Blocking and streaming commands use a separate connection, so that Ctrl-C leaves this one intact. */
   async #obeyPerson(words: readonly Buffer[]): Promise<void> {
     if (words.length === 0) return
     if (this.#inTransaction || !(streams(words) || blocks(words))) {
@@ -132,7 +132,7 @@ class Shell {
     return reply
   }
 
-  /** Behind a connection that has failed the next line gets a new one. */
+  /** Reconnects if the connection has failed. */
   async #connected(): Promise<Connection> {
     if (this.#connection === null || this.#connection.closed) {
       await this.connect()
@@ -142,7 +142,7 @@ class Shell {
     return this.#connection
   }
 
-  /** Keeps what the prompt shows in step with the connection's state. */
+  /** Keeps the prompt in sync with the connection's state. */
   #follow(words: readonly Buffer[], reply: Reply): void {
     if (reply.kind === 'error') return
     const name = words[0]?.toString().toLowerCase() ?? ''
@@ -156,7 +156,7 @@ class Shell {
   }
 
   async #prompt(): Promise<string> {
-    // Inside MULTI a question of ours would be queued with the user's commands.
+    // Inside MULTI, our status request would be queued with the user's commands.
     if (!this.#inTransaction) await this.#refresh()
     const port = this.#connection?.url.port ?? ''
     const leader = this.#isLeader ? '*' : ''
@@ -179,7 +179,7 @@ class Shell {
   }
 }
 
-/** None of a line that is empty, or of which it has told that it cannot be read. */
+/** Splits a line into words. Returns none if it is empty or malformed; the latter also prints an error. */
 function wordsOf(line: string): Buffer[] {
   const words = splitInline(Buffer.from(line))
   if (words === null) printError(usageError('a quote is not closed'))

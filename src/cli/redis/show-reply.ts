@@ -1,4 +1,4 @@
-/** Prints a reply: as redis-cli does on a terminal, its bytes in a pipe, or in the JSON of /v1/command. */
+/** Reply output: redis-cli style on a terminal, raw bytes in a pipe, or the JSON of /v1/command. */
 import { isUtf8 } from 'node:buffer'
 import type { Argument } from '../../client/connection.ts'
 import type { Reply } from '../../client/reply.ts'
@@ -6,12 +6,12 @@ import { print, printBytes, printResult } from '../exit.ts'
 import { bareReply, formatReply } from '../format-reply.ts'
 import { speaksJson } from '../output/json.ts'
 
-/** Their replies are pages of text, which redis-cli does not quote either. */
+/** Commands that reply with multi-line text, which redis-cli also prints unquoted. */
 const PAGES =
   /^(info|lolwut|client (list|info)|(memory|latency) doctor|cluster (info|nodes)|kvorum status)\b/i
 const LINE_END = Buffer.from('\n')
 
-/** `words` are the command that it answers. */
+/** `words` is the command that the reply belongs to. */
 export function showReply(reply: Reply, words: readonly Argument[]): void {
   if (speaksJson()) printResult(replyJson(reply))
   else if (!process.stdout.isTTY) printBytes(rawReply(reply))

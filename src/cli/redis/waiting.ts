@@ -1,4 +1,4 @@
-/** Commands whose replies take as long as they like: those that block, and those that go on until Ctrl-C. */
+/** Blocking and streaming commands, whose replies have no time limit. */
 import { type Argument, ConnectionError, encodeWords } from '../../client/connection.ts'
 import { ReplyError } from '../../client/reply.ts'
 import { formatServerUrl } from '../../client/url.ts'
@@ -20,8 +20,8 @@ export function blocks([name, ...args]: readonly Argument[]): boolean {
 }
 
 /**
- * Prints the replies to one command on a connection of its own, until `signal` aborts; of one that blocks the only one.
- * Throws when that one may have taken something which was not printed.
+ * Runs one command on a separate connection and prints its replies until `signal` aborts. A blocking command has one
+ * reply; this throws if that command may have consumed an element that was not printed.
  */
 export async function awaitReplies(
   route: Route,

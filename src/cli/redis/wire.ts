@@ -1,6 +1,6 @@
 /**
- * A connection without questions and answers: bytes go out as they are, and every reply goes to one listener. It is for
- * what a Connection cannot do: replies that nobody has asked for, and many requests in one write.
+ * Raw RESP connection: sends bytes unchanged and passes every reply to one listener. It supports what Connection
+ * cannot: unsolicited replies, and many requests in one write.
  */
 import type { Socket } from 'node:net'
 import { type Argument, ConnectionError, encodeWords } from '../../client/connection.ts'
@@ -9,7 +9,7 @@ import { beginConnection, type TlsOptions, whyNot } from '../../client/socket.ts
 import { formatServerUrl, type ServerUrl } from '../../client/url.ts'
 import { type Candidate, clientPassword, type TargetOptions, tlsOptions } from '../target.ts'
 
-/** Where to, and what is said there first; each command of the greeting has one reply. */
+/** The server and the handshake commands to send first. Each handshake command has one reply. */
 export interface Route {
   readonly server: ServerUrl
   readonly tls: TlsOptions
@@ -18,7 +18,7 @@ export interface Route {
 
 const GREETING_MS = 10_000
 
-/** `login`: the command that somebody has logged in with, in the place of what the target says. */
+/** `login` is an AUTH command that the user has entered. It overrides the target's credentials. */
 export function routeTo(
   { server, caFile }: Candidate,
   target: TargetOptions,
@@ -37,7 +37,7 @@ export function routeTo(
 
 export class Wire {
   onReply: (reply: Reply) => void = () => {}
-  /** Never rejects: says why it has ended. */
+  /** Resolves with the reason when the connection ends. Never rejects. */
   readonly ended: Promise<Error>
   readonly socket: Socket
 

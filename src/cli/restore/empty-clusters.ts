@@ -1,6 +1,6 @@
 /**
- * Machines that start without their data form an empty cluster, which is saved to the same place at once. While another
- * cluster has data there, nobody means such a one.
+ * Filter for backups of empty clusters. Nodes that start without their data bootstrap an empty cluster, which backs up
+ * to the same destination at once. A restore ignores it if another cluster has data there.
  */
 import { type Entry, EntryKind } from '../../protocol/entry.ts'
 import type { BackupList, StoredBackup } from '../../storage/backup/list-backups.ts'
@@ -10,13 +10,13 @@ import type { BackupTarget } from '../../storage/backup/types.ts'
 import { called } from '../called.ts'
 
 export interface Sorted {
-  /** Backups of clusters that have data, or of all when none has. */
+  /** Backups of the clusters that have data, or all backups if none has. */
   readonly meant: readonly StoredBackup[]
-  /** Ids of the others. */
+  /** Ids of the empty clusters. */
   readonly empty: readonly string[]
 }
 
-/** `some` of the list, sorted by what all of it says of their clusters. */
+/** Partitions `subset` by whether each cluster has data anywhere in the whole list. */
 export async function sortByData(
   target: BackupTarget,
   list: BackupList,
@@ -29,7 +29,7 @@ export async function sortByData(
   return { meant: some.filter(({ head }) => !empty.includes(head.clusterId)), empty }
 }
 
-/** Also when it once had some, or when that cannot be known. */
+/** Also true if the cluster once had data, or if that cannot be determined. */
 async function hasData(
   target: BackupTarget,
   { backups, unreadable }: BackupList,
@@ -42,7 +42,7 @@ async function hasData(
   return hasWrites(target, first).catch(() => true)
 }
 
-/** Whether a command was logged behind the backup. */
+/** Whether the archived log after the backup contains a command. */
 async function hasWrites(target: BackupTarget, { head }: StoredBackup): Promise<boolean> {
   const log = entriesOf({ target, head })
   for (;;) {

@@ -1,10 +1,10 @@
-/** Whose the files of a node are: what root makes in the folder of a service the service cannot open. */
+/** Ownership check for data directories: a service user cannot open files that root creates in its directory. */
 import { existsSync, statSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { CliError, exitCodes } from '../exit.ts'
 import { visibleText } from '../sql/text-width.ts'
 
-/** Who could not open what root writes to `path`, or to what is to hold it; null: nobody. */
+/** When run as root, returns the non-root owner of `path` or of its nearest existing ancestor. Otherwise null. */
 export function otherOwner(path: string): { readonly there: string; readonly uid: number } | null {
   if (process.getuid?.() !== 0) return null
   let there = path
@@ -13,7 +13,7 @@ export function otherOwner(path: string): { readonly there: string; readonly uid
   return uid === 0 ? null : { there, uid }
 }
 
-/** Throws when root would leave files in a folder of somebody else. */
+/** Throws if root would create files in another user's directory. */
 export function requireOwner(path: string, command: string): void {
   const owner = otherOwner(path)
   if (owner === null) return

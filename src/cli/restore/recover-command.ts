@@ -1,4 +1,4 @@
-/** `kvorum recover`: a new cluster of one member that is left of a cluster. */
+/** Definition of `kvorum recover` (unsafe recovery), which makes a new cluster from one surviving member. */
 import { resolve } from 'node:path'
 import type { Command } from 'commander'
 import type { LogPosition } from '../../replica/apply-trace.ts'
@@ -24,7 +24,7 @@ export function addRecoverCommand(program: Command): void {
     .option('-y, --yes', 'Do not ask.')
     .action(async ({ data = '', yes = false, skip = [] }: Options) => {
       if (data === '') throw new CliError(exitCodes.usage, 'Say which node is left', '--data DIR')
-      // A command line that does something else does not load what a node is made of.
+      // Imported lazily, so that other subcommands do not load the server code.
       const { recoverNode } = await import('./recover-node.ts')
       await recoverNode(resolve(data), yes, skip)
     })

@@ -1,4 +1,7 @@
-/** Tells what the folder of a member holds, asks, makes a cluster of it, and says how the others come back. */
+/**
+ * Implementation of `kvorum recover`: describes the member's data directory, asks for confirmation, runs the unsafe
+ * recovery, and explains how to add the other nodes back.
+ */
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { errorCode } from '../../lib/coded-error.ts'
@@ -103,7 +106,7 @@ function tell(
   narrate(`Bring in the other: start it, then kvorum node add ${other} HOST:PORT`)
 }
 
-/** In words, and what can be done. */
+/** Turns a recovery error into a message with a suggested fix. */
 function explained(error: Error, folder: string): Error {
   if (error instanceof CliError) return error
   const ofSkipping = skipError(error)

@@ -1,4 +1,4 @@
-/** A lost majority with real processes, by the commands that a person types. */
+/** Tests of unsafe recovery after quorum loss, with real processes and the commands that an operator types. */
 import assert from 'node:assert/strict'
 import { rm } from 'node:fs/promises'
 import { test } from 'node:test'
@@ -9,7 +9,7 @@ import type { NodeProcess } from '../../testing/processes/node-process.ts'
 import { until } from '../../testing/processes/wait.ts'
 import { Writer } from '../../testing/processes/writer.ts'
 
-/** Written before the end: more than a memtable. */
+/** Writes before the failure: more than one memtable holds. */
 const WRITES = 3_000
 
 test('two of three are lost under load: the third goes on with every write that was acknowledged there', () =>
@@ -30,7 +30,7 @@ test('two of three are lost under load: the third goes on with every write that 
     const { status, stdout, stderr } = await runKvorum(['recover', ...data, '--yes'])
     assert.equal(status, 0, stderr)
     assert.match(stdout, /n\d is the new cluster \w+, with all up to entry \d+/)
-    // With its old flags, the list of three included.
+    // Restart with the old flags, including the list of three members.
     await survivor.restart()
     await writer.verify(survivor)
     const { host, httpPort } = survivor.options

@@ -1,4 +1,4 @@
-/** Which backup `kvorum restore` takes, and what it offers of the log behind it. */
+/** Tests of which backup `kvorum restore` selects, and how much of the archived log it offers. */
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -48,7 +48,7 @@ function open(place: string, keyFile: string | null): Promise<BackupTarget> {
 const restore = (backup: string, data: string, ...more: string[]): ReturnType<typeof runKvorum> =>
   runKvorum(['restore', backup, '--data', join(folder, data), ...more])
 
-/** The encrypted backup, which is another cluster's, as it would be without a key. */
+/** Unpacks a decrypted copy of the encrypted backup, which belongs to another cluster. */
 async function unpackDecrypted(to: string): Promise<void> {
   const { files, key } = await readMade('encrypted', BACKUP_LEVEL)
   const [sealed, keyFile] = [join(folder, 'sealed'), join(folder, 'key')]
@@ -61,7 +61,7 @@ async function unpackDecrypted(to: string): Promise<void> {
   }
 }
 
-/** A newer one that shares no table with others. */
+/** Adds a newer backup that shares no SSTable with the others. */
 async function addEmptyBackup(target: BackupTarget, head: BackupHead): Promise<void> {
   const read: BackupSource['read'] = (table) => assert.fail(table)
   const source = { head, manifest: encodeManifest(EMPTY_MANIFEST), read, release: () => {} }
@@ -185,7 +185,7 @@ test('a cleaner that runs between the copy and the log takes nothing of either',
 
 const NOBODY = 65_534
 
-/** The marks of who reads a backup there. */
+/** Counts the marker files of readers that hold a backup in the destination. */
 async function marksIn(place: string): Promise<number> {
   return (await readdir(place)).filter((name) => name.endsWith('.begun')).length
 }

@@ -1,6 +1,6 @@
 /**
- * Which backup is meant, and what was logged behind it: the newest state that a place has, or that of a moment. What is
- * not there is refused in words that name what is.
+ * Backup selection for restore and point-in-time recovery: picks the backup and the archived log after it, for the
+ * latest state or for a given time. If that state is unavailable, the error lists what is available.
  */
 
 import { ENGINE_LEVEL } from '../../engine/level.ts'
@@ -28,36 +28,36 @@ import { visibleText } from '../sql/text-width.ts'
 import { sortByData } from './empty-clusters.ts'
 import { otherOwner } from './folder-owner.ts'
 
-/** Others clean up where a backup is chosen. */
+/** Retention may remove a backup while it is being selected, so the selection is retried. */
 const CHOICES_MAX = 5
 
 export interface ChosenBackup {
   readonly target: BackupTarget
   readonly id: string
-  /** Of its file. */
+  /** The path of the backup's file. */
   readonly path: string
   readonly source: PlacedBackup
-  /** Null: nothing was logged behind it, or only the backup was asked for. */
+  /** Null if no log follows the backup, or if only the backup was requested. */
   readonly entries: ArchivedEntries | null
-  /** Infinity: all of them. */
+  /** The recovery target time. Infinity means the whole log. */
   readonly untilMs: number
-  /** Where the log ends that was kept behind it without a gap, wanted or not; null: there is none. */
+  /** The end of the contiguous archived log after the backup, even if it is not used. Null if there is none. */
   readonly logEnd: PieceSummary | null
 }
 
 export interface BackupWish {
-  /** 'PLACE', or 'PLACE/<id>.backup' for that one. */
+  /** 'PLACE', or 'PLACE/<id>.backup' for a specific backup. */
   readonly backup: string
   readonly keyFile: string | null
-  /** Null: the newest state of a place, or what the named backup holds. */
+  /** The recovery target time. Null means the destination's latest state, or just the named backup. */
   readonly untilMs: number | null
   /** Commands of the archived log to leave out. */
   readonly skips?: readonly LogPosition[]
-  /** If a place has backups of this cluster, those of others do not count. */
+  /** If the destination has backups of this cluster, those of other clusters are ignored. */
   readonly clusterId?: string
 }
 
-/** Chooses a backup. Until `use` ends nobody who cleans up removes what it needs, nor the log behind it. */
+/** Selects a backup and protects its files and the log after it from retention until `use` ends. */
 export async function withBackup<T>(wish: BackupWish, use: (chosen: ChosenBackup) => Promise<T>): Promise<T> {
   const { chosen, hold } = await chooseHeld(wish)
   let isEnding = false
@@ -69,13 +69,13 @@ export async function withBackup<T>(wish: BackupWish, use: (chosen: ChosenBackup
     return await use(chosen)
   } finally {
     stay()
-    // The process is about to end, and has said so.
+    // The process is exiting after an interrupt and has already reported that.
     if (isEnding) await new Promise<never>(() => {})
     hold.release()
   }
 }
 
-/** What is removed before it is held leaves another one to choose, or a reason why there is none. */
+/** Selects a backup and holds it. If it is removed before the hold, selects again. */
 async function chooseHeld(wish: BackupWish): Promise<{ chosen: ChosenBackup; hold: BackupHold }> {
   const seams = { clock: new RealClock(), random: new RealRandom() }
   for (let choice = 1; ; choice++) {
@@ -91,7 +91,7 @@ async function chooseHeld(wish: BackupWish): Promise<{ chosen: ChosenBackup; hol
   }
 }
 
-/** Whoever cleans up in a folder of his own must read all marks there, and cannot read those of root. */
+/** Retention run by the directory's owner must read every hold marker, and could not read one written by root. */
 function isOthers({ place }: BackupTarget): boolean {
   const owner = isS3Place(place) ? null : otherOwner(place)
   if (owner === null) return false
@@ -155,7 +155,7 @@ async function newestOf(
   )
 }
 
-/** The newest backup of all is nobody's guess: it may be of a cluster that was to replace the lost one. */
+/** Never guess between clusters: the newest backup may belong to one that was meant to replace the lost one. */
 async function requireOneCluster(target: BackupTarget, backups: readonly StoredBackup[]): Promise<void> {
   const newest = new Map(backups.map((backup) => [backup.head.clusterId, backup]))
   if (newest.size < 2) return
@@ -181,8 +181,8 @@ function namedOf(target: BackupTarget, { backups, unreadable }: BackupList, id: 
 }
 
 /**
- * The end of the log that goes on from the backup without a gap; null: there is none. By its name it may be of another
- * history, which ended before the backup was made: then its time is that of the backup.
+ * Returns the end of the contiguous log after the backup, or null. Segment names alone may match another history that
+ * ended before the backup was taken; the time returned is then that of the backup.
  */
 async function loggedBehind(
   target: BackupTarget,
@@ -210,13 +210,13 @@ async function loggedBehind(
   )
 }
 
-/** The same for who may want it, if it goes further than the backup: damage is told to who does. */
+/** Like logAfter(), for suggestions: null unless the log extends the backup. Errors surface when it is requested. */
 async function offeredLog(target: BackupTarget, backup: StoredBackup): Promise<PieceSummary | null> {
   const end = await loggedBehind(target, backup, false).catch(() => null)
   return end !== null && end.toMs > backup.head.timeMs ? end : null
 }
 
-/** The backup itself may be whole. */
+/** The error for a corrupt archived log. The backup itself may be intact. */
 export function damagedLog(error: CorruptError, backup: string): CliError {
   const remedy = `the backup without the log: ${shellWord(backup)}\nor --until a time before the damage`
   return new CliError(

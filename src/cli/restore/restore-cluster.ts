@@ -1,6 +1,6 @@
 /**
- * Restores a cluster on this machine: every node begins with the same state. Its layout is there first, so that a start
- * before the end finds the nodes, and these say what is missing.
+ * Restore of a local cluster, in which every node starts from the same state. The layout is saved first, so that a
+ * premature start finds the nodes and they report the unfinished restore.
  */
 import { existsSync, readdirSync, rmdirSync, rmSync } from 'node:fs'
 import { resolve } from 'node:path'
@@ -26,7 +26,7 @@ import { requireOwner } from './folder-owner.ts'
 import type { BackupWish } from './restore-backup.ts'
 import { printRestored, restoreFolders } from './restore-node.ts'
 
-/** From one row of peer ports to the next, when some are taken. */
+/** Distance between candidate ranges of peer ports. */
 const PORTS_APART = 100
 const ROWS = 50
 
@@ -52,7 +52,7 @@ async function restoreNodes(wish: BackupWish, folder: string, wishes: LayoutWish
     return { name: node.name, folder: dataFolder(layout, node), peerAddress: `${HOST}:${node.peerPort}` }
   })
   try {
-    // Folders that hold anything but an unfinished restore are refused there.
+    // This rejects directories that contain anything but an unfinished restore.
     const restored = await restoreFolders(wish, folder, founders)
     printRestored(restored, folder, `${founders.length} nodes`)
   } catch (error) {
@@ -68,7 +68,7 @@ function requireEmpty(folder: string): void {
   throw new CliError(exitCodes.usage, what, 'an empty folder, or one that is not there yet')
 }
 
-/** Members keep their peer ports, so a cluster that runs beside this one must not have them. */
+/** Peer ports are permanent, so they must not be in use by another cluster on this machine. */
 async function freePeerPort(nodes = DEFAULT_NODES): Promise<number> {
   for (let row = 0; row < ROWS; row++) {
     const first = DEFAULT_PORTS.peer + row * PORTS_APART

@@ -1,4 +1,4 @@
-/** `kvorum restore`: makes data folders of a backup, for a node or for a cluster on this machine. */
+/** Definition of `kvorum restore`, which restores a backup into new data directories for a node or a local cluster. */
 import { type Command, Option } from 'commander'
 import type { LogPosition } from '../../replica/apply-trace.ts'
 import { nodeName } from '../../server/config-values.ts'
@@ -64,7 +64,7 @@ async function restoreBackup(backup: string, options: Options, command: Command)
   const untilMs = until === undefined ? null : parseMoment(until, Date.now())
   if (Number.isNaN(untilMs)) throw usageError(`Cannot use '${until}' for --until: wanted ${wantedMoment}`)
   const wish = { backup, keyFile, untilMs, skips: options.skip ?? [] }
-  // A command line that does something else does not load what a node is made of.
+  // Imported lazily, so that other subcommands do not load the server code.
   if (missing !== null) {
     const { restoreMissing } = await import('../restore-missing/restore-missing.ts')
     return restoreMissing(wish, targetOf(command), missing)

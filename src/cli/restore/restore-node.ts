@@ -1,4 +1,4 @@
-/** Restores one node, or several at once, and says what came of it. What fails leaves nothing behind. */
+/** Implementation of `kvorum restore` for one or several nodes. A failed restore leaves no files behind. */
 import { existsSync, rmdirSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { errorCode } from '../../lib/coded-error.ts'
@@ -32,7 +32,7 @@ export async function restoreNode(wish: BackupWish, data: string, name: string):
   narrate('Bring in each other: start it with an empty folder, then kvorum node add NAME HOST:PORT')
 }
 
-/** `data` is what was typed, in which all folders lie. */
+/** `data` is the directory that the user named. It contains all the nodes' directories. */
 export async function restoreFolders(
   wish: BackupWish,
   data: string,
@@ -90,7 +90,7 @@ async function restoreChosen(
     return restored
   } catch (error) {
     clear()
-    // Else it is somebody's who may be about to write there.
+    // After a refusal the directory belongs to someone else, who may be about to write to it.
     if (!REFUSALS.has(errorCode(error))) {
       for (const { folder } of nodes) for (const part of RESTORED_PARTS) removeEmpty(join(folder, part))
       for (const { folder } of missing) removeEmpty(folder)
@@ -120,7 +120,7 @@ function summary({ index, timeMs, revision, keys, rows, clusterId }: Restored, w
   return `Restored ${what} (entry ${index}, revision ${revision}) to ${where}, as the new cluster ${clusterId}.`
 }
 
-/** The names of its pieces promised more than belongs to the backup. An earlier call that took it has told that. */
+/** Warns if part of the listed log belonged to another history. A resumed restore has already warned. */
 function warnOfOtherLog({ entries, untilMs, logEnd }: ChosenBackup, { index, timeMs }: Restored): void {
   const isAllWanted = entries !== null && untilMs === Number.POSITIVE_INFINITY
   if (!isAllWanted || logEnd === null || index >= logEnd.last || Number.isNaN(timeMs)) return
@@ -135,21 +135,21 @@ function barOf(what: keyof typeof LABELS): ProgressBar {
   return what === 'log' ? new ProgressBar(label, process.stderr, entriesText) : new ProgressBar(label)
 }
 
-/** A restore that fails clears what it has made while it still has the folder; empty folders are left. */
+/** A failed restore removes its files while it holds the lock, but leaves empty directories. */
 function removeEmpty(folder: string): void {
   try {
     rmdirSync(folder)
   } catch {
-    // It is not there, or something is in it.
+    // The directory is missing or not empty.
   }
 }
 
-/** The place itself may have any name. */
+/** Checks only the last three path components, because the destination may have any name. */
 function isPiece(file: string): boolean {
   return parsePieceName(file.split('/').slice(-3).join('/')) !== null
 }
 
-/** In words, with the folder as it was typed. */
+/** Turns a restore error into a message that names the directory as typed. */
 function explained(error: Error, data: string, backup: string): Error {
   const code = errorCode(error)
   const text = visibleText(error.message.replace(`${code}: `, ''))

@@ -1,6 +1,4 @@
-/**
- * `kvorum restore` as a person types it: real nodes start from what it makes, and nothing is left of what it refuses.
- */
+/** Tests of `kvorum restore`: real nodes start from its output, and a rejected restore leaves nothing behind. */
 import assert from 'node:assert/strict'
 import { existsSync, mkdirSync, readdirSync, statSync, truncateSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -17,7 +15,7 @@ import { writeAll } from '../../testing/processes/writer.ts'
 
 const KEYS = 2_000
 
-/** One node with keys, and a backup of it in `place`. */
+/** Starts one node with some keys and backs it up to `place`. */
 async function withBackup(
   use: (place: string, cluster: TestCluster, verify: (node: NodeProcess) => Promise<void>) => Promise<void>,
 ): Promise<void> {

@@ -1,4 +1,4 @@
-/** The flag --skip of `kvorum recover` and `kvorum restore`. */
+/** The --skip flag of `kvorum recover` and `kvorum restore`. */
 import { InvalidArgumentError, Option } from 'commander'
 import type { LogPosition } from '../../replica/apply-trace.ts'
 

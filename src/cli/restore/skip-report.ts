@@ -1,4 +1,4 @@
-/** What `kvorum recover` and `kvorum restore` print about entries that crash the replay and about skipped commands. */
+/** Messages of `kvorum recover` and `kvorum restore` about skipped commands and entries that crash the replay. */
 
 import { errorCode } from '../../lib/coded-error.ts'
 import { ReplayCrash } from '../../node/restore/replay.ts'

@@ -1,4 +1,4 @@
-/** The machine itself for work on the folder of a node that does not run. */
+/** Real seams for offline work on a stopped node's data directory. */
 
 import type { Clock } from '../../lib/clock.ts'
 import type { RebirthSeams } from '../../node/restore/offline-state.ts'
@@ -10,7 +10,7 @@ import { RealRandom } from '../../server/seams/real-random.ts'
 import type { Callback } from '../../storage/disk.ts'
 import { called } from '../called.ts'
 
-/** Gives what `work` calls back with; nothing of it runs any more then. */
+/** Resolves with the result of `work`, after closing the disk and the job threads. */
 export async function onThisMachine<T>(
   work: (seams: RebirthSeams, done: Callback<T>) => void,
   clock: Clock = new RealClock(),

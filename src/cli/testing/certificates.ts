@@ -1,4 +1,4 @@
-/** An authority for one test: certificates as `kvorum cert` makes them, and those that must be refused. */
+/** Test CA: issues certificates as `kvorum cert` does, as well as invalid ones. */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -37,7 +37,7 @@ export class TestAuthority {
     return makeCertificate({ use, name, hosts, days: DAYS, folder: this.folder, renew: false })
   }
 
-  /** Another certificate and key in the files of `name`, as an operator would put them there. */
+  /** Overwrites the files of `name` with a new certificate and key, as an operator would. */
   replace(
     name: string,
     hosts: readonly string[] = [name, ...LOCAL_HOSTS],
@@ -54,7 +54,7 @@ export class TestAuthority {
     return paths
   }
 
-  /** One that ended long ago. */
+  /** Replaces the certificate of `name` with one that expired long ago. */
   expired(name: string): CertificateFiles {
     return this.replace(name, [name, ...LOCAL_HOSTS], Date.now() - 2 * DAYS * DAY_MS)
   }

@@ -1,6 +1,6 @@
 /**
- * A program that looks like a node from outside, for tests of the launcher: takes the flags of `kvorum start`, serves
- * /readyz, /health and a few RESP commands, keeps who leads in a file beside the data folders. It stores nothing.
+ * Fake node for tests of the launcher. It accepts the flags of `kvorum start`, serves /readyz, /health and a few RESP
+ * commands, and records the leader in a file next to the data directories. It stores no data.
  */
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { createServer as createHttpServer } from 'node:http'
@@ -40,7 +40,7 @@ function alive(member: string): boolean {
   return processIdentity(Number(readText(`${member}.fake`))) !== null
 }
 
-/** The recorded leader while it lives; then another member; the last one at the beginning. */
+/** The recorded leader if it is alive, otherwise the first live member. Initially the last live member. */
 function leader(): string {
   const living = members.filter(alive)
   if (living.length * 2 <= members.length) return ''

@@ -1,4 +1,4 @@
-/** Runs the command line as its own process, as a user does. */
+/** Test helper that runs the CLI in a separate process. */
 import { type ChildProcess, spawn } from 'node:child_process'
 
 export interface CliResult {
@@ -11,12 +11,12 @@ export interface CliOptions {
   readonly cwd: string
   readonly env?: NodeJS.ProcessEnv
   readonly input?: string
-  /** The name that the program is called by. */
+  /** The name under which the binary is invoked. */
   readonly program?: 'kvorum' | 'kalam-cli'
 }
 
 const PROGRAM = new URL('../../program/main.js', import.meta.url).href
-/** No module: the threads of the program would inherit --input-type, and refuse it. */
+/** Not an ES module, because worker threads would inherit --input-type and reject it. */
 const ENTRY = `import('${PROGRAM}').then(({ runCli }) => runCli(process.argv))`
 
 /** Starts `kvorum` with the arguments; its standard streams are pipes. */
@@ -28,7 +28,7 @@ export function startCli(args: readonly string[], options: CliOptions): ChildPro
   })
 }
 
-/** Runs `kvorum` to its end. */
+/** Runs `kvorum` until it exits. */
 export function runCli(args: readonly string[], options: CliOptions): Promise<CliResult> {
   const child = startCli(args, options)
   let stdout = ''
