@@ -9,7 +9,7 @@ import { RespClient } from '../testing/clients/resp-client.ts'
 import { openFixture } from '../testing/frontends/door-fixture.ts'
 import { findRedisServer, startRedisServer } from '../testing/redis-server.ts'
 
-/** Two of a command's ten fields are not compared: the tips, and the subcommands, which are queried by name. */
+/** Indexes among a command's ten fields. Tips are ignored, and subcommands are queried separately by name. */
 const TIPS = 7
 const SUBCOMMANDS = 9
 /** DEBUG is not meant for users, and Redis' command table omits its subcommands. */
