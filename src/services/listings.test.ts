@@ -1,4 +1,4 @@
-/** Listings of a pinned snapshot: one moment, in pages, whatever is written meanwhile. */
+/** Tests of listings: all pages show one snapshot, whatever is written meanwhile. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { type ExecuteOptions, ROOT } from '../api/execute.ts'
@@ -54,7 +54,7 @@ function keysOf(found: Found): string[] {
   return found.entries.map(({ key }) => key.toString())
 }
 
-/** Every page until the listing says that it is complete. */
+/** Reads pages until the listing is complete. */
 function pages(snapshot: PinnedSnapshot, options: Partial<PageOptions>): string[][] {
   const all: string[][] = []
   let bound: Partial<PageOptions> = {}

@@ -1,6 +1,6 @@
 /**
- * The pinned snapshots of one node (listing.ts): a read that is confirmed like any other, then a pin of the state it
- * would have seen, or of a later one, at the end of an entry.
+ * Listings: paged reads of keys from pinned snapshots on one node (listing.ts). After an ordinary read barrier, the
+ * state is pinned at an entry boundary, so it is at least as new as the one that a read would have seen.
  */
 
 import type { Group } from '../api/group.ts'
@@ -33,7 +33,7 @@ export class Listings {
     this.#scheduler = scheduler
   }
 
-  /** Snapshots that are open. */
+  /** The number of open snapshots. */
   get size(): number {
     return this.#open
   }
@@ -51,10 +51,10 @@ export class Listings {
   #listing(pinned: PinnedState, { database, consistency }: SnapshotOptions): PinnedSnapshot {
     const { state } = this.#group
     const { stampMs } = state
-    // All pages tell times by one clock, whatever is set meanwhile.
+    // All pages convert times with the same offset, even if the wall clock is changed meanwhile.
     const wallTime = state.wallTime.copy()
     const nowMs = Math.max(this.#group.logTimeMs(), stampMs)
-    // R12: what is due by the stamp stays hidden, whoever leads next.
+    // R12: keys that have expired by the applied log time stay hidden under any later leader.
     const hiddenMs = consistency === 'stale' ? nowMs : stampMs
     const physicalDatabase = state.physicalDatabase(database)
     let isOpen = true
@@ -77,7 +77,7 @@ export class Listings {
   }
 }
 
-/** One page while it is read. */
+/** One page while it is being read. */
 class Page {
   readonly #options: PageOptions
   readonly #hiddenMs: number

@@ -1,10 +1,10 @@
-/** Somewhere among the keys of a database, for RANDOMKEY: from what this node has in memory, so it costs no read. */
+/** Picks a random position among a database's keys for RANDOMKEY. It uses only memory and does no disk read. */
 import type { RandomPlace } from '../api/execute.ts'
 import { recordRange, userKeyOf } from '../engine/keyspace/keys.ts'
 import type { Engine } from '../engine/types.ts'
 import type { Store } from '../storage/store/types.ts'
 
-/** `fraction`, in [0, 1), chooses: every stored row is about as likely to be the place. */
+/** `fraction`, in [0, 1), selects the position. Every stored row is about equally likely. */
 export function randomPlace(
   { engine, store }: { readonly engine: Engine; readonly store: Pick<Store, 'seek'> },
   database: number,

@@ -1,6 +1,6 @@
 /**
- * INSERT … SELECT where the query has to be computed before: its rows travel with the program, which holds only if the
- * table that they come from has not changed meanwhile (Q10).
+ * INSERT … SELECT whose query must run on the gateway first. Its rows are sent with the write plan, which applies only
+ * if the source table has not changed meanwhile (Q10).
  */
 
 import type { RowSink } from '../../api/sql.ts'
@@ -17,7 +17,7 @@ import type { StatementCall } from '../host.ts'
 import { runSelect } from '../reads/select.ts'
 import { type Finder, type FinderDone, failed, type Tools } from './part.ts'
 
-/** A table that changes during each of so many tries is not read between two changes. */
+/** The statement fails if the source table changes during each of this many attempts. */
 const ROUNDS = 20
 
 export class ComputedFinder implements Finder {
@@ -34,14 +34,14 @@ export class ComputedFinder implements Finder {
     this.#moment = moment
   }
 
-  /** Throws SqlFailure within the call. */
+  /** May throw SqlFailure synchronously. */
   begin(done: FinderDone): void {
     const { host, reads, selects } = this.#tools
     const { table, select } = this.#computed
     if (++this.#rounds > ROUNDS) {
       return done(failed(new SqlFailure('SEARCH_OVERTAKEN', [table?.name ?? ''])))
     }
-    // The last `_seq` of a state that is no later than the one that is read.
+    // The last `_seq` of a state that is no newer than the one that will be read.
     const seq = host.group.state.tables.lastSeq
     const changes = this.#changes()
     const rows = new GatheredRows(this.#computed, this.#moment)
@@ -60,7 +60,7 @@ export class ComputedFinder implements Finder {
       if (rows.bytes > limits.sqlChangedBytes) {
         return done(failed(new SqlFailure('TOO_MANY_BYTES', [`${rows.bytes}`, `${limits.sqlChangedBytes}`])))
       }
-      // Where rows have owners, most changes are those of others: it is judged where it is applied.
+      // In a table with owners, most changes are to other owners' rows, so the check is left to apply.
       const isOwners = table !== null && isOwned(table)
       if (!isOwners && this.#changes() !== changes) return this.begin(done)
       done({ kind: 'found', inputs: { rows: rows.rows, keys: [], found: { seq, changes } } })
@@ -77,7 +77,7 @@ export class ComputedFinder implements Finder {
   }
 }
 
-/** Takes the rows of a query as those to be inserted; more than one statement may change are only counted. */
+/** Collects a query's rows for insertion. Rows beyond the limit of one statement are only counted. */
 class GatheredRows implements RowSink {
   readonly #columns: readonly Evaluate[]
   readonly #moment: Moment

@@ -1,4 +1,4 @@
-/** EXPLAIN of INSERT, UPDATE and DELETE. */
+/** Tests of EXPLAIN for INSERT, UPDATE and DELETE. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { SqlNode } from '../../testing/queries/sql-node.ts'

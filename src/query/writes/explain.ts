@@ -1,4 +1,4 @@
-/** EXPLAIN of INSERT, UPDATE and DELETE, which plans the statement and does nothing of it. */
+/** EXPLAIN for INSERT, UPDATE and DELETE. It plans the statement and does not run it. */
 
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { StatementSyntax } from '../../sql/parser/syntax.ts'
@@ -12,7 +12,7 @@ import { prepare } from '../reads/select.ts'
 import { OriginMoment } from './gateway-context.ts'
 import type { Tools } from './part.ts'
 
-/** `others` explains queries. */
+/** SELECT is delegated to `explainQuery`. */
 export function explainRunner(tools: Tools, plans: PlanCache<WritePlan>, others: RunStatement): RunStatement {
   return (call, done) => {
     const { statement, isAnalyze } = call.parsed.statement as Extract<

@@ -1,4 +1,4 @@
-/** What a statement computes before it looks at rows. */
+/** Tests of the cost limits on what a statement computes on the gateway. */
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -15,7 +15,7 @@ test('Q8: a statement computes no more at once than a change may', async () => {
   for (const text of [`SELECT ${many}`, `INSERT INTO t VALUES (1, ${many})`]) {
     await assert.rejects(node.rows(text), { code: 'CPU_LIMIT' })
   }
-  // Rows take turns with other work, however many there are.
+  // Rows are interleaved with other work, however many there are.
   await node.rows(`INSERT INTO t VALUES ${Array.from({ length: 100 }, (_none, k) => `(${k}, 'a')`).join()}`)
   const rows = await node.rows('SELECT COUNT(RTRIM(REPEAT(s, 1000000))) FROM t')
   assert.deepEqual(rows, [[100]])

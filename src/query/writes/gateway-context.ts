@@ -1,4 +1,4 @@
-/** Q7: time and ids of what a statement has computed at the node that was asked. */
+/** GatewayContext (Q7): the StatementContext, with time and ids, of expressions that the gateway evaluates. */
 
 import type { Slice } from '../../lib/slice.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
@@ -17,7 +17,7 @@ export class OriginMoment implements Moment {
   readonly #host: QueryHost
   readonly #ids: NodeIds | null
 
-  /** `ids`: prepared; null where none are made. */
+  /** `ids` must have been prepared. It is null where ids may not be generated. */
   constructor(host: QueryHost, user: string, ids: NodeIds | null = null) {
     const { group } = host
     this.#host = host

@@ -1,4 +1,4 @@
-/** GENERATED ALWAYS AS IDENTITY, and what ROLLBACK leaves of answers. */
+/** Tests of GENERATED ALWAYS AS IDENTITY, and of the results of a transaction that is rolled back. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { SqlNode } from '../../testing/queries/sql-node.ts'

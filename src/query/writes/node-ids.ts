@@ -1,6 +1,6 @@
 /**
- * Q7: ids that are given at the node that was asked, as SELECT SNOWFLAKE_ID() wants them: from blocks that the node
- * reserved by a command, so no other node gives them, nor a row that is inserted.
+ * NodeIds (Q7): ids that the gateway generates, as for SELECT SNOWFLAKE_ID(). They come from blocks that the node
+ * reserves through the log, so they collide neither with other nodes' ids nor with those of inserted rows.
  */
 
 import type { ExecuteOptions } from '../../api/execute.ts'
@@ -22,7 +22,7 @@ export class NodeIds {
     this.#group = group
   }
 
-  /** Makes sure that a query finds some. */
+  /** Reserves a new block unless enough ids remain for a query. */
   prepare(options: ExecuteOptions, done: (error: StatementError | null) => void): void {
     if (this.#end - this.#next >= RESERVED_IDS / 2) return done(null)
     const command = { spec: programCommands.reserveIds, database: 0, args: [] }

@@ -1,4 +1,4 @@
-/** One statement of a program at the node that was asked: what it is sent as, and what is made of the answer. */
+/** StatementPart: the gateway's view of one statement of a write: what it sends, and how it builds its result. */
 
 import type { ResultColumn, StatementError } from '../../api/sql.ts'
 import type { ReturnedRow } from '../../engine/write-plans/returned-rows.ts'
@@ -12,7 +12,7 @@ import type { QueryHost, StatementOutcome } from '../host.ts'
 import type { Reads } from '../reads/reads.ts'
 import type { SelectPlans } from '../reads/select.ts'
 
-/** What parts work with. */
+/** The services that a write uses. */
 export interface Tools {
   readonly host: QueryHost
   readonly reads: Reads
@@ -21,16 +21,16 @@ export interface Tools {
 
 export type FinderOutcome =
   | { readonly kind: 'found'; readonly inputs: Omit<Inputs, 'values'> }
-  /** The schema is another one by now. */
+  /** The schema has changed. */
   | { readonly kind: 'again' }
   | { readonly kind: 'error'; readonly error: StatementError }
 
 export type FinderDone = (outcome: FinderOutcome) => void
 
-/** Finds what a statement does not have with it. */
+/** Finds the inputs that a statement does not contain itself: its target keys, or the rows to insert. */
 export interface Finder {
   begin(done: FinderDone): void
-  /** Too much had changed by the time when it was applied. */
+  /** Updates the inputs after apply has found that too much had changed. */
   follow(done: FinderDone): void
 }
 
@@ -43,25 +43,25 @@ export interface Output {
 
 export interface Step {
   readonly template: Template
-  /** Of the template's expressions. */
+  /** The values for the template's expressions. */
   readonly values: readonly Value[]
-  /** The rest of its inputs, or who finds it. */
+  /** The remaining inputs, or the finder for them. */
   readonly inputs: Omit<Inputs, 'values'> | Finder
-  /** Null: the statement returns no rows. */
+  /** Null if the statement returns no rows. */
   readonly output: Output | null
-  /** Those that stand in the statement. */
+  /** The rows that are written out in the statement. */
   readonly rows: readonly PlannedRow[]
 }
 
 export interface Applied {
   /** The number of changed rows. */
   readonly count: number
-  /** Null when nobody wants them, or they are gone. */
+  /** Null if the rows were not requested, or are no longer available. */
   readonly rows: readonly ReturnedRow[] | null
 }
 
 export interface Part {
-  /** Null: it needs nothing of the program. */
+  /** Null if the statement needs no write plan. */
   readonly step: Step | null
   /** Makes the result on the gateway: from the stored rows, unless the replicas compute it. Throws SqlFailure. */
   readonly answer: (applied: Applied | null, done: (outcome: StatementOutcome) => void) => void

@@ -1,6 +1,6 @@
 /**
- * Brings statements through the log as one program: has found what they do not have with them, sends all of it, and has
- * that found again when too much had changed by the time it was applied.
+ * WritePlanRequest: submits statements to the log as one command. It finds their missing inputs, sends the write plans,
+ * and finds the inputs again if too much had changed by the time they were applied.
  */
 
 import type { StatementError } from '../../api/sql.ts'
@@ -17,16 +17,16 @@ import { type AppliedPrograms, type Replayed, sendPrograms } from './send.ts'
 export type RequestOutcome =
   | AppliedPrograms
   | Replayed
-  /** The schema is another one by now. */
+  /** The schema has changed. */
   | { readonly kind: 'again' }
-  /** `statement`: of which step, where that is known. */
+  /** `statement` is the index of the failed step, if that is known. */
   | { readonly kind: 'error'; readonly error: StatementError; readonly statement?: number }
 
 export interface RequestOptions {
   readonly tools: Tools
   readonly call: StatementCall
   readonly moment: OriginMoment
-  /** Its changes stay; else it is executed and leaves nothing, as ROLLBACK wants it. */
+  /** False for ROLLBACK: the statements run, but their changes are discarded. */
   readonly isKept: boolean
   readonly results: ResultsSection | undefined
 }
@@ -37,7 +37,7 @@ export class ProgramRequest {
   readonly #options: RequestOptions
   readonly #steps: readonly Step[]
   readonly #done: (outcome: RequestOutcome) => void
-  /** Null until it is found. */
+  /** An entry is null until it has been found. */
   readonly #inputs: (Omit<Inputs, 'values'> | null)[]
   /** The size of each step as far as it is known, and their sum. */
   readonly #sizes: number[] = []
@@ -55,7 +55,7 @@ export class ProgramRequest {
     this.#find(0, (finder, done) => finder.begin(done))
   }
 
-  /** What the statements from `at` on miss, one after the other; then the program goes. */
+  /** Finds the missing inputs of the steps from `at` on, in order, and then sends the write plans. */
   #find(at: number, look: Look): void {
     const next = this.#steps.findIndex(({ inputs }, i) => i >= at && isFinder(inputs))
     if (next < 0) return this.#send()
@@ -70,8 +70,8 @@ export class ProgramRequest {
     try {
       look((this.#steps[next] as Step).inputs as Finder, take)
     } catch (error) {
-      // Whoever began the request may have returned long ago: nobody else would catch it.
-      // What failed behind it is no error of the search, and was answered.
+      // The original caller may have returned long ago, so nothing else would catch this. An exception from after the
+      // search is not the search's error, and has been answered already.
       if (isTaken || !(error instanceof SqlFailure)) throw error
       take(failed(error))
     }
@@ -100,7 +100,7 @@ export class ProgramRequest {
       programs,
       wantsRows: this.#steps.some(({ output }) => output !== null),
       results,
-      // Q7: what was found has the time of its search.
+      // Q7: a statement that searched for its rows keeps the time of that search.
       nowMs: this.#steps.some(({ inputs }) => isFinder(inputs)) ? moment.nowMs : 0,
       isKept,
     }
@@ -112,7 +112,7 @@ export class ProgramRequest {
   }
 }
 
-/** The memory of a key, or of a value, beside its bytes. */
+/** The memory overhead of a key and of a value. */
 const KEY_OVERHEAD = 64
 const VALUE_OVERHEAD = 8
 

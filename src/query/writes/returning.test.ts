@@ -1,4 +1,4 @@
-/** What RETURNING computes of many rows. */
+/** Tests of where and how RETURNING is evaluated. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { decodeHead } from '../../sql/write-plan/codec.ts'

@@ -1,6 +1,6 @@
 /**
- * Evaluates RETURNING on the gateway, in time slices, after the write has been committed. This is needed only below
- * cluster version 10, and it is the cheaper way for a result that cannot fail.
+ * Returning: evaluates RETURNING on the gateway, in time slices, after the write has been committed. This is needed
+ * only below cluster version 10, and it is the cheaper way for a result that cannot fail.
  */
 
 import type { ResultColumn, RowSink } from '../../api/sql.ts'
@@ -17,7 +17,7 @@ import type { StatementCall } from '../host.ts'
 import type { QueryExecution } from '../reads/query-task.ts'
 
 export class Returning implements QueryExecution {
-  /** Whole once the work is done. */
+  /** Complete once the execution is done. */
   readonly result: {
     readonly columns: readonly ResultColumn[]
     readonly sink: RowSink

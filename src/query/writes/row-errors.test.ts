@@ -1,4 +1,4 @@
-/** What errors of rows and of transactions say about where they come from. */
+/** Tests that errors name the row and the statement that caused them. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { placeOf } from '../../sql/parser/place.ts'
@@ -14,7 +14,7 @@ async function items(): Promise<SqlNode> {
   return node
 }
 
-/** The message, the text at its place, and which statement it is, from 1. */
+/** The message, the SQL text at the error's position, and the 1-based number of the statement. */
 async function failure(node: SqlNode, text: string): Promise<[string, string, number]> {
   const { error, failed } = await node.answer(text)
   assert.ok(error?.kind === 'sql', text)
@@ -44,10 +44,10 @@ test('an error of one row among several names the row and its place', async () =
     else assert.match(message, error)
     assert.deepEqual([shown, statement], [place, 1], row)
   }
-  // There is but one: its number would say nothing.
+  // With only one row, no row number is reported.
   const alone = await failure(node, 'INSERT INTO items VALUES (30, NULL, 1)')
   assert.deepEqual(alone, ["NOT NULL constraint violation: column 'name' cannot be NULL", '30', 1])
-  // These rows are not in the statement.
+  // These rows do not appear in the statement's text.
   const copied = await failure(node, 'INSERT INTO items SELECT id + 1, name, price FROM items')
   assert.deepEqual(copied.slice(0, 2), [
     "Unique constraint violation: value 'tea' already exists in column 'name'",

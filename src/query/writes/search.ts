@@ -1,7 +1,6 @@
 /**
- * Q6: finds the rows that a statement means where it does not name them. A long search is followed by a look at what
- * has changed meanwhile, and that by another, until so little is new that the rest is judged where the program is
- * applied.
+ * KeySearch (Q6): finds the keys of the rows that a statement matches when it does not name them. After a long scan it
+ * repeatedly reads what has changed meanwhile, until so few changes remain that apply can evaluate the rest.
  */
 
 import { must } from '../../lib/assert.ts'
@@ -20,7 +19,7 @@ import { weighed } from '../reads/query-task.ts'
 import { ChangedRows } from './changed-rows.ts'
 import { type Finder, type FinderDone, type FinderOutcome, failed, type Tools } from './part.ts'
 
-/** Looks at what has changed; a table that needs more of them changes faster than it can be read. */
+/** The most catch-up rounds. A table that needs more changes faster than it can be read. */
 const ROUNDS = 20
 
 export class Search implements Finder {
@@ -30,7 +29,7 @@ export class Search implements Finder {
   readonly #frame: Frame
   readonly #matches: Evaluate
   readonly #keys = new Set<ByteString>()
-  /** More than one statement may change are counted and not kept. */
+  /** Matches beyond the limit of one statement are counted but not kept. */
   #count = 0
   #bytes = 0
   #found: Found = { seq: 0, changes: 0 }
@@ -72,7 +71,7 @@ export class Search implements Finder {
       this.#found = state
       if (this.#count > limits.sqlChangedRows) return done(this.#tooMany(this.#count))
       if (this.#bytes > limits.sqlFoundBytes) {
-        // All of them are in memory together where the program is applied, on every node.
+        // Every node holds all these rows in memory at once when it applies the write plan.
         const values = [`${this.#bytes}`, `${limits.sqlFoundBytes}`]
         return done(failed(new SqlFailure('TOO_MUCH_FOUND', values)))
       }
@@ -80,13 +79,13 @@ export class Search implements Finder {
     })
   }
 
-  /** Brings what was found up to date; also when too much had changed by the time when the program was applied. */
+  /** Brings the keys up to date. Also called when too much had changed by the time the write plan was applied. */
   follow(done: FinderDone): void {
     const { tables } = this.#tools.host.group.state
     this.#follow(tables.changesOf(this.#access.table.id) - this.#found.changes, done)
   }
 
-  /** So many changes are new, about. */
+  /** `changes` is the approximate number of changes since the last round. */
   #follow(changes: number, done: FinderDone): void {
     const { table } = this.#access
     const { tables } = this.#tools.host.group.state
@@ -115,7 +114,7 @@ export class Search implements Finder {
         this.#found = state
         const { size } = this.#keys
         if (size > limits.sqlChangedRows) return done(this.#tooMany(size))
-        // What was new this time tells how many of the changes are this owner's.
+        // The table's counter includes other owners, so this round's number of changes is the estimate.
         if (isOwned(table)) this.#follow(changed.length, done)
         else this.follow(done)
       },

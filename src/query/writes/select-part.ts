@@ -1,6 +1,6 @@
 /**
- * SELECT in a transaction: its rows are found and judged where the transaction is applied, so that it sees what the
- * statements before it did.
+ * SELECT inside a transaction. Its rows are read and filtered at apply, so that it sees the effects of the earlier
+ * statements.
  */
 
 import type { ReturnedRow } from '../../engine/write-plans/returned-rows.ts'
@@ -55,7 +55,7 @@ export function selectPart(tools: Tools, prepared: PreparedSelect, call: Stateme
   }
 }
 
-/** NOW() is among the values already, so it stays that of the transaction. */
+/** NOW() is already among the values, so it remains the transaction's time. */
 function momentWithIds({ host, reads }: Tools, { actor }: StatementCall): OriginMoment {
   return new OriginMoment(host, actor.user, reads.ids)
 }

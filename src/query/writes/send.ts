@@ -1,4 +1,4 @@
-/** Sends programs through the log and reads what the replica made of them. */
+/** Sends write plans through the log and decodes the replica's reply. */
 
 import type { StatementError } from '../../api/sql.ts'
 import { onceCommand } from '../../engine/kv/once-command.ts'
@@ -24,7 +24,7 @@ export interface SentPrograms {
   readonly programs: readonly Program[]
   readonly wantsRows: boolean
   readonly results: ResultsSection | undefined
-  /** Wall time of NOW(); 0 = that of the entry. */
+  /** The wall time of NOW(); 0 means the time of the log entry. */
   readonly nowMs: number
   readonly isKept: boolean
 }
@@ -33,7 +33,7 @@ export interface AppliedPrograms {
   readonly kind: 'done'
   /** The number of rows that each statement changed. */
   readonly counts: readonly number[]
-  /** Null when nobody wants rows, or they are gone. */
+  /** Null if the rows were not requested, or are no longer available. */
   readonly returned: Returned | null
 }
 
@@ -50,7 +50,7 @@ export type ProgramsOutcome =
   | { readonly kind: 'search' }
   | { readonly kind: 'error'; readonly error: StatementError; readonly statement: number }
 
-/** Does it reach rows that have owners? */
+/** Whether the template touches a USER or STREAM table. */
 function reachesOwned(template: Template, catalogue: Catalogue): boolean {
   const isOwnedOne = (part: { readonly table: number } | null): boolean => {
     const table = part === null ? null : catalogue.tableById(part.table)
@@ -66,7 +66,7 @@ export function sendPrograms(
   { programs, wantsRows, results, nowMs, isKept }: SentPrograms,
   done: (outcome: ProgramsOutcome) => void,
 ): void {
-  // What it changes was found under rights that the account may not have any more. From here on its warrant tells.
+  // The privileges may have changed since the rows were found. From here on, the authorization stamp covers that.
   if (actorOf(options.principal)?.revision !== actor.revision) return done({ kind: 'plan' })
   const rowsFor = wantsRows ? group.returnedRows.nextNumber() : 0
   const isOwners = programs.some(({ template }) => reachesOwned(template, catalogue))
@@ -76,7 +76,7 @@ export function sendPrograms(
     try {
       args.push(...encodeProgram(program))
     } catch (error) {
-      // Whoever began the statement may have returned long ago: nobody else would catch it.
+      // The original caller may have returned long ago, so nothing else would catch this.
       if (!(error instanceof SqlFailure)) throw error
       return done({ kind: 'error', error: { kind: 'sql', failure: error }, statement })
     }
@@ -87,7 +87,7 @@ export function sendPrograms(
     database: 0,
     args,
   }
-  // What is rolled back can be done again.
+  // A transaction that is rolled back is safe to repeat.
   const once = isKept ? record : null
   group.execute(
     once === null ? command : onceCommand(once.idempotency, command),
@@ -122,7 +122,7 @@ function outcomeOf(reply: Buffer, returned: Returned | null): ProgramsOutcome {
   return { kind: 'done', counts: outcome.statements.map(({ count }) => count), returned }
 }
 
-/** The cluster's own answers to a command, as that disks are full. */
+/** An error of the cluster and not of the statement, such as a full disk. */
 function refusalOf(reply: Buffer): StatementError {
   const detail = reply.toString('utf8', 1, reply.length - 2)
   return { kind: 'cluster', code: errorCodeOf(detail) ?? 'BAD_REQUEST', detail }

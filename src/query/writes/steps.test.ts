@@ -1,4 +1,4 @@
-/** SET wide_statements = 'batches': what is too large for one change is done in several. */
+/** Tests of SET wide_statements = 'batches', which splits an oversized write into several. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { programCommands } from '../../engine/write-plans/commands.ts'
@@ -20,7 +20,7 @@ async function numbers(columns: string): Promise<SqlNode> {
   return node
 }
 
-/** What the last statement changed, or its error. */
+/** The number of rows that the last statement changed, or its error. */
 async function run(node: SqlNode, text: string): Promise<number | string> {
   const { results, error } = await node.answer(text)
   if (error !== null) return error.kind === 'sql' ? error.failure.message : error.code
@@ -35,7 +35,7 @@ test('Q8: each row of a wide UPDATE or DELETE is changed once, when the request 
     assert.match(String(await run(node, update)), /^the statement would change \d+ rows/)
     assert.equal(await run(node, WIDE + update), ROWS)
     assert.deepEqual(await node.rows('SELECT MIN(n), MAX(n), COUNT(*) FROM plain.t'), [[2, 2, ROWS]])
-    // The next request decides for itself.
+    // The setting does not carry over to the next request.
     assert.match(String(await run(node, 'DELETE FROM plain.t')), /^the statement would change/)
     assert.equal(await run(node, `${WIDE}DELETE FROM plain.t WHERE id >= 50`), ROWS - 50)
     assert.deepEqual(await node.rows('SELECT COUNT(*), MAX(id) FROM plain.t'), [[50, 49]])
@@ -89,7 +89,7 @@ test('each step goes on behind the last one, whatever leads to its rows', async 
     const left = where === 'n = 1' ? 0 : 50
     assert.equal(await run(node, `${WIDE}DELETE FROM plain.t WHERE ${where}`), ROWS - left)
     assert.deepEqual(await node.rows('SELECT COUNT(*) FROM plain.t'), [[left]])
-    // Once by the search that finds too many, and once by all steps together; some of an index by each.
+    // Rows are read once by the search that finds too many and once by the batches, plus some index entries.
     assert.ok(visited < 2.5 * ROWS, `${visited} rows for ${columns}`)
   }
 })

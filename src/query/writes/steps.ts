@@ -1,7 +1,8 @@
 /**
- * Q8: UPDATE and DELETE of more rows than one change may have, when SET wide_statements = 'batches' allows it: several
- * changes, each atomic, in the order of the keys. What a step finds is judged again where it is applied. The next one
- * begins behind its last key, so no row is changed twice; one that comes to match before that key meanwhile is not met.
+ * Batched writes (Q8): with SET wide_statements = 'batches', an UPDATE or DELETE that exceeds the limits of one write
+ * runs as several atomic batches in key order. Apply evaluates the condition again for each batch's rows. Each batch
+ * starts after the last key of the previous one, so no row is changed twice. A row before that key that starts to match
+ * meanwhile is missed.
  */
 
 import type { StatementError } from '../../api/sql.ts'
@@ -18,12 +19,12 @@ import type { OriginMoment } from './gateway-context.ts'
 import type { Step, Tools } from './part.ts'
 import { sendPrograms } from './send.ts'
 
-/** Of the rows of one step as they are; what becomes of them may be larger. */
+/** Limits the current size of a batch's rows. The updated rows may be larger. */
 const STEP_BYTES = limits.sqlChangedBytes / 2
 
 /**
- * What is left to do when a statement ended with `error`: all of it in steps, when one change cannot do so much and the
- * request has said that several may. `step`: what the statement is when it is done at once.
+ * Handles a statement that failed with `error`. It is retried in batches if it was too large for one write and the
+ * request allows that. `step` is the statement as a single write.
  */
 export function changeInSteps(
   tools: Tools,
@@ -61,14 +62,14 @@ class SteppedChange {
   readonly #plan: WritePlan
   readonly #access: Access
   readonly #step: Step
-  /** Its NOW() is that of all steps. */
+  /** All batches share its NOW(). */
   readonly #moment: OriginMoment
   readonly #done: (outcome: StatementOutcome) => void
-  /** Rows of one step at most. */
+  /** The most rows in one batch. */
   #most: number = limits.sqlChangedRows
   #steps = 0
   #count = 0
-  /** The lowest primary key that is left: behind the last one of the steps before. */
+  /** The lowest primary key that remains: the successor of the previous batch's last key. */
   #from: ByteString = ''
 
   constructor(
@@ -88,7 +89,7 @@ class SteppedChange {
     this.#done = done
   }
 
-  /** The next step: the first rows that are left, as many as fit. */
+  /** Runs the next batch: as many of the remaining rows as fit. */
   next(): void {
     const { table, condition } = this.#access
     let keys: ByteString[] = []
@@ -137,7 +138,7 @@ class SteppedChange {
       this.#steps++
       this.#count += outcome.counts[0] ?? 0
       this.#from = `${keys.at(-1)}\0`
-      // Rows that come meanwhile are not waited for.
+      // Rows that are added meanwhile are not included.
       if (isLast) this.#end()
       else this.next()
     })
@@ -148,17 +149,17 @@ class SteppedChange {
     this.#done({ kind: 'result', result })
   }
 
-  /** The schema is another one. */
+  /** The schema has changed. */
   #changed(): void {
     if (this.#steps === 0) this.#done({ kind: 'again' })
     else this.#fail({ kind: 'sql', failure: new SqlFailure('SCHEMA_CHANGES') })
   }
 
-  /** `wasSent`: of a step that went to the log. */
+  /** `wasSent` means that the failed batch was sent to the log. */
   #fail(error: StatementError, wasSent = false): void {
     if (this.#steps === 0) return this.#done({ kind: 'error', error })
     if (wasSent && error.kind === 'cluster' && errors[error.code].effect !== 'none') {
-      // The step may have been applied, or be applied later: nobody is to read that the rest is as it was.
+      // The batch may have been applied, or may still be, so the error must not imply that the rest is unchanged.
       const detail = `${this.#count} row(s) were changed in ${this.#steps} step(s) before it, and stay so`
       return this.#done({ kind: 'error', error: { ...error, detail } })
     }

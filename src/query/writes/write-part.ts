@@ -1,4 +1,4 @@
-/** INSERT, UPDATE and DELETE as parts of programs. */
+/** Turns INSERT, UPDATE and DELETE into the StatementParts of a write. */
 
 import { must } from '../../lib/assert.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
@@ -62,7 +62,7 @@ export function writePart(
         if (outcome.kind !== 'done') return done(outcome)
         done({ kind: 'result', result: { kind: 'changed', verb, count, returned: returning.result } })
       }
-      // What clients ask for most, as RETURNING id, does not wait behind queries.
+      // The most common case, such as RETURNING id, does not queue behind queries.
       const isPlain =
         rows.length === 1 && plan.returning.every(({ expression }) => expression.kind === 'column')
       if (isPlain) end(tools.reads.runNow(call, () => returning))

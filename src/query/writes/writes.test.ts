@@ -1,4 +1,4 @@
-/** INSERT, UPDATE, DELETE and transactions, as doors ask for them. */
+/** Tests of INSERT, UPDATE, DELETE and transactions, as frontends submit them. */
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -19,7 +19,7 @@ async function people(...rows: readonly string[]): Promise<SqlNode> {
   return node
 }
 
-/** What each statement says, rows included; then the error. */
+/** Each statement's result, including its rows, followed by the error. */
 function told({ results, error }: SqlAnswer): unknown[] {
   const said = results.map((result): unknown => {
     if (result.kind === 'done') return result.message
@@ -215,7 +215,7 @@ test('Q6: a search that was overtaken is brought up to date', async () => {
   const { executor } = node
   executor.isHolding = true
   const answer = run(node, 'UPDATE people SET age = 0 WHERE age = 40')
-  // The read that confirms the state of the search, then the program.
+  // First the read barrier of the search, then the write plan.
   while (executor.held === 0) await new Promise(setImmediate)
   executor.release()
   while (executor.held === 0) await new Promise(setImmediate)
@@ -263,7 +263,7 @@ test('R13: under an idempotency key a statement takes effect once', async () => 
   assert.deepEqual(repeat, first)
   assert.match(String(await ask('CREATE TABLE pets (id INT PRIMARY KEY)', 'e')), /created/)
   assert.deepEqual(await node.rows('SELECT id FROM pets'), [[1]])
-  // The second comes while the first is under way.
+  // The second request arrives while the first is in progress.
   const together = await Promise.all([ask('DROP TABLE pets', 'f'), ask('DROP TABLE pets', 'f')])
   assert.match(String(together), /dropped.*dropped/)
   const begun = { key: Buffer.from('g#b0'), fingerprint: Buffer.from('TRUNCATE TABLE people') }

@@ -1,4 +1,4 @@
-/** Runs INSERT, UPDATE, DELETE and transactions for clients of this node. */
+/** SqlWrites: runs INSERT, UPDATE, DELETE and transactions for this node's clients. */
 
 import type { StatementError, StatementResult } from '../../api/sql.ts'
 import { RESULTS_LEVEL } from '../../engine/level.ts'
@@ -33,7 +33,7 @@ type Planned = Part | StatementResult
 interface Execution {
   readonly call: StatementCall
   readonly moment: OriginMoment
-  /** False: it ends with ROLLBACK. */
+  /** False if it ends with ROLLBACK. */
   readonly isKept: boolean
   /** The results of BEGIN and of the transaction's end; null for a single statement. */
   readonly messages: readonly [StatementResult, StatementResult] | null
@@ -45,7 +45,7 @@ export class Writes {
   /** The memos of single statements, by the result columns of their cached plans. */
   readonly #memos = new WeakMap<Output['columns'], Buffer>()
   #bootId = ''
-  /** Tells the transactions of this node apart for those who read logs. */
+  /** Numbers this node's transactions, so that they can be told apart in logs. */
   #transactions = 0
 
   constructor(host: QueryHost, reads: Reads, selects: SelectPlans) {
@@ -67,13 +67,13 @@ export class Writes {
     })
   }
 
-  /** EXPLAIN; `others` explains queries. */
+  /** EXPLAIN. SELECT is delegated to `explainQuery`. */
   explain(others: RunStatement): RunStatement {
     return explainRunner(this.#tools, this.#plans, others)
   }
 
   readonly transaction: RunTransaction = (calls, isKept, done) => {
-    // Asked once: a status is made of all that a node knows.
+    // Cached, because building a node status is expensive.
     this.#bootId ||= this.#tools.host.status().bootId
     const id = `${this.#bootId}-${++this.#transactions}`
     const messages = [
@@ -88,7 +88,7 @@ export class Writes {
       try {
         return this.#partOf(call, moment, written)
       } catch (error) {
-        // Its place tells which of them it was.
+        // The source position identifies the failed statement.
         throw error instanceof SqlFailure ? error.placedAt(call.parsed.statement.at) : error
       }
     })
@@ -111,13 +111,13 @@ export class Writes {
     })
   }
 
-  /** `written`: tables that the statements before it change. */
+  /** `written` has the ids of the tables that earlier statements change. */
   #partOf(call: StatementCall, moment: OriginMoment, written: Set<number>): Part {
     if (call.parsed.statement.kind !== 'select') {
       const planned = this.#plans.get(call, moment.meter)
       const { table, computed } = planned.plan
       if (computed !== null && computed.table !== null && written.has(computed.table.id)) {
-        // It is computed before the transaction, which would not see itself.
+        // The rows are computed before the transaction runs, so they would miss its own changes.
         throw new SqlFailure(
           'NOT_IN_TRANSACTION',
           ['Computing rows of a table that was changed'],
@@ -131,7 +131,7 @@ export class Writes {
     return selectPart(this.#tools, plan, call, { values: inputs.values, moment })
   }
 
-  /** `parts`: for each statement what is to be sent, or the result that it has already. */
+  /** `parts` has, for each statement, what to send or the result that it already has. */
   #execute(
     parts: readonly Planned[],
     execution: Execution,
@@ -164,7 +164,7 @@ export class Writes {
     }).begin()
   }
 
-  /** Undefined: the replicas only count the rows, and the gateway computes any results. Throws SqlFailure. */
+  /** Undefined if the replicas only count the rows and the gateway computes any results. Throws SqlFailure. */
   #resultsSection(
     parts: readonly Planned[],
     steps: readonly Step[],
@@ -230,7 +230,7 @@ function memoFor(parts: readonly Planned[]): Buffer {
   return memo.length > limits.keptReplyBytes ? NO_MEMO : memo
 }
 
-/** What ROLLBACK leaves of a result: nobody is to count its rows as changed. */
+/** Converts a result for ROLLBACK, so that clients do not count its rows as changed. */
 function takenBack(result: StatementResult): StatementResult {
   if (result.kind !== 'changed') return result
   const { verb, count, returned } = result

@@ -1,4 +1,4 @@
-/** Who holds an account is told of its changes, however many they are. */
+/** Tests that the holders of an account are notified of its changes, however many there are. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { encodeAccount, newAccount } from '../../engine/accounts/account.ts'

@@ -1,6 +1,6 @@
 /**
- * The accounts that are in use at this node, or were lately, each one object that follows the log. A million others
- * cost nothing here.
+ * AccountCache: the accounts that are or were recently in use on this node. Each is a single object that is updated as
+ * the log is applied. Other accounts take no memory here, however many there are.
  */
 
 import type { LiveAccount } from '../../api/accounts.ts'
@@ -34,7 +34,7 @@ class KnownAccount implements LiveAccount {
 export class KnownAccounts {
   readonly #scheduler: Scheduler
   readonly #held = new Map<string, KnownAccount>()
-  /** The one that was used last stands last. */
+  /** In LRU order, the most recently used last. */
   readonly #others = new Map<string, KnownAccount>()
   /** Accounts whose holders have yet to be notified. */
   readonly #changed = new Set<KnownAccount>()
@@ -45,7 +45,7 @@ export class KnownAccounts {
     this.#scheduler = scheduler
   }
 
-  /** Null: it is not known here whether there is one. */
+  /** Null means that the account is not cached; it may still exist. */
   get(name: string): LiveAccount | null {
     const held = this.#held.get(name)
     if (held !== undefined) return held
@@ -56,7 +56,7 @@ export class KnownAccounts {
     return other
   }
 
-  /** `now` is what this node has applied, and not dropped. */
+  /** `now` must be the state that this node has applied, and the account must not be dropped. */
   add(now: Account): LiveAccount {
     const known = this.get(now.name)
     if (known !== null) return known
@@ -65,7 +65,7 @@ export class KnownAccounts {
     return account
   }
 
-  /** Told while the log is applied. */
+  /** Called while the log is applied. */
   apply({ name, row }: AccountEvent): void {
     const known = this.#held.get(name) ?? this.#others.get(name)
     if (known === undefined) return
@@ -73,12 +73,12 @@ export class KnownAccounts {
     this.#set(known, account.droppedMs === 0 ? account : null)
   }
 
-  /** The state of this node was replaced: nobody knows what lay between. */
+  /** Called when this node's state was replaced, because the changes in between are unknown. */
   forgetAll(): void {
     for (const known of [...this.#held.values(), ...this.#others.values()]) this.#set(known, null)
   }
 
-  /** It was made, or is held or let go. Who holds one that was dropped is out for good. */
+  /** Called when an account is added, held or released. A dropped account never returns to the cache. */
   moved(account: KnownAccount): void {
     const { name, now, holders } = account
     if (now === null) return
@@ -90,7 +90,7 @@ export class KnownAccounts {
   }
 
   #set(known: KnownAccount, now: Account | null): void {
-    // A login changes nothing that anybody goes by.
+    // A login does not change the revision, and holders need not hear of it.
     const isAlike = now !== null && now.revision === known.now?.revision
     known.now = now
     if (now === null) {

@@ -1,4 +1,4 @@
-/** Accounts as doors meet them, over a real engine. */
+/** Tests of the account service as frontends use it, on a real engine. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { AccountDraft, EditAccount, LiveAccount, Login } from '../../api/accounts.ts'

@@ -1,6 +1,7 @@
 /**
- * Accounts as this node gives them to its doors. Who is not known here is looked for behind a read round: whoever was
- * made at one node logs in at each, and a node that lags denies nobody.
+ * AccountService: authentication and account management for this node's frontends. An account that is not cached is
+ * looked up after a ReadIndex round. A user who was created on one node can therefore log in on every node, even one
+ * that lags.
  */
 
 import {
@@ -34,11 +35,11 @@ import { KnownAccounts } from './account-cache.ts'
 import { Passwords, type PasswordsOptions } from './passwords.ts'
 
 const { changeAccount, changeTokenKeys, countLogin, readRows, writeRecord } = internalCommands
-/** A login is written when the last one that was is so old, or behind wrong passwords. */
+/** A login is recorded if the last recorded one is this old, or if it follows failed attempts. */
 const LOGIN_MS = 60 * 60_000
-/** An account that changes so often under one change is being changed in a loop. */
+/** A change that has to be retried this often is racing with a loop of other changes. */
 const EDITS_MAX = 32
-/** Whoever is lost from sight while his password is worked on is looked for again. */
+/** An account that leaves the cache while its password is being checked is looked up again. */
 const LOOKS_MAX = 3
 const CHANGED = ':1\r\n'
 
@@ -51,9 +52,9 @@ export class AccountDesk implements Accounts, EffectsListener {
   readonly #options: AccountDeskOptions
   readonly #known: KnownAccounts
   readonly #passwords: Passwords
-  /** As applied here; null until they are asked for. */
+  /** As applied on this node; null until first needed. */
   #tokenKeys: readonly TokenKey[] | null = null
-  /** Null until it is asked for. */
+  /** Null until first needed. */
   #areThere: boolean | null = null
 
   constructor(options: AccountDeskOptions) {
@@ -97,7 +98,7 @@ export class AccountDesk implements Accounts, EffectsListener {
 
   change(name: string, edit: EditAccount, options: ExecuteOptions, done: ChangeDone): void {
     const problem = nameProblem(name)
-    // In a later turn, as all other answers: who has many names to change goes from one to the next.
+    // Deferred like every other answer, so that a caller who changes many accounts does not recurse.
     if (problem !== null) return this.#options.clock.defer(() => done({ text: problem }))
     let edits = 0
     const attempt = (): void => {
@@ -152,7 +153,7 @@ export class AccountDesk implements Accounts, EffectsListener {
     }
     this.list(visit, options, (error) => {
       if (error !== null) return done(true)
-      // One may have been made meanwhile.
+      // An account may have been created meanwhile.
       this.#areThere ??= found
       done(this.#areThere)
     })
@@ -184,7 +185,7 @@ export class AccountDesk implements Accounts, EffectsListener {
       const before = decodeTokenKeys(row)
       const last = before[0]?.id ?? 0
       this.#makeTokenKey(before, true, options, (keys, failure) => {
-        // Another node has made a key meanwhile, and left the older ones.
+        // Another node has created a key meanwhile, and kept the older ones.
         if (failure === null && keys.some(({ id }) => id <= last)) this.replaceTokenKeys(options, done)
         else done(failure)
       })
@@ -210,7 +211,7 @@ export class AccountDesk implements Accounts, EffectsListener {
     done: (keys: readonly TokenKey[], error: ErrorCode | null) => void,
   ): void {
     const args = tokenKeyChange(keys[0]?.id ?? 0, this.#options.random.bytes(32), isAlone)
-    // What was applied has been told: effects() has the keys.
+    // effects() has already received the applied keys.
     this.#write(changeTokenKeys, args, asRoot(options), (_reply, error) => done(this.#tokenKeys ?? [], error))
   }
 
@@ -225,10 +226,10 @@ export class AccountDesk implements Accounts, EffectsListener {
       if (error !== null) return done({ kind: 'error', code: error })
       const before = account?.now ?? null
       if (this.#isLocked(before)) return done({ kind: 'locked' })
-      // It stays in sight while the password is worked on.
+      // Keeps the account in the cache while the password is checked.
       const letGo = account?.hold(() => {})
       this.#passwords.check(name, before, password, (verifier) => {
-        // The state of this node was replaced meanwhile, or the account was dropped.
+        // This node's state was replaced meanwhile, or the account was dropped.
         if (before !== null && account?.now === null && looks > 1) {
           this.#logIn(name, password, options, done, looks - 1)
         } else done(this.#judge(account, verifier, options))
@@ -237,7 +238,7 @@ export class AccountDesk implements Accounts, EffectsListener {
     })
   }
 
-  /** By what the account is behind the work on its password: of many guesses at once no more count than one by one. */
+  /** Uses the account's state after hashing, so that concurrent guesses get no more tries than sequential ones. */
   #judge(account: LiveAccount | null, verifier: number | null, options: ExecuteOptions): Login {
     if (verifier === null) return { kind: 'busy' }
     const now = account?.now ?? null
@@ -258,7 +259,7 @@ export class AccountDesk implements Accounts, EffectsListener {
     return account !== null && account.lockedUntilMs > this.#options.group.logTimeMs()
   }
 
-  /** Nobody waits for it: a guesser learns nothing from how long it takes. */
+  /** Not awaited, so that an attacker learns nothing from the response time. */
   #count(name: string, right: '0' | '1', options: ExecuteOptions): void {
     this.#write(countLogin, [Buffer.from(name), Buffer.from(right)], asRoot(options), () => {})
   }
@@ -292,7 +293,7 @@ export class AccountDesk implements Accounts, EffectsListener {
     })
   }
 
-  /** Dropped ones, too. */
+  /** Also returns dropped accounts. */
   read(
     name: string,
     options: ExecuteOptions,
@@ -310,7 +311,7 @@ export class AccountDesk implements Accounts, EffectsListener {
   ): void {
     const command = { spec: readRows, database: 0, args: keysToRead([key]) }
     this.#options.group.execute(command, asRoot(options), ({ reply, error }) => {
-      // R7: where a member does not know tables yet, there are no accounts.
+      // R7: while some member does not support tables, there are no accounts.
       if (error !== null) return done(null, error === 'UPGRADING' ? null : error)
       done(decodeRows(reply)?.[0]?.value ?? null, null)
     })
@@ -329,7 +330,7 @@ export class AccountDesk implements Accounts, EffectsListener {
   }
 }
 
-/** Who asks is not known yet, or may not read what tells it. */
+/** The caller is not authenticated yet, or may not read account records. */
 function asRoot({ session, deadlineMs }: ExecuteOptions): ExecuteOptions {
   return { session, deadlineMs, consistency: 'linearizable', principal: ROOT }
 }

@@ -1,6 +1,7 @@
 /**
- * Passwords of accounts: verifiers as SCRAM-SHA-256 has them (RFC 5802, 7677), made and checked by a seam that keeps
- * the loop free, and a memory of the right ones, so that who sends his password with each request pays for it once.
+ * Password hashing: creates and checks SCRAM-SHA-256 verifiers (RFC 5802, 7677) through a seam that keeps the event
+ * loop free. Correct passwords are cached, so a client that sends its password with every request pays for hashing
+ * once.
  */
 import { createHash, createHmac, timingSafeEqual } from 'node:crypto'
 import type { Account, Verifier } from '../../engine/accounts/account.ts'
@@ -8,7 +9,7 @@ import type { Clock } from '../../lib/clock.ts'
 import type { Random } from '../../lib/random.ts'
 import { limits } from '../../protocol/limits.ts'
 
-/** PBKDF2 with HMAC-SHA-256, 32 bytes; null: too many wait. `done` is called in a later turn. */
+/** PBKDF2 with HMAC-SHA-256, 32 bytes. `done` is called asynchronously, with null if the queue is full. */
 export type PasswordWork = (
   password: Buffer,
   salt: Buffer,
@@ -16,14 +17,14 @@ export type PasswordWork = (
   done: (salted: Buffer | null) => void,
 ) => void
 
-/** The id of the password that is right, 0 = none is. */
+/** Gets the id of the matching verifier, or 0 if none matches. */
 type Checked = (verifier: number | null) => void
 
-/** Some 6 ms of a thread. */
+/** Takes about 6 ms on one thread. */
 const ITERATIONS = 16_384
 const SALT_SIZE = 16
 const REMEMBERED_MS = 5 * 60_000
-/** Whoever has no password is checked against this one, which nothing matches: that takes as long. */
+/** Users without a password are checked against this verifier. Nothing matches it, but it takes as long. */
 const NOTHING: Verifier = {
   id: 0,
   iterations: ITERATIONS,
@@ -40,9 +41,9 @@ export interface PasswordsOptions {
 
 export class Passwords {
   readonly #options: PasswordsOptions
-  /** What is remembered tells no password. */
+  /** The HMAC key of the cache, so that its contents reveal no passwords. */
   readonly #secret: Buffer
-  /** By a keyed hash of name and password; the oldest first. */
+  /** Keyed by an HMAC of name and password, oldest first. */
   readonly #right = new Map<string, { readonly verifier: number; readonly untilMs: number }>()
   readonly #waiting = new Map<string, Checked[]>()
 
@@ -51,13 +52,16 @@ export class Passwords {
     this.#secret = options.random.bytes(32)
   }
 
-  /** Tells which verifier of the account, null for nobody's, the password proves: 0 when none; null: too many wait. */
+  /**
+   * Reports the id of the verifier that the password matches, 0 if none does, or null if the hashing queue is full.
+   * `account` is null for an unknown user.
+   */
   check(name: string, account: Account | null, password: Buffer, done: Checked): void {
     const verifiers = account?.verifiers ?? []
     const mark = this.#markOf(name, account?.revision ?? 0, password)
     const known = this.#right.get(mark)
     if (known !== undefined && known.untilMs > this.#options.clock.monotonicMs()) return done(known.verifier)
-    // A page that loads asks a hundred things at once.
+    // Identical concurrent checks share one hash: a loading web page sends a hundred requests at once.
     const waiting = this.#waiting.get(mark)
     if (waiting !== undefined) {
       waiting.push(done)
@@ -72,7 +76,7 @@ export class Passwords {
     })
   }
 
-  /** The same without a memory. */
+  /** Like check(), but without the cache. */
   find(verifiers: readonly Verifier[], password: Buffer, done: Checked): void {
     const [first] = verifiers
     if (first === undefined) return done(0)
@@ -92,7 +96,7 @@ export class Passwords {
     })
   }
 
-  /** Null: too many wait. Those of one account share their salt, so that one piece of work checks them all. */
+  /** Null if the hashing queue is full. An account's verifiers share a salt, so one hash checks them all. */
   make(password: Buffer, beside: readonly Verifier[], done: (verifier: Verifier | null) => void): void {
     const { work, random } = this.#options
     const { salt, iterations } = beside[0] ?? { salt: random.bytes(SALT_SIZE), iterations: ITERATIONS }
@@ -101,7 +105,7 @@ export class Passwords {
     })
   }
 
-  /** With another revision the passwords may be others. */
+  /** Includes the revision, because the passwords may change with it. */
   #markOf(name: string, revision: number, password: Buffer): string {
     const hash = createHmac('sha256', this.#secret).update(`${revision} ${name}\0`).update(password)
     return hash.digest('base64')

@@ -1,4 +1,4 @@
-/** Clients that wait at one node or several: who is served, what they hear in the end, and that nothing is lost. */
+/** Tests of blocked clients on one or several nodes: who is served, what they get, and that nothing is lost. */
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import type { Result, Session } from '../../api/execute.ts'
@@ -13,7 +13,7 @@ const FOREVER = Number.POSITIVE_INFINITY
 let lastSession = 0
 const newSession = (): Session => ({ id: ++lastSession, closed: false, lastWrite: 0 })
 
-/** What a client that waits was told: its element, 'null', 'closed', or an error. */
+/** Records what a blocked client gets: its element, 'null', 'closed', or an error. */
 function waitAt(
   { room }: Pick<ModelNode, 'room'>,
   keys: string[],
@@ -170,10 +170,10 @@ describe('C15: when the time is over', () => {
 
 const NO_QUORUM: Result = { reply: errorCodeReply('NO_QUORUM'), error: 'NO_QUORUM' }
 
-/** A node whose commands are answered by the test; without a majority it refuses within the call, as real ones do. */
+/** A node whose commands the test answers. Without a majority it refuses synchronously, as real nodes do. */
 class SteeredNode {
   readonly time = new ModelTime()
-  /** Commands that are under way, oldest first. */
+  /** Commands in flight, oldest first. */
   readonly given: ((result: Result) => void)[] = []
   hasMajority = true
   #members: Record<string, number> = {}
@@ -189,14 +189,14 @@ class SteeredNode {
     putBack: (_request, _reply, _expiryOf, done) => done(),
   })
 
-  /** So many members are at these keys from now on. */
+  /** Sets the number of elements at each key. */
   have(members: Record<string, number>): void {
     this.#members = members
     this.room.reset()
     this.time.pass(1)
   }
 
-  /** All that is under way finds something. */
+  /** Answers every command in flight with an element. */
   serve(): void {
     const reply = arrayReply([textReply('key'), textReply('element')])
     for (const done of this.given.splice(0)) done({ reply, error: null })
@@ -264,7 +264,7 @@ interface Told {
   isOver: boolean
 }
 
-/** One history: three nodes, clients that come, wait, are late and go, and elements that all must arrive. */
+/** One history on three nodes: clients block, time out and disconnect, and every element must be delivered. */
 function runHistory(seed: number): void {
   const random = new SeededRandom(seed)
   const log = new ModelLog(random.fork('log'), 3)

@@ -1,10 +1,10 @@
 /**
- * Clients of this node that wait until a key has something for them. Waiting is this node's business alone: the log has
- * only the commands that take elements, and those are given when this node's own state has an element for somebody
- * (C14). Who came first goes first.
+ * BlockedClients: this node's clients that wait in a blocking command, such as BLPOP, until a key has something for
+ * them. Blocking is local to the node. The log contains only the commands that take elements, which are submitted when
+ * this node's state has an element for a waiter (C14). Waiters are served in arrival order.
  *
- * Invariants: a client has one command under way at most, and nothing becomes of it before that is answered; so what
- * was taken for it is either its reply or goes back (C16).
+ * Invariants: a client has at most one command in flight, and its wait does not end before that is answered. An element
+ * that was taken for it is therefore either its reply or is put back (C16).
  */
 
 import type { WaitDone, Waiting, WaitRequest } from '../../api/blocking.ts'
@@ -22,16 +22,16 @@ import { type KeyLine, KeyLines } from './key-queues.ts'
 import { TimeOuts } from './timeouts.ts'
 import { type Ending, Waiter } from './waiter.ts'
 
-/** What the cluster has refused is not given again before. */
+/** The delay before a command that the cluster refused is submitted again. */
 const REST_MS = 100
-/** Keys of one look at the state. */
+/** The most keys whose states are read at once. */
 const LOOK_KEYS = 256
 const OVERLOADED = errorCodeReply('OVERLOADED', 'too much waits at it')
-/** One client must not keep all others from waiting. */
+/** One client must not use up the memory for all blocked clients. */
 const ONE_BYTES = limits.waitingBytes / 64
 const TOO_LARGE = errorCodeReply('TOO_LARGE', 'what one client waits for takes 1 MiB at most')
 const UNBLOCKED = errorReply('UNBLOCKED client unblocked via CLIENT UNBLOCK')
-/** Refusals that say nothing of the command, but of this moment. */
+/** Errors that are temporary and say nothing about the command. */
 const PASSING: readonly ErrorCode[] = [
   'NO_LEADER',
   'NO_QUORUM',
@@ -41,26 +41,26 @@ const PASSING: readonly ErrorCode[] = [
   'ACCOUNT_CHANGED',
 ]
 
-/** What waiting asks of the node. */
+/** What blocked clients need from the node. */
 export interface WaitingHost {
   readonly clock: Clock
-  /** Once it has left this node the outcome of a command is awaited, however long that takes. */
+  /** Once a command has left this node, its outcome is awaited without a deadline. */
   readonly give: (request: WaitRequest, done: (result: Result) => void) => void
-  /** What this node's state has there now, in the order of the keys; null: it does not tell now. Or an error reply. */
+  /** Reads the keys' local states, in order. `done` gets null if they are unavailable now, or an error reply. */
   readonly look: (
     database: number,
     keys: readonly ByteString[],
     done: (states: readonly KeyState[] | Buffer | null) => void,
   ) => void
-  /** A read round; behind the commands that `session` has given, unless it is null. */
+  /** Runs a ReadIndex round, after the pending commands of `session` if that is given. */
   readonly confirm: (session: Session | null, done: (isConfirmed: boolean) => void) => void
-  /** The session has given writes that are not answered. */
+  /** Whether the session has unanswered writes. */
   readonly isAhead: (session: Session) => boolean
-  /** Gives back what was taken for somebody who is gone; `done` when that is settled. */
+  /** Puts back an element that was taken for a disconnected client. Calls `done` when that is settled. */
   readonly putBack: (request: WaitRequest, reply: Buffer, expiresAt: ExpiryOf, done: () => void) => void
 }
 
-/** When the key would have expired, as it was last; 0 = never. */
+/** The key's last known expiry time; 0 means none. */
 export type ExpiryOf = (key: ByteString) => number
 
 export class WaitingRoom implements Waiting, EffectsListener {
@@ -69,7 +69,7 @@ export class WaitingRoom implements Waiting, EffectsListener {
   readonly #waiters = new Map<Session, Waiter>()
   readonly #confirmation: Confirmation
   readonly #timeOuts: TimeOuts
-  /** Those whose time is over and who were not told yet. */
+  /** Waiters that have timed out and have not been answered yet. */
   readonly #late = new Set<Waiter>()
   readonly #due = new Set<Waiter>()
   #isServing = false
@@ -77,9 +77,9 @@ export class WaitingRoom implements Waiting, EffectsListener {
   #held: 'all' | 'write' | null = null
   #isResting = false
   #returning = 0
-  /** Of all who wait. */
+  /** The memory of all waiters. */
   #bytes = 0
-  /** Who waits for the end of it; null: the node does not leave. */
+  /** The callbacks of close(); null unless the node is shutting down. */
   #closing: (() => void)[] | null = null
 
   constructor(host: WaitingHost) {
@@ -105,7 +105,7 @@ export class WaitingRoom implements Waiting, EffectsListener {
     if (wish.timeoutMs < Number.POSITIVE_INFINITY)
       waiter.timer = this.#timeOuts.set(wish.timeoutMs, () => this.#end(waiter, 'late'))
     if (!isAhead(session)) return this.#join(waiter)
-    // What it wrote itself may be of another type: it must hear of that, and not wait.
+    // Its own pending writes may give the key another type. It must then get the error instead of blocking.
     waiter.isBusy = true
     confirm(session, () => {
       waiter.isBusy = false
@@ -126,7 +126,7 @@ export class WaitingRoom implements Waiting, EffectsListener {
   hold(what: 'all' | 'write' | null): void {
     this.#held = what
     if (what === 'all') return
-    // Those who take were passed by.
+    // Waiters that take elements were skipped during the pause.
     this.#lines.touchAll()
     this.#serveSoon()
   }
@@ -158,7 +158,7 @@ export class WaitingRoom implements Waiting, EffectsListener {
     this.#serve()
   }
 
-  /** What it finds there may be of another type: then its command says so, or takes from a key ahead of that. */
+  /** If a key has another type, the command runs at once: it reports that, or takes from an earlier key. */
   #welcome(waiter: Waiter): void {
     if (waiter.isOver || !waiter.isNew || !waiter.isInformed) return
     waiter.isNew = false
@@ -173,7 +173,7 @@ export class WaitingRoom implements Waiting, EffectsListener {
     this.#due.add(waiter)
   }
 
-  /** Asks the state for what it has at keys that are new here. */
+  /** Reads the local state of keys whose state is not known yet. */
   #look(): void {
     if (this.#isLooking || this.#isResting) return
     const lines = this.#lines.unknown(LOOK_KEYS)
@@ -195,7 +195,7 @@ export class WaitingRoom implements Waiting, EffectsListener {
     })
   }
 
-  /** Whose time is over cannot be told the truth any more; an error is for all. */
+  /** Waiters that have timed out can no longer get a reliable answer. An error reply goes to all waiters. */
   #notTold(lines: readonly KeyLine[], error: Buffer | null): void {
     for (const { waiters } of lines) {
       for (const waiter of [...waiters]) {
@@ -206,7 +206,7 @@ export class WaitingRoom implements Waiting, EffectsListener {
     this.#rest()
   }
 
-  /** Effects are told while entries are applied: what they mean is done in a turn of its own. */
+  /** Effects arrive while entries are being applied, so acting on them is deferred. */
   #serveSoon(): void {
     if (this.#isServing) return
     this.#isServing = true
@@ -216,7 +216,7 @@ export class WaitingRoom implements Waiting, EffectsListener {
     })
   }
 
-  /** Gives as many commands as this node's state has elements, in the order of the lines. */
+  /** Submits as many commands as this node's state has elements, in queue order. */
   #serve(): void {
     if (this.#held === 'all' || this.#isResting) return
     if (this.#lines.isIgnorant) this.#look()
@@ -231,7 +231,7 @@ export class WaitingRoom implements Waiting, EffectsListener {
   #serveLine(line: KeyLine): void {
     for (const waiter of line.waiters) {
       const { isTaking, type } = waiter.request.wish
-      // A command was refused within the call: nothing else would bring this line up again.
+      // A command was refused synchronously, and nothing else would revisit this queue.
       if (this.#isResting) return this.#lines.touch(line)
       if (isTaking && line.members <= line.underWay) return
       if (isTaking && this.#held !== null) continue
@@ -265,7 +265,7 @@ export class WaitingRoom implements Waiting, EffectsListener {
     if (!isNull(reply)) return this.#served(waiter, reply)
     waiter.isConfirmed = true
     for (const line of lines) {
-      // What is due and not removed yet was counted: nobody finds it.
+      // The count included elements that have expired but are not removed yet, which no command can find.
       if (!request.wish.isTaking) {
         if (line.changedAt > waiter.givenAt) this.#makeDue(waiter)
       } else if (line.isKnown && line.type === request.wish.type) line.members = 0
@@ -274,7 +274,7 @@ export class WaitingRoom implements Waiting, EffectsListener {
     if (waiter.isDue) this.#serveSoon()
   }
 
-  /** A command that was given for its sake is answered: there may be more for others than it seemed. */
+  /** A command for this key was answered, so more elements may be available to other waiters. */
   #release(line: KeyLine): void {
     line.underWay--
     if (line.members <= line.underWay) return
@@ -297,10 +297,10 @@ export class WaitingRoom implements Waiting, EffectsListener {
     this.#over(waiter, isReturned ? null : reply, waiter.givenMs)
   }
 
-  /** It goes back to its place, and tries again. */
+  /** The waiter keeps its position in the queues and tries again. */
   #refused(waiter: Waiter, cause: KeyLine | null): void {
     if (cause === null) this.#makeDue(waiter)
-    // It was passed by at all its keys while its command was under way.
+    // It was skipped in all its queues while its command was in flight.
     for (const line of waiter.lines) this.#lines.touch(line)
     this.#settle(waiter)
     this.#rest()
@@ -316,14 +316,14 @@ export class WaitingRoom implements Waiting, EffectsListener {
   }
 
   #end(waiter: Waiter, ending: Ending): void {
-    // Who is gone is told nothing, whatever else comes; and a node that leaves confirms nothing any more.
+    // A disconnected client gets no reply in any case, and a node that shuts down confirms no timeouts.
     if (waiter.ending === 'gone' || (waiter.ending === 'closing' && ending !== 'gone')) return
     waiter.ending = ending
     if (ending === 'late' && this.#lines.isTouched) this.#serve()
     this.#settle(waiter)
   }
 
-  /** Does what is to become of the waiter, once no command of it is under way. */
+  /** Carries out the waiter's ending, once it has no command in flight. */
   #settle(waiter: Waiter): void {
     if (waiter.isBusy || waiter.isOver || waiter.ending === null) return
     if (waiter.ending === 'unblocked') return this.#over(waiter, UNBLOCKED)
@@ -332,14 +332,14 @@ export class WaitingRoom implements Waiting, EffectsListener {
     this.#late.add(waiter)
     if (waiter.isAsking || !waiter.isInformed) return
     waiter.isAsking = true
-    // For what is there it would wait for ever without a majority: only a new round tells that there is one.
+    // With an element available but no majority, it would wait forever. Only a new round proves a majority.
     const sinceMs = waiter.hasChance ? this.#host.clock.monotonicMs() : waiter.beganMs
     this.#confirmation.since(sinceMs, (isConfirmed) => this.#judged(waiter, isConfirmed))
   }
 
   /**
-   * C15: null is an answer about the state: a round has confirmed one that has nothing for it. Where there is something
-   * after all, it is looked at again when that was given to somebody.
+   * C15: a null reply is a read, so it requires a confirmed state that has nothing for the waiter. If there is an
+   * element after all, the waiter is checked again after that element has been served.
    */
   #judged(waiter: Waiter, isConfirmed: boolean): void {
     waiter.isAsking = false

@@ -1,6 +1,6 @@
 /**
- * Read rounds for those whose time to wait is over: "nothing came" is an answer about the state, so it wants a round
- * that began while they waited (C15). One round serves all of them, and only one is under way.
+ * TimeoutBarrier: ReadIndex rounds for blocked clients that have timed out. "Nothing arrived" is a read of the state,
+ * so it requires a round that began during the wait (C15). One round serves all of them, and at most one is in flight.
  */
 import type { Clock } from '../../lib/clock.ts'
 
@@ -12,7 +12,7 @@ interface Asker {
 export class Confirmation {
   readonly #clock: Clock
   readonly #ask: (done: (isConfirmed: boolean) => void) => void
-  /** When the newest round began that was confirmed. */
+  /** When the newest confirmed round began. */
   #beganMs = Number.NEGATIVE_INFINITY
   #waiting: Asker[] = []
   #isAsking = false
@@ -22,7 +22,7 @@ export class Confirmation {
     this.#ask = ask
   }
 
-  /** Calls `done` when a round is confirmed that began at `sinceMs` or later; with false when it cannot be. */
+  /** Calls `done` once a round that began at `sinceMs` or later is confirmed, or with false if it fails. */
   since(sinceMs: number, done: (isConfirmed: boolean) => void): void {
     if (this.#beganMs >= sinceMs) return done(true)
     this.#waiting.push({ sinceMs, done })

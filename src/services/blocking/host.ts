@@ -1,4 +1,4 @@
-/** How the clients that wait at a node reach its state and the cluster. */
+/** The BlockingHost of a Raft group: connects blocked clients to the local state and the cluster. */
 
 import type { ExecuteOptions, Session } from '../../api/execute.ts'
 import type { Group, OwnCommand } from '../../api/group.ts'
@@ -13,7 +13,7 @@ import type { WaitingHost } from './blocked-clients.ts'
 
 /** An empty read. Unlike Group.readBarrier(), it does not wait for the log to reach the expiry times of keys. */
 const BARRIER = transactionCommand([], [])
-/** C16: what came for somebody who is gone is given back again and again, until it is there. */
+/** C16: putting back an element of a disconnected client is retried until it succeeds. */
 const AGAIN_MS = 100
 
 export function waitingHost(group: Group, clock: Clock): WaitingHost {

@@ -1,6 +1,6 @@
 /**
- * The keys that somebody waits for, each with its line of clients (C14) and with what this node's own state has there.
- * It follows the effects of commands (C17), so it is as new as the state; nobody is told from here.
+ * KeyQueues: for each key that clients are blocked on, their queue (C14) and the key's local state. It follows the
+ * effects of commands (C17), so it is as fresh as the state. It never replies to clients itself.
  */
 
 import type { KeyState } from '../../engine/blocking/look.ts'
@@ -13,16 +13,16 @@ import type { Waiter } from './waiter.ts'
 export interface KeyLine extends KeyState {
   readonly database: number
   readonly key: ByteString
-  /** In the order in which they came. Whose command is under way keeps his place. */
+  /** In arrival order. A waiter with a command in flight keeps its position. */
   readonly waiters: Set<Waiter>
   isKnown: boolean
-  /** Commands under way that were given for the sake of this key. */
+  /** The number of commands in flight that were submitted because of this key. */
   underWay: number
-  /** KeyLines.changes when it changed last. */
+  /** The value of KeyQueues.changes when the key last changed. */
   changedAt: number
 }
 
-/** What a line takes in memory, about. */
+/** The approximate memory of one queue. */
 const LINE_BYTES = 512
 const NOTHING: Readonly<KeyState> = { type: null, members: 0, expiresAt: 0 }
 
@@ -31,16 +31,16 @@ export class KeyLines {
   readonly #lines = new Map<number, Map<ByteString, KeyLine>>()
   #touched = new Set<KeyLine>()
   readonly #unknown = new Set<KeyLine>()
-  /** Of all lines together: it tells whether something changed behind a moment. */
+  /** Counts the changes of all keys, to detect whether a key has changed since an earlier reading. */
   changes = 0
   #count = 0
 
-  /** What all lines take in memory, about. */
+  /** The approximate memory of all queues. */
   get bytes(): number {
     return this.#count * LINE_BYTES
   }
 
-  /** The waiter stands behind all others at each of its keys. */
+  /** Appends the waiter to the queue of each of its keys. */
   join(waiter: Waiter): void {
     const { command, wish } = waiter.request
     waiter.lines = wish.keys.map((key) => this.#lineOf(command.database, toByteString(key)))
@@ -61,7 +61,7 @@ export class KeyLines {
     return this.#lines.get(database)?.get(key) ?? null
   }
 
-  /** The lines that have changed, or were touched, since the last call. */
+  /** The queues that have changed or were touched since the last call. */
   takeTouched(): ReadonlySet<KeyLine> {
     const touched = this.#touched
     if (touched.size > 0) this.#touched = new Set()
@@ -80,12 +80,12 @@ export class KeyLines {
     for (const line of this.#all()) this.touch(line)
   }
 
-  /** Of some lines nothing is known. */
+  /** Whether the state of some keys is not known yet. */
   get isIgnorant(): boolean {
     return this.#unknown.size > 0
   }
 
-  /** Lines of one database of which nothing is known, `count` at most. */
+  /** Returns up to `count` queues of one database whose key state is unknown. */
   unknown(count: number): KeyLine[] {
     const found: KeyLine[] = []
     for (const line of this.#unknown) {
@@ -95,18 +95,18 @@ export class KeyLines {
     return found
   }
 
-  /** This node has that there now. */
+  /** Records the key's current local state. */
   learn(line: KeyLine, state: Readonly<KeyState>): void {
     line.type = state.type
     line.members = state.members
-    // Of a key that went it stays known when it would have expired: what was its last may come back (C16).
+    // A deleted key keeps its expiry time here, because its last element may be put back (C16).
     if (state.type !== null) line.expiresAt = state.expiresAt
     line.isKnown = true
     this.#unknown.delete(line)
     this.touch(line)
   }
 
-  /** The state was replaced: what was known may be wrong. */
+  /** Called when the state was replaced, which invalidates all known key states. */
   forget(): void {
     for (const line of this.#all()) this.#forgetOne(line)
   }
@@ -165,7 +165,7 @@ export class KeyLines {
   }
 }
 
-/** Of an encoded record. */
+/** `bytes` is an encoded key record. */
 function stateOf(bytes: Buffer): KeyState {
   const record = new KeyRecord(bytes)
   const { type, expiresAt } = record

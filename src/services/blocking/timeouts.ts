@@ -1,11 +1,11 @@
 /**
- * When the time of those who wait is over. Long waits end together, up to 100 ms later, as those of an idle Redis do:
- * most of what an idle worker costs is that the process wakes up for it.
+ * Timeouts of blocked clients. Long timeouts are coalesced and fire up to 100 ms late, as in an idle Redis, because
+ * waking the process is most of the cost of an idle worker.
  */
 import type { Clock, Timer } from '../../lib/clock.ts'
 
 const GRAIN_MS = 100
-/** Shorter waits end when they should. */
+/** Shorter timeouts are exact. */
 const LONG_MS = 1_000
 
 interface Slot {
@@ -15,14 +15,14 @@ interface Slot {
 
 export class TimeOuts {
   readonly #clock: Clock
-  /** By the time at which they end, in grains. */
+  /** Keyed by expiry time, in units of GRANULARITY_MS. */
   readonly #slots = new Map<number, Slot>()
 
   constructor(clock: Clock) {
     this.#clock = clock
   }
 
-  /** Calls `end` once, in `ms`. */
+  /** Calls `end` once, after `ms`. */
   set(ms: number, end: () => void): Timer {
     if (ms < LONG_MS) return this.#clock.setTimer(ms, end)
     const nowMs = this.#clock.monotonicMs()

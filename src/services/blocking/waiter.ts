@@ -1,4 +1,4 @@
-/** One client that waits, and what became of it so far. */
+/** BlockedClient: the state of one client in a blocking command. */
 
 import type { WaitDone, WaitRequest } from '../../api/blocking.ts'
 import type { Timer } from '../../lib/clock.ts'
@@ -6,41 +6,41 @@ import { argumentBytes } from '../../protocol/commands.ts'
 import type { KeyLine } from './key-queues.ts'
 
 /**
- * Why it is to wait no longer: its time is over, CLIENT UNBLOCK … ERROR, its client is gone, the node leaves. It takes
- * effect when no command of it is under way.
+ * Why the wait ends: a timeout, CLIENT UNBLOCK … ERROR, a disconnect, or a shutdown. It takes effect once the client
+ * has no command in flight.
  */
 export type Ending = 'late' | 'unblocked' | 'gone' | 'closing'
 
-/** What an argument takes besides its bytes, with its place in a line, about. */
+/** The approximate memory overhead of an argument, including its entry in a queue. */
 const ARGUMENT_BYTES = 256
 
 export class Waiter {
   readonly request: WaitRequest
   readonly done: WaitDone
   readonly beganMs: number
-  /** Of its keys. */
+  /** The queues of its keys. */
   lines: readonly KeyLine[] = []
-  /** A command of it is under way; one at most. */
+  /** It has a command in flight. There is at most one. */
   isBusy = false
-  /** The line for whose sake that was given, or null. */
+  /** The queue that caused that command, or null. */
   cause: KeyLine | null = null
-  /** KeyLines.changes at that time. */
+  /** The value of KeyQueues.changes when that command was submitted. */
   givenAt = 0
-  /** Its command is to be given whatever its lines say. */
+  /** Its command must be submitted regardless of the state of its keys. */
   isDue = false
-  /** What stood at its keys when it came has not been looked at. */
+  /** The initial state of its keys has not been checked yet. */
   isNew = true
-  /** When its last command was given. */
+  /** When its last command was submitted. */
   givenMs = 0
-  /** There was nothing for it at a moment since it came: a command found nothing, or a read was confirmed. */
+  /** At some time during the wait there was nothing for it: a command found nothing, or a read was confirmed. */
   isConfirmed = false
   ending: Ending | null = null
-  /** A read round was asked for, to tell it that nothing came. */
+  /** A ReadIndex round was requested to confirm its timeout. */
   isAsking = false
   isOver = false
   timer: Timer | null = null
 
-  /** What it takes in memory, about; its lines come on top. */
+  /** Its approximate memory, excluding the queues. */
   readonly bytes: number
 
   constructor(request: WaitRequest, done: WaitDone, nowMs: number) {
@@ -50,12 +50,12 @@ export class Waiter {
     this.bytes = argumentBytes(request.command) + ARGUMENT_BYTES * request.command.args.length
   }
 
-  /** What its keys hold here is known. */
+  /** Whether the local state of all its keys is known. */
   get isInformed(): boolean {
     return this.lines.every(({ isKnown }) => isKnown)
   }
 
-  /** This node's state has something for it. A command of somebody else may be under way for that, and take another. */
+  /** The local state has an element for it. Another client's command may be in flight for that, yet take another. */
   get hasChance(): boolean {
     const { type, isTaking } = this.request.wish
     return this.isDue || (isTaking && this.lines.some((line) => line.type === type && line.members > 0))

@@ -1,4 +1,4 @@
-/** C11: the leader clears up behind deleted collections, one slice at a time, whatever is refused or replaced. */
+/** Tests of collection GC (C11): it removes deleted collections in batches, despite refusals and failovers. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { ExecuteDone } from '../../api/execute.ts'
@@ -41,7 +41,7 @@ test('C11: what is left of deleted collections goes in slices, also after refusa
       next.done({ reply: Buffer.alloc(0), error: 'NO_LEADER' })
     } else {
       const reply = client.write({ ...next.command, database: 0 })
-      // The answer is lost with the leader.
+      // The reply is lost with the leader.
       if (nowMs % 110 === 0) current = runner()
       else next.done({ reply, error: null })
     }

@@ -1,8 +1,7 @@
 /**
  * Index backfill: a leader job that validates existing rows for schema changes and removes the entries of dropped
- * indexes. It scans its own store and proposes the keys in batches, one table after another in rotation. When all
- * scans have succeeded or a row has failed one, it proposes the end of the change (Q18). A new leader starts the
- * scans again.
+ * indexes. It scans its own store and proposes the keys in batches, one table after another in rotation. When all scans
+ * have succeeded or a row has failed one, it proposes the end of the change (Q18). A new leader restarts the scans.
  */
 
 import type { AppliedState, JobPass, JobSteps, LeaderJob, OwnCommand } from '../../api/group.ts'

@@ -1,4 +1,4 @@
-/** The leader finds what falls due of the rows of owners, and all nodes forget it alike. */
+/** Tests that the leader finds the expired tombstones of USER tables, and that all nodes remove them. */
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -16,7 +16,7 @@ test('what an owner has deleted is forgotten at every node when its time is over
     `CREATE USER TABLE default.t (id INT PRIMARY KEY) WITH (DELETED_RETENTION_HOURS = 0);
      INSERT INTO default.t VALUES (1), (2); DELETE FROM default.t WHERE id = 1`,
   )
-  /** Of root, at each node. */
+  /** The number of root's tombstones on each node. */
   const remembered = (): number[] =>
     machines.map(({ node }) => {
       const { engine, storage } = must(node, 'node')

@@ -1,4 +1,4 @@
-/** The leader completes indexes and constraints in slices, and forgets deletions when their time is over. */
+/** Tests of index backfill, constraint validation and tombstone GC. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { internalCommands } from '../../engine/commands/command-table.ts'
@@ -22,12 +22,12 @@ class Leader {
   readonly sql = new SqlEngine()
   #nowMs = 0
   #runner = this.#newRunner()
-  /** Commands so far. */
+  /** The number of commands so far. */
   proposed = 0
   /** Leaders change unless this is set. */
   isStable = false
 
-  /** Until `isDone`; every seventh command is refused, every eleventh is the last of its leader. */
+  /** Runs until `isDone`. Every seventh command is refused, and the leader changes after every eleventh. */
   run(isDone: () => boolean, between: () => void = () => {}): void {
     for (let i = 0; !isDone(); i++) {
       assert.ok(i < 10_000, 'It does not come to an end')
@@ -52,7 +52,7 @@ class Leader {
   }
 }
 
-/** 2 500 rows, and an index on `a` that does not know them. */
+/** 2 500 rows, and an index on `a` that does not contain them yet. */
 function withIndex(leader: Leader, isUnique: boolean): TableDefinition {
   const { sql } = leader
   const table = sql.create('CREATE TABLE t (id BIGINT PRIMARY KEY, a INT)')
@@ -85,7 +85,7 @@ test('a row that breaks a unique index ends its filling, and is named', () => {
   const leader = new Leader()
   const table = withIndex(leader, true)
   const { sql } = leader
-  // Writes do not know the rows that are not in the index yet.
+  // The uniqueness check of a write does not see rows that are not in the index yet.
   sql.run('UPDATE t SET a = 2000 WHERE id = 3')
   leader.run(() => currentTable(leader, table).indexes[0]?.state === 'failed')
   assert.match(
@@ -168,7 +168,7 @@ test('an index over the rows of many users fills, holds for each of them, and go
   sql.replace(table.id, { ...ready, version: ready.version + 1, indexes })
   leader.run(() => currentTable(leader, table).indexes.length === 0)
   for (const owner of owners) checkTable(sql.store, currentTable(leader, table), owner)
-  // Who is in the way, and with what, is told nobody.
+  // The error reveals neither the conflicting owner nor the value.
   const bare = currentTable(leader, table)
   const stricter = sql.create('CREATE TABLE u (id BIGINT PRIMARY KEY, a INT CHECK (a < 6))')
   const checks = [{ ...must(stricter.checks[0], 'check'), state: 'checking' as const }]

@@ -1,4 +1,4 @@
-/** The expiry loop (R12): it keeps pace, however far the majority is, and forgets no key, whatever came between. */
+/** Tests of TTL expiry (R12): it keeps up at any replication latency, and never misses a key. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { ExecuteDone } from '../../api/execute.ts'
@@ -10,7 +10,7 @@ import { ttlExpiryJobs } from './ttl-expiry.ts'
 
 const TICK_MS = 10
 
-/** An engine and its expiry jobs; commands are applied, or refused, `latencyMs` after they were proposed. */
+/** An engine and its expiry jobs. Commands are applied or refused `latencyMs` after they were proposed. */
 class Fixture {
   readonly client = new EngineClient()
   readonly #flights: { readonly atMs: number; readonly command: OwnCommand; readonly done: ExecuteDone }[] =
@@ -37,7 +37,7 @@ class Fixture {
     return this.client.engine.keyspace().reduce((sum, { keys }) => sum + keys, 0)
   }
 
-  /** Ticks for `ms`; what is proposed is answered meanwhile. */
+  /** Ticks for `ms`, answering proposals meanwhile. */
   run(ms: number): void {
     for (const endMs = this.client.nowMs + ms; this.client.nowMs < endMs; this.client.nowMs += TICK_MS) {
       while ((this.#flights[0]?.atMs ?? Number.POSITIVE_INFINITY) <= this.client.nowMs) this.#answer()
@@ -45,7 +45,7 @@ class Fixture {
     }
   }
 
-  /** Until nothing that was proposed is unanswered. */
+  /** Runs until all proposals are answered. */
   settle(): void {
     this.run(1_000 + this.#latencyMs)
   }

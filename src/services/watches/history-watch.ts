@@ -1,6 +1,6 @@
 /**
- * One watch: a filter and where it stands. At the end of the history it is idle; somewhere back in it, it either waits
- * for the sweep to find its next event, or stands at one and takes from there.
+ * HistoryWatch: one watch, a filter with a cursor into the history. At the end of the history it is idle. Before the
+ * end, it either waits for the catch-up scan to find its next event, or is positioned at an event and reads from there.
  */
 
 import type { Watch, WatchEvent, WatchOptions } from '../../api/watch.ts'
@@ -18,19 +18,19 @@ import {
 } from './watch-history.ts'
 import { databasePrefix, type IndexedWatch } from './watch-index.ts'
 
-/** Events that one take() passes over without finding one; then the sweep looks on for it. */
+/** The most events that one take() examines. If none matches, the catch-up scan continues the search. */
 const EXAMINED_MAX = 512
 const NONE: readonly WatchEvent[] = []
 
 type State = 'placed' | 'sweeping' | 'idle' | 'compacted' | 'closed'
 
-/** What a watch asks of the hub. */
+/** What a watch needs from the hub. */
 export interface WatchHost {
   readonly history: WatchHistory
   readonly wallTime: WallTime
-  /** Calls onCalled() in a later turn. */
+  /** Calls onCalled() asynchronously. */
   call(watch: HistoryWatch): void
-  /** Calls onEvent() or onSwept() in a later turn. */
+  /** Calls onEvent() or onSwept() asynchronously. */
   sweep(watch: HistoryWatch): void
   countIdle(change: 1 | -1): void
   forget(watch: HistoryWatch): void
@@ -42,7 +42,7 @@ export class HistoryWatch implements Watch, IndexedWatch {
   readonly #host: WatchHost
   readonly #filter: EventFilter
   readonly #onReady: () => void
-  /** Everything before it was looked at; null at the end of the history. */
+  /** All earlier events have been examined. Null at the end of the history. */
   #place: HistoryPlace | null = null
   #state: State = 'placed'
   #isCalled = false
@@ -75,7 +75,7 @@ export class HistoryWatch implements Watch, IndexedWatch {
     return Math.max(this.#wholeAfter, seen)
   }
 
-  /** Finds its place; called once. */
+  /** Positions the cursor. Called once. */
   start(): void {
     const { history } = this.#host
     const { after, afterSub } = this.#filter
@@ -113,7 +113,7 @@ export class HistoryWatch implements Watch, IndexedWatch {
 
   // --- For the hub and the sweep ---
 
-  /** An event of its keys: true when it is for this watch, which then stands there and is called. */
+  /** Offers an event on its keys. If it passes the filter, the watch moves there, is notified and returns true. */
   onEvent(place: HistoryPlace): boolean {
     if (!passes(place, this.#filter)) return false
     this.#place = place
@@ -122,14 +122,14 @@ export class HistoryWatch implements Watch, IndexedWatch {
     return true
   }
 
-  /** The sweep came to the end of the history, or the place of the watch is gone. */
+  /** The catch-up scan has reached the end of the history, or the cursor's chunk was evicted. */
   onSwept(): void {
     if (this.#place?.chunk.isEvicted) return this.#end()
     this.#place = null
     this.#become('idle')
   }
 
-  /** The history starts anew at another revision; it had reached `before`. */
+  /** The history restarts at another revision. It had reached `before`. */
   onReset(before: number): void {
     const seen = this.isIdle ? Math.max(before, this.#wholeAfter) : -1
     if (seen < this.#host.history.revision) this.#end()
@@ -145,7 +145,7 @@ export class HistoryWatch implements Watch, IndexedWatch {
     this.#host.sweep(this)
   }
 
-  /** The history does not reach back to where it stands. */
+  /** The history no longer reaches back to the cursor. */
   #end(): void {
     this.#become('compacted')
     this.#place = null
@@ -165,13 +165,13 @@ export class HistoryWatch implements Watch, IndexedWatch {
     this.#state = state
   }
 
-  /** The last revision of which its user has seen everything. */
+  /** The last revision that the client had seen completely when the watch was opened. */
   get #wholeAfter(): number {
     const { after, afterSub } = this.#filter
     return afterSub === Number.POSITIVE_INFINITY ? after : after - 1
   }
 
-  /** The revision of its place may be taken in part. */
+  /** The revision at the cursor may have been delivered only in part. */
   #revisionBefore(): number {
     return this.#place === null || this.#place.chunk.isEvicted ? 0 : revisionAt(this.#place) - 1
   }

@@ -1,4 +1,4 @@
-/** The memory of the history: what it takes, and what is left to the garbage collector. */
+/** Tests of the watch history's memory use, and of how much of it the garbage collector sees. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { eventKeyAt, WatchHistory } from './watch-history.ts'
@@ -6,12 +6,12 @@ import { eventKeyAt, WatchHistory } from './watch-history.ts'
 const LIMIT = 1024 * 1024
 const KEY = Buffer.from('key')
 
-/** Bytes of shared memory that a history made for puts of these record sizes, in turn. */
+/** The bytes of shared memory that a history allocates for puts that cycle through these record sizes. */
 function sharedBytes(sizes: readonly number[], rounds: number): number {
   const history = new WatchHistory(LIMIT)
   const made = new Set<ArrayBufferLike>()
   for (let revision = 1; revision <= rounds; revision++) {
-    // As that of a string begins.
+    // Begins like the record of a string.
     const record = Buffer.alloc(sizes[revision % sizes.length] as number, 1)
     const change = { kind: 'put', database: 0, key: KEY, record, created: true, sub: 0 } as const
     history.append(change, revision)

@@ -1,7 +1,7 @@
 /**
- * The recent committed changes of this node's state, oldest first, in a bounded number of bytes: flat chunks that no
- * object per event stands for. The same on every node but for where it begins: after a restart at the manifest's
- * revision (replay fills it), after an install at the snapshot's.
+ * WatchHistory: a size-bounded buffer of recent committed changes, oldest first. Events are packed into chunks, with no
+ * object per event. It is the same on every node except for where it begins: at the manifest's revision after a restart
+ * (replay refills it), and at the snapshot's after an install.
  *
  * Event, 8-byte aligned:  0  4  size in bytes with padding     16  8  revision
  *                         4  1  kind (position in KINDS)       24  4  sub
@@ -9,7 +9,7 @@
  *                         6  1  the other database             32  -  key, record, padding
  *                         8  4  key length
  *
- * Of a collection's record only the beginning is here: no entries.
+ * For a collection, only the head of its record is stored, without the entries.
  */
 
 import type { WatchEvent } from '../../api/watch.ts'
@@ -25,13 +25,13 @@ const HEADER_SIZE = 32
 const KINDS = ['put', 'delete', 'expire', 'flush', 'swap'] as const
 const CHUNK_MIN = 16 * 1024
 const CHUNK_MAX = 1024 * 1024
-/** Chunks that a full history has, unless they would be larger than CHUNK_MAX. */
+/** The number of chunks in a full history, unless they would exceed CHUNK_MAX. */
 const CHUNKS_AIM = 64
 const NOTHING = Buffer.alloc(0)
 
-/** A stretch of events; a chunk that left the history is evicted and empty. */
+/** A run of events. A chunk that has left the history is marked as evicted and emptied. */
 export interface HistoryChunk {
-  /** Grows from chunk to chunk. */
+  /** Increases with each chunk. */
   readonly number: number
   bytes: Buffer
   used: number
@@ -41,7 +41,7 @@ export interface HistoryChunk {
   isEvicted: boolean
 }
 
-/** Where an event lies. */
+/** The position of an event. */
 export interface HistoryPlace {
   readonly chunk: HistoryChunk
   readonly at: number
@@ -53,15 +53,15 @@ export class WatchHistory {
   #oldest: HistoryChunk | null = null
   #newest: HistoryChunk | null = null
   #newestAt = 0
-  /** Memory of an evicted chunk of usual size, for the next one. */
+  /** The buffer of an evicted chunk of the standard size, kept for reuse. */
   #spare: Buffer | null = null
-  /** How much shared memory may still be made. */
+  /** How much more shared memory may be allocated. */
   #unshared: number
-  /** Bytes of memory that the chunks take. */
+  /** The total size of the chunks. */
   #bytes = 0
   #nextNumber = 0
   #revision = 0
-  /** The last event that is not here any more; all of a revision is gone when its sub is infinite. */
+  /** The last evicted event. An infinite sub means that the whole revision is gone. */
   #floorRevision = 0
   #floorSub = Number.POSITIVE_INFINITY
 
@@ -81,12 +81,12 @@ export class WatchHistory {
     return this.#revision
   }
 
-  /** The lowest revision of which it can be said what came after it. */
+  /** The lowest revision that a watch can resume after. */
   get oldestRevision(): number {
     return this.#floorRevision
   }
 
-  /** Forgets everything: the state is that of `revision` now. */
+  /** Discards all events. The state is now at `revision`. */
   reset(revision: number): void {
     for (let chunk = this.#oldest; chunk !== null; chunk = chunk.next) evict(chunk)
     this.#oldest = null
@@ -97,18 +97,18 @@ export class WatchHistory {
     this.#floorSub = Number.POSITIVE_INFINITY
   }
 
-  /** Everything of `revision` was appended. */
+  /** Records that all events of `revision` were appended. */
   advance(revision: number): void {
     assert(revision >= this.#revision, () => `Revision ${revision} comes after ${this.#revision}`)
     this.#revision = revision
   }
 
-  /** Where the newest event lies; there must be one. */
+  /** The position of the newest event, which must exist. */
   get newest(): HistoryPlace {
     return { chunk: must(this.#newest, 'newest chunk'), at: this.#newestAt }
   }
 
-  /** Copies the change in. */
+  /** Appends a copy of the change. */
   append(change: KeyChange, revision: number): void {
     const isWhole = 'other' in change
     const key = isWhole ? NOTHING : change.key
@@ -133,12 +133,12 @@ export class WatchHistory {
     this.#newestAt = at
   }
 
-  /** True when events behind (revision, sub) are gone. */
+  /** Whether events after (revision, sub) have been evicted. */
   isBelow(revision: number, sub: number): boolean {
     return revision < this.#floorRevision || (revision === this.#floorRevision && sub < this.#floorSub)
   }
 
-  /** A place at or before the first event behind (revision, sub); null when there is none yet. */
+  /** A cursor at or before the first event after (revision, sub); null if there is no such event yet. */
   seek(revision: number, sub: number): HistoryPlace | null {
     for (let chunk = this.#oldest; chunk !== null; chunk = chunk.next) {
       const { lastRevision, lastSub } = chunk
@@ -147,7 +147,7 @@ export class WatchHistory {
     return null
   }
 
-  /** A chunk with room for `size` bytes; old chunks go when the limit is reached. */
+  /** Returns a chunk with room for `size` bytes, evicting old chunks at the limit. */
   #roomFor(size: number): HistoryChunk {
     const newest = this.#newest
     if (newest !== null && newest.used + size <= newest.bytes.length) return newest
@@ -164,8 +164,8 @@ export class WatchHistory {
   }
 
   /**
-   * Shared memory does not count when V8 schedules collections; to it a history that grows would look like garbage. For
-   * the same reason shared memory that is given up is collected late: only what fills the history once is shared.
+   * V8 ignores shared memory when it schedules garbage collections, so a growing history does not trigger them. For the
+   * same reason, released shared memory is collected late. Only the first fill of the history therefore uses it.
    */
   #memory(size: number): Buffer {
     const spare = this.#spare
@@ -189,13 +189,13 @@ export class WatchHistory {
   }
 }
 
-/** Watchers that still stand here must not hold its memory. */
+/** Watches that still point to the chunk must not retain its memory. */
 function evict(chunk: HistoryChunk): void {
   chunk.isEvicted = true
   chunk.bytes = NOTHING
 }
 
-/** The place behind an event, or null at the end of the history. */
+/** The position after an event, or null at the end of the history. */
 export function placeAfter({ chunk, at }: HistoryPlace): HistoryPlace | null {
   const next = at + readU32(chunk.bytes, at)
   if (next < chunk.used) return { chunk, at: next }
@@ -206,7 +206,7 @@ export function isBefore(a: HistoryPlace, b: HistoryPlace): boolean {
   return a.chunk.number < b.chunk.number || (a.chunk.number === b.chunk.number && a.at < b.at)
 }
 
-/** Databases and key of an event, before it is built; the key is null for flush and swap. */
+/** Reads an event's databases and key without decoding it. The key is null for flush and swap. */
 export function eventKeyAt({ chunk: { bytes }, at }: HistoryPlace): IndexedEvent {
   const kind = KINDS[bytes[at + 4] as number]
   const start = at + HEADER_SIZE
@@ -222,7 +222,7 @@ export function revisionAt({ chunk, at }: HistoryPlace): number {
   return readU64(chunk.bytes, at + 16)
 }
 
-/** What a watcher asks of an event before it is built. */
+/** A watch's filter, which is tested before an event is decoded. */
 export interface EventFilter {
   readonly database: number
   readonly from: Buffer
@@ -232,7 +232,7 @@ export interface EventFilter {
   readonly afterSub: number
 }
 
-/** True when the event concerns the watcher. */
+/** Whether the event matches the filter. */
 export function passes({ chunk: { bytes }, at }: HistoryPlace, filter: EventFilter): boolean {
   const revision = readU64(bytes, at + 16)
   if (revision < filter.after) return false
@@ -247,12 +247,12 @@ export function passes({ chunk: { bytes }, at }: HistoryPlace, filter: EventFilt
   return filter.to === null || bytes.compare(filter.to, 0, filter.to.length, start, end) < 0
 }
 
-/** Bytes of key and record: what an event counts for in a batch. */
+/** The size of the key and the record, which counts toward a batch's limit. */
 export function sizeAt({ chunk: { bytes }, at }: HistoryPlace): number {
   return readU32(bytes, at) - readU32(bytes, at + 28) - HEADER_SIZE
 }
 
-/** The event; its buffers are views of the history. */
+/** Decodes the event. Its buffers are views into the history. */
 export function eventAt({ chunk: { bytes }, at }: HistoryPlace, wallTime: WallTime): WatchEvent {
   const kind = KINDS[bytes[at + 4] as number] as WatchEvent['kind']
   const start = at + HEADER_SIZE

@@ -1,4 +1,4 @@
-/** Watches over the history of one engine: order, resuming, falling behind, and many of them. */
+/** Tests of watches on one engine: ordering, resuming, falling behind, and large numbers of watches. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
@@ -13,7 +13,7 @@ import { WatchHub } from './watch-hub.ts'
 const MANY = 1_000_000
 const FROM = Buffer.alloc(0)
 
-/** An engine whose effects feed a hub; later turns run when the test says so. */
+/** An engine whose effects feed a hub. The test runs the event-loop iterations itself. */
 class World {
   readonly client = new EngineClient()
   readonly effects = new EffectsHub(this.client.engine)
@@ -34,12 +34,12 @@ class World {
     for (const run of this.#turns.splice(0)) run()
   }
 
-  /** Every turn that is left. */
+  /** Runs all remaining iterations. */
   settle(): void {
     while (this.#turns.length > 0) this.turn()
   }
 
-  /** A watch that takes everything as soon as it is called. */
+  /** A watch that takes all events as soon as it is notified. */
   follow(options: Partial<WatchOptions> = {}, batch = 3): Follower {
     return new Follower(this, { database: 0, from: Buffer.alloc(0), to: null, after: 0, ...options }, batch)
   }
@@ -74,7 +74,7 @@ class Follower {
   }
 }
 
-/** A copy that may be kept. */
+/** A copy that does not point into the history. */
 function detached(event: WatchEvent): WatchEvent {
   const { key, item } = event
   const value = item === null || item.value === null ? null : Buffer.from(item.value)

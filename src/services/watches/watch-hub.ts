@@ -1,7 +1,7 @@
 /**
- * The watches of one node over its history (watch-history.ts). Those that stand at its end are idle: an event finds the
- * ones that it concerns in an index, gives them their place and has them called; others it does not touch. Those that
- * stand further back get their next event from the sweep.
+ * WatchHub: the watches on one node's history (watch-history.ts). Watches at the end of the history are idle. A new
+ * event looks up the ones that it matches in an index, positions them and schedules their notification, without
+ * touching the others. Watches that lag get their next event from the catch-up scan.
  */
 
 import type { EffectsListener } from '../../api/execute.ts'
@@ -23,7 +23,7 @@ export interface WatchHubOptions {
   readonly engine: Pick<Engine, 'revision' | 'wallTime'>
 }
 
-/** Listens to the effects of this node's state, always. */
+/** Always listens to the effects of this node's state, even without watches. */
 export class WatchHub implements EffectsListener, WatchHost {
   readonly history: WatchHistory
   readonly wallTime: WallTime
@@ -41,12 +41,12 @@ export class WatchHub implements EffectsListener, WatchHost {
     this.#sweep = new WatchSweep(options.scheduler, this.#index)
   }
 
-  /** Watches that are open. */
+  /** The number of open watches. */
   get size(): number {
     return this.#index.size
   }
 
-  /** Null when limits.watchers are open already. */
+  /** Returns null if limits.watchers are already open. */
   open(options: WatchOptions, onReady: () => void): Watch | null {
     if (this.size >= limits.watchers) return null
     const watch = new HistoryWatch(this, options, onReady)
@@ -65,7 +65,7 @@ export class WatchHub implements EffectsListener, WatchHost {
     this.history.advance(revision)
   }
 
-  /** What lay between the old state and the new one was never here: watches before the new one are over. */
+  /** The changes between the old state and the new one were never recorded, so watches before the new one end. */
   reset(): void {
     const before = this.history.revision
     this.history.reset(this.#options.engine.revision)
@@ -100,7 +100,7 @@ export class WatchHub implements EffectsListener, WatchHost {
     if (watch.isIdle) watch.onEvent(this.#place as HistoryPlace)
   }
 
-  /** Calls the watches that are due, in their order. */
+  /** Notifies the watches that are due, in order. */
   readonly #delivery: Task = {
     step: (slice) => {
       for (const watch of this.#due) {

@@ -1,15 +1,15 @@
-/** Which watches an event concerns: by key, by a tree of ranges, by database; never by asking each of them. */
+/** WatchIndex: finds the watches that an event matches by key, by an interval tree of ranges, or by database. */
 import { type ByteString, toByteString } from '../../lib/bytes.ts'
 import { IntervalIndex } from '../../lib/interval-index.ts'
 
-/** What the index asks of a watch; `from` and `to` bound it in the key space of all databases. */
+/** What the index needs from a watch. `from` and `to` are its bounds in the keyspace of all databases. */
 export interface IndexedWatch {
   readonly database: number
   readonly from: ByteString
   readonly to: ByteString
 }
 
-/** An event as the index sees it; the key is null when it concerns whole databases. */
+/** An event as the index sees it. The key is null if it affects whole databases. */
 export interface IndexedEvent {
   readonly database: number
   readonly other: number
@@ -18,7 +18,7 @@ export interface IndexedEvent {
 
 export class WatchIndex<W extends IndexedWatch> {
   readonly #all = new Set<W>()
-  /** Watches of one key each. */
+  /** Watches on a single key. */
   readonly #byKey = new Map<ByteString, Set<W>>()
   readonly #byRange = new IntervalIndex<W>()
 
@@ -50,7 +50,7 @@ export class WatchIndex<W extends IndexedWatch> {
     if (others?.size === 0) this.#byKey.delete(watch.from)
   }
 
-  /** Calls `visit` for every watch that the event concerns. */
+  /** Calls `visit` for every watch that the event matches. */
   visit({ database, other, key }: IndexedEvent, visit: (watch: W) => void): void {
     if (key === null) {
       for (const watch of this.#all) if (watch.database === database || watch.database === other) visit(watch)
@@ -63,7 +63,7 @@ export class WatchIndex<W extends IndexedWatch> {
   }
 }
 
-/** In front of a key: orders keys of lower databases first. */
+/** The key prefix that sorts keys by database first. */
 export function databasePrefix(database: number): ByteString {
   return String.fromCharCode(database)
 }
