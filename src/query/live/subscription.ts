@@ -42,7 +42,7 @@ import { type LiveMember, LiveQuery } from './live-query.ts'
 import { canResume, isStale } from './stale-copies.ts'
 import type { SubscriptionHost } from './subscription-host.ts'
 
-/** R15's timeout: a client that reads nothing for this long is dropped and told to resume. */
+/** R15's timeout: a client that reads nothing for this long is dropped and must resume. */
 const SLOW_MS = 30_000
 
 type Step = ReturnType<Task['step']>

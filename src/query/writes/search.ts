@@ -1,6 +1,6 @@
 /**
- * KeySearch (Q6): finds the keys of the rows that a statement matches when it does not name them. After a long scan it
- * repeatedly reads what has changed meanwhile, until so few changes remain that apply can evaluate the rest.
+ * TargetKeySearch (Q6): finds the keys of the rows that a statement matches when it does not name them. After a long
+ * scan it repeatedly reads what has changed meanwhile, until so few changes remain that apply can evaluate the rest.
  */
 
 import { must } from '../../lib/assert.ts'
