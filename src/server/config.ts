@@ -4,10 +4,10 @@
  * secrets or an explicit --insecure.
  */
 
+import { relative, resolve, sep } from 'node:path'
 import { isLoopbackHost } from '../lib/host-port.ts'
-import { checkBackups, unusedBackupSettings } from './config-backups.ts'
+import { limits } from '../protocol/limits.ts'
 import { applyForms, type FormsOutput, isElsewhere } from './config-forms.ts'
-import { fitMemory } from './config-memory.ts'
 import {
   envName,
   type NodeConfig,
@@ -15,6 +15,7 @@ import {
   type SettingName,
   settingRows,
   type TableValues,
+  type WholeValues,
 } from './config-settings.ts'
 import {
   type ConfigSources,
@@ -23,8 +24,9 @@ import {
   type GivenTexts,
   readSources,
 } from './config-sources.ts'
-import { dnsNameIn } from './config-values.ts'
-import { withoutUser } from './s3/s3-settings.ts'
+import { dnsNameIn, formatBytes } from './config-values.ts'
+import { leastMemory, planMemory } from './memory-plan.ts'
+import { isS3Place, withoutUser } from './s3/s3-settings.ts'
 
 export type { NodeConfig } from './config-settings.ts'
 export type { ConfigSources } from './config-sources.ts'
@@ -34,6 +36,17 @@ export type { ConfigSources } from './config-sources.ts'
  * \\t is a tab, and from text copied from a web page.
  */
 const UNSEEN = /\p{Cc}|\p{Cf}|(?! )\p{Z}/u
+
+const BACKUP_OPTIONS = ['backupEvery', 'backupKeep', 'backupLog', 'backupKeyFile'] as const
+
+/** The sizes that are also settings. The others are derived only from --memory. */
+const SIZE_SETTINGS = ['memtableBytes', 'blockCacheBytes', 'watchHistoryBytes', 'entryCacheBytes'] as const
+
+interface FittedValues {
+  readonly values: WholeValues
+  /** The source to report for each size that --memory changed. */
+  readonly derived: Readonly<Partial<Record<SettingName, string>>>
+}
 
 /** An invalid configuration, with one problem per line, worded for the operator. */
 export class ConfigError extends Error {
@@ -272,4 +285,51 @@ function warningsOf(config: NodeConfig): string[] {
     )
   }
   return warnings
+}
+
+function checkBackups({ backupTo, data }: NodeConfig, problems: string[]): void {
+  if (backupTo === '' || isS3Place(backupTo)) return
+  const way = relative(resolve(data), resolve(backupTo))
+  if (way === '..' || way.startsWith(`..${sep}`)) return
+  problems.push(
+    `Cannot use '${backupTo}' for --backup-to: it lies in the data folder ${data}, and whatever destroys that would ` +
+      'destroy the backups, too. Take a folder on another disk or machine',
+  )
+}
+
+/** `nameOf` returns a setting's name as the user wrote it. */
+function unusedBackupSettings(
+  config: NodeConfig,
+  nameOf: (name: (typeof BACKUP_OPTIONS)[number]) => string | undefined,
+): string[] {
+  if (config.backupTo !== '') return []
+  const unused = BACKUP_OPTIONS.flatMap((name) => nameOf(name) ?? [])
+  return unused.length === 0
+    ? []
+    : [`No backups are made without --backup-to: ${unused.join(', ')} has no effect`]
+}
+
+/**
+ * Applies --memory to the cache and buffer sizes that are not set explicitly. Adds to `problems` if the memory is not
+ * enough for all parts.
+ */
+function fitMemory(values: TableValues, given: GivenTexts, problems: string[]): FittedValues {
+  const { snapshotMemoryBytes, clientBytes } = limits
+  const unfitted = { values: { ...values, snapshotMemoryBytes, clientBytes }, derived: {} }
+  const memory = given.get('memory')
+  if (memory === undefined || values.memory === 0) return unfitted
+  const own: Partial<Record<(typeof SIZE_SETTINGS)[number], number>> = {}
+  const derived: Partial<Record<SettingName, string>> = {}
+  for (const name of SIZE_SETTINGS) {
+    if (given.has(name)) own[name] = values[name]
+    else derived[name] = memory.from
+  }
+  const sizes = planMemory(values.memory, own)
+  if (sizes !== null) return { values: { ...values, ...sizes }, derived }
+  const beside = SIZE_SETTINGS.flatMap((name) => given.get(name)?.name ?? [])
+  problems.push(
+    `Cannot use '${memory.text}' for ${memory.name}: wanted at least ${formatBytes(leastMemory(own))}` +
+      (beside.length === 0 ? '' : `, for it holds ${beside.join(', ')} as well`),
+  )
+  return unfitted
 }

@@ -8,6 +8,7 @@ import { hostname } from 'node:os'
 import { resolve } from 'node:path'
 import { isatty } from 'node:tty'
 import type { BackupPlan } from '../api/backup-plan.ts'
+import type { MachineFigures } from '../api/machine-metrics.ts'
 import { type Doors, openDoors } from '../frontends/doors.ts'
 import type { Credentials } from '../frontends/security/credentials.ts'
 import { defaultDoorsConfig } from '../frontends/settings/config.ts'
@@ -26,7 +27,6 @@ import { dnsNameIn } from './config-values.ts'
 import { fileJobCatalogModule, jobCatalogModule } from './job-catalog.ts'
 import { LiveConfig, type LiveParts } from './live-config.ts'
 import { type LogLevel, type NodeLog, openLog } from './logging.ts'
-import { machineFigures } from './machine.ts'
 import { warnOfOpenRoot } from './open-root.ts'
 import { buildDate, packageFile, packageVersion } from './package-file.ts'
 import { killSelf } from './seams/kill-self.ts'
@@ -293,5 +293,15 @@ function hasTerminal(): boolean {
     return true
   } catch {
     return false
+  }
+}
+
+function machineFigures(): MachineFigures {
+  return {
+    hostname: hostname(),
+    os: process.platform,
+    arch: process.arch,
+    memoryBytes: process.memoryUsage.rss(),
+    uptimeSeconds: process.uptime(),
   }
 }

@@ -3,7 +3,7 @@
  * evaluated at apply time, so when many writers race on one condition, exactly one finds it true.
  */
 import { assert } from '../../lib/assert.ts'
-import { toByteString } from '../../lib/bytes.ts'
+import { type ByteString, toByteString } from '../../lib/bytes.ts'
 import {
   decodeKv,
   type KvCompare,
@@ -19,9 +19,9 @@ import { internalCommand } from '../commands/command.ts'
 import type { CommandContext } from '../context.ts'
 import { MILLISECOND_MS, positiveExpiry } from '../keyspace/expiry-time.ts'
 import { type KeyHeader, type KeyRecord, RecordType } from '../keyspace/records.ts'
+import { putUnder } from '../leases/leased-keys.ts'
 import { LEASES_LEVEL } from '../level.ts'
 import { itemOf } from './kv-item.ts'
-import { putUnderLeases } from './kv-leases.ts'
 
 const TOO_LARGE = errorCodeReply(
   'TOO_LARGE',
@@ -252,4 +252,23 @@ function expiresAtOf(context: CommandContext, expiry: KvExpiry | KvLease, record
       return at
     }
   }
+}
+
+/** Runs after the operations. They all share one revision, so only the last write of each key may count. */
+function putUnderLeases(context: CommandContext, operations: readonly KvOperation[]): void {
+  const last = new Map<ByteString, KvOperation>()
+  for (const operation of operations) {
+    if (operation.kind !== 'get') last.set(toByteString(operation.key), operation)
+  }
+  const leases = new Map<number, { readonly lease: KvLease; readonly keys: Buffer[] }>()
+  for (const operation of last.values()) {
+    if (operation.kind !== 'put' || operation.expiry.kind !== 'lease') continue
+    const lease = operation.expiry
+    const known = leases.get(lease.id) ?? { lease, keys: [] }
+    leases.set(lease.id, known)
+    known.keys.push(operation.key)
+  }
+  context.rows.needEach([...leases.values()], ({ lease, keys }) =>
+    putUnder(context, lease.id, lease.asker, keys),
+  )
 }

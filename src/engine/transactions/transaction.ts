@@ -10,7 +10,6 @@ import type { CommandContext } from '../context.ts'
 import { RECEIVERS_LEVEL } from '../level.ts'
 import { joinedReply } from '../sessions/needed-replies.ts'
 import { CommandAborted } from '../state/abort.ts'
-import { hasChangedSince, watchTokenOf } from './watched-keys.ts'
 
 const TOO_LARGE = errorCodeReply(
   'TOO_LARGE',
@@ -75,3 +74,24 @@ export const receivers = internalCommand(RECEIVERS_CODE, 'internal|receivers', {
     throw new AssertionError('Cannot execute this as a command')
   },
 })
+
+/**
+ * A watch token is what WATCH records for a key and EXEC compares (R14): the key's modRevision or, for an absent or
+ * expired key, the negated revision of the state.
+ */
+function watchTokenOf(context: CommandContext, key: Buffer): number {
+  return context.header(key)?.modRevision ?? 0 - context.revision
+}
+
+/**
+ * True if the key has changed since watchTokenOf() returned `token`. Creating and deleting it again is a change too.
+ */
+function hasChangedSince(context: CommandContext, database: number, key: Buffer, token: number): boolean {
+  return context.within(database, () => {
+    const modRevision = context.header(key)?.modRevision ?? 0
+    if (token > 0 || modRevision !== 0) return modRevision !== token
+    const { record: due, physicalKey } = context.stored(key)
+    if (due !== null) return due.modRevision > -token
+    return context.presence.mayHaveComeAndGone(database, physicalKey, -token)
+  })
+}

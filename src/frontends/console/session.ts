@@ -1,9 +1,12 @@
 /** Console login, logout and session renewal at the node that served the page. */
+import { isIP } from 'node:net'
 import type { Session } from '../../console/wire.ts'
+import { parseHostPort, plainHost } from '../../lib/host-port.ts'
 import { errors } from '../../protocol/errors.ts'
 import { peerOf } from '../connection/ends.ts'
 import type { Call } from '../http/call.ts'
 import { ProblemError } from '../http/problem.ts'
+import { bareHost } from '../http/safety.ts'
 import { sendEmpty, sendJson } from '../http/v1/answer.ts'
 import { Fields } from '../http/v1/fields.ts'
 import { jsonBody } from '../http/v1/txn.ts'
@@ -13,7 +16,8 @@ import { isFromConsole, type Visitor } from '../security/console-session.ts'
 import type { Identity } from '../security/identity.ts'
 import { recordLogin } from '../security/login-record.ts'
 import { ROOT_USER } from '../security/tokens.ts'
-import { isOwnOrigin } from './origin.ts'
+
+const LOOPBACK = ['127.0.0.1', '::1']
 
 export async function logIn(call: Call): Promise<void> {
   requireOwnPage(call)
@@ -100,4 +104,23 @@ function requireOwnPage({ request }: Call): void {
 /** Also true if a proxy in front of the node terminates TLS. */
 function isSecure(call: Call): boolean {
   return call.request.protocol === 'https' || call.header('origin')?.startsWith('https:') === true
+}
+
+/**
+ * A client can put any address in Host and Origin. Without this check, a user could get a ticket for their own site and
+ * use it to log that site's visitors in under the user's name (login CSRF). `origin` has the request's host, so the
+ * request guard has already validated it if it is a name.
+ */
+function isOwnOrigin({ door, request }: Call, origin: string): boolean {
+  if (!URL.canParse(origin)) return false
+  const url = new URL(origin)
+  const host = bareHost(url.host)
+  // A proxy has a port of its own.
+  if (door.config.allowedHosts.some((name) => bareHost(name) === host)) return true
+  const { localAddress = '', localPort } = request.raw.socket
+  const advertised = parseHostPort(door.executor.status().httpAddress)
+  const port = Number(url.port || (url.protocol === 'https:' ? 443 : 80))
+  const isOwnHost =
+    isIP(host) === 0 || [...LOOPBACK, plainHost(localAddress), advertised?.host].includes(host)
+  return isOwnHost && (port === localPort || port === advertised?.port)
 }

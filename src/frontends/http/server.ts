@@ -2,7 +2,7 @@
  * The HTTP frontend: runs fastify over sockets that the listeners pass in, so that one port can serve RESP and HTTP. It
  * checks every request before its route runs (R18, R19), and enforces header, body and time limits (R20).
  */
-import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http'
+import { createServer, IncomingMessage, type Server, type ServerResponse } from 'node:http'
 import type { Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import type { FastifyError, FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
@@ -26,7 +26,6 @@ import { Pipeline, type Run } from './pipeline.ts'
 import { logFailure, ProblemError, prepareProblem, rawProblem, sendProblem } from './problem.ts'
 import { MethodTable, routedUrl, routePlugins } from './routes.ts'
 import { isSafe, isStrangelyCoded, STRANGELY_CODED, toOriginForm } from './safety.ts'
-import { upgradesOnly } from './upgrade.ts'
 
 const HEADER_BYTES = 16 * 1024
 const KEEP_ALIVE_MS = 75_000
@@ -355,4 +354,24 @@ function endWith(clock: Clock, socket: Socket, answer: string): void {
   socket.resume()
   const cut = clock.setTimer(LINGER_MS, () => socket.destroy())
   socket.once('close', () => cut.cancel())
+}
+
+/**
+ * Returns a request class in which only requests that pass `isAccepted` count as upgrades. Node.js passes either all
+ * upgrade requests to the server's listener or none, but clients that offer HTTP/2 (curl --http2, Java) must get
+ * ordinary HTTP/1.1 responses.
+ */
+function upgradesOnly(isAccepted: (request: IncomingMessage) => boolean): typeof IncomingMessage {
+  return class extends IncomingMessage {
+    /** Set by Node's parser. It cannot be private, because the base constructor already writes it. */
+    declare asksToUpgrade: boolean | null
+
+    get upgrade(): boolean | null {
+      return this.asksToUpgrade === true && (this.method === 'CONNECT' || isAccepted(this))
+    }
+
+    set upgrade(asks: boolean | null) {
+      this.asksToUpgrade = asks
+    }
+  }
 }

@@ -5,7 +5,7 @@
 import type { Socket } from 'node:net'
 import type { WebSocket } from 'ws'
 import type { ExecuteOptions, Session } from '../../api/execute.ts'
-import type { Timer } from '../../lib/clock.ts'
+import type { Clock, Timer } from '../../lib/clock.ts'
 import { setPatientTimer } from '../../lib/patient-timer.ts'
 import { errorMeaning } from '../../protocol/errors.ts'
 import { limits } from '../../protocol/limits.ts'
@@ -18,7 +18,6 @@ import type { Refusal } from '../security/auth-failures.ts'
 import { authorize } from '../security/authorization.ts'
 import { AS_STRANGER, type Identity, watchStanding } from '../security/identity.ts'
 import { ROOT_USER } from '../security/tokens.ts'
-import { MessageRate } from './message-rate.ts'
 import { RefusedSubscription, readRequest, type Subscription, UnreadableMessage } from './requests.ts'
 import { Subscribed, type SubscriptionSocket } from './subscribed.ts'
 import { Watched } from './watched.ts'
@@ -38,6 +37,9 @@ const HELD_MAX = 32
 /** WebSocket.OPEN. */
 const OPEN = 1
 const NOTHING = (): void => {}
+
+const MESSAGES_PER_SECOND = 50
+const MESSAGE_BURST = 200
 
 export interface SocketParts {
   readonly webSocket: WebSocket
@@ -275,4 +277,29 @@ export class SocketConnection implements Flushable, SubscriptionSocket {
 function reasonOf({ code, detail }: Refusal): string {
   if (detail !== '') return detail
   return code === 'WRONG_PASSWORD' ? 'Invalid credentials' : errorMeaning(code)
+}
+
+/** Rate limit for one client's messages (R20): a token bucket. */
+class MessageRate {
+  readonly #clock: Clock
+  #credit = MESSAGE_BURST
+  #sinceMs: number
+
+  constructor(clock: Clock) {
+    this.#clock = clock
+    this.#sinceMs = clock.monotonicMs()
+  }
+
+  /** Takes a token for one message, if there is one. */
+  allows(): boolean {
+    const nowMs = this.#clock.monotonicMs()
+    this.#credit = Math.min(
+      MESSAGE_BURST,
+      this.#credit + ((nowMs - this.#sinceMs) * MESSAGES_PER_SECOND) / 1000,
+    )
+    this.#sinceMs = nowMs
+    if (this.#credit < 1) return false
+    this.#credit--
+    return true
+  }
 }

@@ -6,9 +6,9 @@ import { isTls } from '../../lib/tls-record.ts'
 import { limits } from '../../protocol/limits.ts'
 import type { Callback } from '../../storage/disk.ts'
 import type { Address, Connection, Listener, Network } from '../../transport/network.ts'
+import { readUpgradeHead, upgradeRequest } from '../../transport/upgrade.ts'
 import { identityOf, type PeerTls, peek } from '../tls/peer-tls.ts'
 import { handshakeFailure } from '../tls/reasons.ts'
-import { askForUpgrade } from './peer-upgrade-client.ts'
 import { RealConnection } from './real-connection.ts'
 import { RealNames } from './real-names.ts'
 
@@ -202,4 +202,26 @@ class Dial {
 function discard(socket: Socket): void {
   socket.on('error', () => {})
   socket.destroy()
+}
+
+/**
+ * Asks the HTTP port at the other end of `socket` to switch to the peer protocol. On success, `done` is called once
+ * with null, and any bytes after the response are put back. It is not called if the socket ends first; the socket's
+ * owner sees that.
+ */
+function askForUpgrade(socket: Socket, host: string, done: (error: Error | null) => void): void {
+  let seen: Buffer = Buffer.alloc(0)
+  const data = (chunk: Buffer): void => {
+    seen = Buffer.concat([seen, chunk])
+    const head = readUpgradeHead(seen, 'dialled')
+    if (head.kind === 'more') return
+    socket.removeListener('data', data)
+    socket.pause()
+    if (head.kind === 'tooLarge' || !head.isUpgrade)
+      return done(new Error(`${host} does not take other nodes at its HTTP port`))
+    if (head.rest.length > 0) socket.unshift(head.rest)
+    done(null)
+  }
+  socket.on('data', data)
+  socket.write(upgradeRequest(host))
 }

@@ -6,10 +6,11 @@ import { settle } from '../expression/coerce.ts'
 import type { Expression } from '../expression/expression.ts'
 import { chargeNodes } from '../expression/plan-size.ts'
 import type { Scope } from '../expression/scope.ts'
-import type { SelectItem } from '../parser/query-syntax.ts'
-import { outputName } from './output-name.ts'
+import type { ExpressionSyntax, SelectItem } from '../parser/query-syntax.ts'
 import type { OutputColumn } from './plan.ts'
 import type { Relation, RelationColumn } from './relation.ts'
+
+const UNNAMED = '?column?'
 
 export interface PlannedItem {
   readonly shown: OutputColumn
@@ -72,4 +73,28 @@ function plannedItem(item: SelectItem, columns: readonly RelationColumn[], scope
 
 function columnExpression({ column, type }: RelationColumn): Expression {
   return { kind: 'column', type, column }
+}
+
+/** The alias of a result column, or else the default name that PostgreSQL chooses. */
+function outputName({ alias, expression }: SelectItem): string {
+  return alias === '' ? (nameOf(expression) ?? UNNAMED) : alias
+}
+
+function nameOf(syntax: ExpressionSyntax): string | null {
+  switch (syntax.kind) {
+    case 'column':
+    case 'call':
+      return syntax.name
+    case 'cast':
+      return nameOf(syntax.operand) ?? syntax.type.name
+    case 'case':
+      return (syntax.otherwise === null ? null : nameOf(syntax.otherwise)) ?? 'case'
+    case 'array':
+    case 'row':
+    case 'exists':
+    case 'interval':
+      return syntax.kind
+    default:
+      return null
+  }
 }

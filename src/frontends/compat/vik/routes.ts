@@ -10,22 +10,29 @@ import { errorCodeOf } from '../../../protocol/kv-reply.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { isErrorReply } from '../../../protocol/reply.ts'
 import type { Door } from '../../door.ts'
+import { jsonText } from '../../http/answers/json-pieces.ts'
 import { type Call, errorText, type HttpCalls, takeRawBodies } from '../../http/call.ts'
 import { logFailure, ProblemError } from '../../http/problem.ts'
 import { decodePercent } from '../../http/v1/percent.ts'
 import { readFreshest } from '../freshness.ts'
+import { sendJson, sendJsonPieces } from '../http.ts'
 import { commandOf } from '../text/commands.ts'
 import { boundOf, decodeStandard, illegalAt, keyOf } from './base64.ts'
 import { decodeBatch, decodeBody, FormError, rangeFields, textField } from './bodies.ts'
 import { placeOfWrite } from './leader.ts'
 import { type Bounds, sendRange } from './range.ts'
-import { failed, type Success, sendValue, succeeded } from './replies.ts'
 
 const PREFIX = '/kv/'
 const RANGE = '/kv/range'
 const BATCH = '/kv/batch'
 const NO_LEADER = 'not the leader, leader address unknown'
 const REDIRECTING = 'not the leader, redirecting to leader'
+
+interface Success {
+  readonly message?: string
+  /** 0 is left out. */
+  readonly count?: number
+}
 
 export function vikRoutes(app: FastifyInstance, door: Door, calls: HttpCalls): void {
   takeRawBodies(app)
@@ -163,4 +170,25 @@ function refused({ reply }: Call, { reply: answer, error }: Result): void {
   const code = error ?? errorCodeOf(answer.toString('latin1', 1))
   const status = code === null ? 500 : errors[code].http
   failed(reply, status, `failed to ${actionOf(reply)}: ${errorText(answer)}`)
+}
+
+/** VikDB's responses are compact JSON with a trailing newline. Empty fields are omitted. */
+function succeeded({ reply }: Call, { message, count }: Success = {}): void {
+  const body = {
+    success: true,
+    message,
+    count: count === 0 ? undefined : count,
+  }
+  sendJson(reply, 200, `${JSON.stringify(body)}\n`)
+}
+
+/** Sends the value in base64. An empty value is omitted. */
+function sendValue(call: Call, value: Buffer): void {
+  const body = { success: true, value: value.length === 0 ? undefined : jsonText(value, 'base64') }
+  sendJsonPieces(call, body, '\n')
+}
+
+function failed(reply: FastifyReply, status: number, error: string): void {
+  if (status === 503 || status === 429) reply.header('retry-after', 1)
+  sendJson(reply, status, `${JSON.stringify({ success: false, error })}\n`)
 }

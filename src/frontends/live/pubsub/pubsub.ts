@@ -6,13 +6,14 @@
 import type { EffectsListener, Executor, Session } from '../../../api/execute.ts'
 import type { Effects, Message, Notice } from '../../../engine/effects/effects.ts'
 import { toByteString } from '../../../lib/bytes.ts'
+import { CostLimitExceeded, CostMeter } from '../../../protocol/cost-meter.ts'
+import { globMatches } from '../../../protocol/glob.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { noticeClasses, parseNoticeClasses } from '../../../protocol/notice-classes.ts'
 import { channelKey } from '../../../protocol/receivers.ts'
 import type { Client } from '../../connection/client.ts'
 import type { Log } from '../../settings/config.ts'
 import { confirmation, type Frame, messageFrame, patternFrame } from './frames.ts'
-import { PatternMatcher } from './pattern-match.ts'
 import { type Audience, type SubscriptionKind, Subscriptions } from './subscriptions.ts'
 
 /** The names in subscribe and unsubscribe confirmations. */
@@ -26,6 +27,9 @@ const VERBS = {
 const FEW_BYTES = 1024
 /** The channels of keyspace notifications begin with `__key`, and a pattern may have a wildcard within that. */
 const MAY_MATCH_NOTICES = /^(__key|[_key]*[*?[\\])/
+
+/** About one second, in the units of the cost meter. */
+const MATCH_BUDGET = 1_000_000_000
 
 export interface PubSubOptions {
   readonly executor: Executor
@@ -255,6 +259,31 @@ export class PubSub implements EffectsListener {
     for (const client of [...clients]) {
       this.subscriptions.removeAll(client)
       client.destroy()
+    }
+  }
+}
+
+/**
+ * Matches subscribed patterns against channels. This runs while an entry is applied and cannot be rejected, so all
+ * messages of one command share a cost budget. It is split equally, so an expensive pattern cannot starve another.
+ */
+class PatternMatcher {
+  readonly #meter = new CostMeter()
+  #share = 0
+
+  /** The next `channels` will each be matched against `patterns`. */
+  begin(channels: number, patterns: number): void {
+    this.#share = MATCH_BUDGET / (channels * patterns)
+  }
+
+  /** Returns null if matching exceeds the pattern's share of the budget. */
+  matches(pattern: Buffer, channel: Buffer): boolean | null {
+    this.#meter.begin(true, this.#share)
+    try {
+      return globMatches(pattern, channel, this.#meter)
+    } catch (error) {
+      if (error instanceof CostLimitExceeded) return null
+      throw error
     }
   }
 }
