@@ -1,21 +1,21 @@
-/** What a node tells of the backups that it makes by itself. */
+/** Metrics of scheduled backups. */
 
-/** What this node knows of them. Times are those of people's clocks, in ms. */
+/** What this node knows about scheduled backups. Times are wall-clock times in ms. */
 export interface BackupFigures {
-  /** 0: none are made. */
+  /** 0 if none are scheduled. */
   readonly everyMs: number
   readonly isRunning: boolean
   /** The last attempt failed. */
   readonly isFailing: boolean
-  /** When the newest one was begun that this node knows of; 0: it knows of none. */
+  /** The start time of the newest backup that this node knows of; 0 if there is none. */
   readonly lastMs: number
-  /** How long the last one took that this node made. */
+  /** The duration of the last backup that this node made. */
   readonly durationMs: number
-  /** Attempts that failed, to make one or to archive log. */
+  /** Failed attempts to make a backup or to archive the log. */
   readonly failures: number
-  /** Files in the place that were found damaged, while this node leads. */
+  /** Files at the destination that the scrub has found damaged while this node leads. */
   readonly damaged: number
-  /** All writes up to then are in the archive of the log; 0: none is known to be. Null: there is to be none. */
+  /** All writes up to this time are in the log archive. 0 if unknown; null if archiving is off. */
   readonly logMs: number | null
 }
 

@@ -1,18 +1,18 @@
-/** What a node is told of backups that it shall make by itself. */
+/** The configuration of scheduled backups. */
 import type { BackupTarget } from '../storage/backup/types.ts'
 import type { Callback } from '../storage/disk.ts'
 
-/** Another object after each change. */
+/** Each change of the configuration produces a new object. */
 export interface BackupPlan {
-  /** For messages: where backups go, without secrets. */
+  /** The backup destination without secrets, for messages. */
   readonly place: string
-  /** May fail, and is asked again then: the key may be missing, or what reaches a bucket. */
+  /** Retried if it fails: the encryption key or the bucket's credentials may be missing. */
   readonly open: (done: Callback<BackupTarget>) => void
-  /** The place when it is a folder of this machine, else null: it may lie on the disk of the data folder. */
+  /** The destination if it is a local directory, which may share the data directory's disk; else null. */
   readonly folder: string | null
   readonly everyMs: number
-  /** How many backups of this cluster stay there. */
+  /** The number of this cluster's backups to retain. */
   readonly keep: number
-  /** The log between them is kept, too. */
+  /** Whether to archive the log too, for point-in-time recovery. */
   readonly log: boolean
 }

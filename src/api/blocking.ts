@@ -1,37 +1,38 @@
 /**
- * What doors ask of a node for clients that wait until a key has something for them (C14). A client waits in one
- * command at a time, so it is known by its session.
+ * The API for blocking commands (C14), whose clients wait until a key has something for them. A client blocks in one
+ * command at a time, so its session identifies it.
  */
 import type { Wish } from '../engine/blocking/wish.ts'
 import type { Command } from '../protocol/commands.ts'
 import type { Principal, Session } from './execute.ts'
 
 export interface WaitRequest {
-  /** Answers at once: with what it took or read, or null. */
+  /** The non-blocking form. It replies at once with what it took or read, or with null. */
   readonly command: Command
   readonly wish: Wish
   readonly session: Session
   readonly principal: Principal
-  /** The error reply when the client may not have it any more: asked whenever the command is given. */
+  /** The error reply if the client is no longer authorized. Checked each time the command is submitted. */
   readonly refusal: () => Buffer | null
 }
 
 /**
- * Called exactly once, maybe within begin(). Null: nothing can be said truthfully, and the connection is to close.
- * `sinceMs`: when the command was given that is answered so, or waiting ended: the time before that counts for nobody.
+ * Called exactly once, possibly within begin(). A null reply means that no truthful reply exists and the connection
+ * must close. `sinceMs` is when the answered command was submitted or the wait ended; the time before that does not
+ * count as latency.
  */
 export type WaitDone = (reply: Buffer | null, sinceMs: number) => void
 
 export interface Waiting {
-  /** Clients that wait. */
+  /** The number of blocked clients. */
   readonly count: number
   begin(request: WaitRequest, done: WaitDone): void
-  /** CLIENT UNBLOCK: as if its time were over, or with an error. */
+  /** CLIENT UNBLOCK: ends the wait as a timeout or with an error. */
   unblock(session: Session, withError: boolean): void
-  /** The client is gone: nothing is taken for it any more, and what is under way goes back (C16). */
+  /** The client has disconnected: nothing more is popped for it, and elements in flight are put back (C16). */
   leave(session: Session): void
-  /** CLIENT PAUSE: nothing is given to anybody meanwhile, or only what is read. Null: it is over. */
+  /** CLIENT PAUSE: serves no blocked client, or only those that read. Null ends the pause. */
   hold(what: 'all' | 'write' | null): void
-  /** This node leaves: nobody waits here any more. `done` when all that was under way is settled. */
+  /** Unblocks all clients at shutdown. `done` is called when all commands in flight have settled. */
   close(done: () => void): void
 }

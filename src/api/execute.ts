@@ -1,6 +1,6 @@
 /**
- * The internal call that every door ends in, and what doors may ask about the node. Frozen: a door knows nothing else
- * of the cluster.
+ * Executor: the internal API that every frontend calls, with the types of its requests and of the node's status. This
+ * interface is frozen, and frontends know nothing else about the cluster.
  */
 
 import { AclRules } from '../engine/accounts/acl/rules.ts'
@@ -28,17 +28,17 @@ import type { Watch, WatchOptions } from './watch.ts'
  */
 export type Consistency = 'linearizable' | 'leader' | 'stale'
 
-/** Who asks. */
+/** The authenticated user of a request. */
 export interface Principal {
-  /** As Redis has it: root is 'default'. */
+  /** The Redis user name: root is 'default'. */
   readonly name: string
-  /** Null: root. It is never left out: nobody is root by omission. */
+  /** Null for root. The field is required, so that nobody becomes root by omission. */
   readonly account: LiveAccount | null
 }
 
 export const ROOT: Principal = { name: 'default', account: null }
 
-/** What a principal may do, and what its commands call further; null: root. Who is off or dropped may do nothing. */
+/** The ACL rules for a principal and the commands it calls; null for root. A disabled or dropped user has none. */
 export function rulesOf({ account }: Principal): AclRules | null {
   if (account === null) return null
   return AclRules.of(account.now?.isOn === true ? account.now.acl : '')
@@ -50,7 +50,7 @@ export function rulesOf({ account }: Principal): AclRules | null {
  */
 export interface Session {
   readonly id: number
-  /** Set by the door when the client is gone: held commands that were not forwarded are dropped (R15). */
+  /** Set by the frontend when the client disconnects: held commands that were not forwarded are dropped (R15). */
   closed: boolean
   /** Owned by the cluster: log index of this session's newest applied write, 0 when none (for WAIT). */
   lastWrite: number
@@ -66,7 +66,7 @@ export interface ExecuteOptions {
   readonly minRevision?: number
   /** A record for the audit log (engine/accounts/audit.ts), written when the command has changed something. */
   readonly note?: Buffer
-  /** Once the write has left this node its outcome is awaited, however long that takes, whoever is gone. */
+  /** Once the write has left this node, wait for its outcome without a deadline, even if the client is gone. */
   readonly awaitsOutcome?: boolean
 }
 
@@ -77,7 +77,7 @@ export interface Result {
   readonly error: ErrorCode | null
 }
 
-/** Called exactly once, in a later turn or within execute() when the answer is at hand. */
+/** Called exactly once: asynchronously, or within execute() if the result is available at once. */
 export type ExecuteDone = (result: Result) => void
 
 export interface PeerStatus {
@@ -101,7 +101,7 @@ export interface NodeStatus {
   readonly clusterId: string
   readonly bootId: string
   readonly version: string
-  /** Looks at the machine when it is called; null: not told, as in simulations. */
+  /** Collects host metrics when called; null if they are unavailable, as in simulations. */
   readonly machine: (() => MachineFigures) | null
   readonly role: Role | 'learner' | 'forming'
   readonly term: number
@@ -116,14 +116,14 @@ export interface NodeStatus {
   readonly lastIndex: number
   readonly firstIndex: number
   readonly revision: number
-  /** R7: at which the cluster executes, as far as this node has applied; 0 while it is not formed. */
+  /** R7: the cluster version, as far as this node has applied the log; 0 before bootstrap. */
   readonly engineLevel: number
   readonly confState: ConfState
   /** This node first. */
   readonly peers: readonly PeerStatus[]
   /** A majority of voters (this node included) was reachable within the last second. */
   readonly quorum: boolean
-  /** Nor is one awaited, as after a start: what needs a majority is refused at once. */
+  /** There is no quorum and none is expected (as it is after a start): requests that need one fail at once. */
   readonly quorumLost: boolean
   readonly keyspace: readonly { database: number; keys: number; expires: number }[]
   /** 'ok', or why writes that grow data are refused. */
@@ -131,14 +131,14 @@ export interface NodeStatus {
   /** Ready to serve its default consistency; else why not, for /readyz and logs. */
   readonly ready: boolean
   readonly reasons: readonly string[]
-  /** What readiness is made of; `reasons` are the failures among them, warnings too. */
+  /** The readiness checks. `reasons` lists their failures, including warnings. */
   readonly checks: readonly HealthCheck[]
   readonly counters: Readonly<Record<string, number>>
 }
 
-/** Where this node stands, at the cost of nothing: for headers of replies. */
+/** This node's position in the log, cheap enough to compute for the headers of every reply. */
 export interface Position {
-  /** Of the applied state. */
+  /** The revision of the applied state. */
   readonly revision: number
   readonly engineLevel: number
   readonly appliedIndex: number
@@ -154,19 +154,19 @@ export interface Position {
 export interface HealthCheck {
   /** One word, part of the HTTP interface. */
   readonly name: string
-  /** Why it does not hold, or null. */
+  /** Why the check fails, or null. */
   readonly failure: string | null
-  /** Told and not counted: clients are better off with this node than without it. */
+  /** Reported without affecting readiness: clients are better off with this node than without it. */
   readonly isWarning?: boolean
 }
 
-/** What metrics show beside the status. Histograms are live: read them, and keep none. */
+/** The metrics that are not part of the status. Histograms are live objects: read them and do not keep them. */
 export interface Measurements extends GroupMetrics {
   /** Seconds per write and sync of the log. */
   readonly logSync: Histogram
   readonly peers: readonly PeerMeasurement[]
   readonly watches: WatchMeasurement
-  /** Those that the node makes by itself. */
+  /** Scheduled backups. */
   readonly backups: BackupFigures
 }
 
@@ -189,15 +189,15 @@ export interface JobMetrics {
   readonly failures: number
 }
 
-/** The watches of this node, and the ring of recent changes that they read. */
+/** The watches of this node, and the ring buffer of recent changes that they read. */
 export interface WatchMeasurement {
   readonly open: number
   readonly historyBytes: number
-  /** The revision from which on changes are kept. */
+  /** The oldest revision whose changes are kept. */
   readonly oldestRevision: number
 }
 
-/** Traffic with one other member since this process started; by its name. */
+/** Traffic with one other member since this process started. */
 export interface PeerMeasurement {
   readonly name: string
   /** Smoothed round trip; NaN before the first. */
@@ -209,8 +209,8 @@ export interface PeerMeasurement {
 }
 
 /**
- * Administration, proxied to the leader by the node that got it. `done` gets null, or why it failed. Who wants a node
- * to join may want to hear how far it is after `waitMs`; the leader answers again when asked again.
+ * An administrative request, which the receiving node proxies to the leader. `done` gets null or an error message. A
+ * join with `waitMs` reports its progress after that time; repeat the request to keep waiting.
  */
 export type AdminRequest =
   | {
@@ -229,7 +229,7 @@ export type AdminRequest =
       readonly waitMs?: number
     }
   | { readonly kind: 'transferLeader'; readonly to: string | null }
-  /** Of a node, not of a person: it reached the member at this address and not at the one that the cluster knows. */
+  /** Sent by a node that has reached the member at this address instead of the configured one. */
   | {
       readonly kind: 'moveNode'
       readonly name: string
@@ -237,34 +237,34 @@ export type AdminRequest =
       readonly peerAddress: string
     }
 
-/** A node is to join. */
+/** A request that makes a node join. */
 export type JoinRequest = Extract<AdminRequest, { kind: 'addNode' | 'replaceNode' }>
 
 export function isJoin(request: AdminRequest): request is JoinRequest {
   return request.kind === 'addNode' || request.kind === 'replaceNode'
 }
 
-/** Called while entries are applied: it only takes note, never throws, and copies what it keeps. */
+/** Called while entries are applied. It must only take notes, never throw, and copy whatever it keeps. */
 export interface EffectsListener {
-  /** A command was applied here and did something; `author` is the session of this node that gave it, else null. */
+  /** A command was applied and had effects. `author` is the local session that submitted it, or null. */
   effects(effects: Effects, author: Session | null): void
-  /** The whole state was replaced: effects between the old and the new one were never told. */
+  /** The whole state was replaced. The effects between the old and the new state were never reported. */
   reset(): void
-  /** MONITOR: a script that a client of this node ran has called a command. Kept only for those who have it. */
+  /** MONITOR: a local client's script has called a command. Tracked only if a listener has this method. */
   scriptCalled?(database: number, words: readonly Buffer[]): void
 }
 
-/** About `rows` rows from `key` on are one choice. */
+/** RANDOMKEY chooses among about `rows` rows, starting at `key`. */
 export interface RandomPlace {
   readonly key: Buffer
   readonly rows: number
 }
 
-/** What doors and schedules take backups from. */
+/** The source of backups for frontends and for the schedule. */
 export interface Backups {
   /**
-   * The state that a linearizable read would see, or a newer one. Errors have an ErrorCode as their code. `done` may
-   * take as long as the node's tables need to be written.
+   * Opens the state that a linearizable read would see, or a newer one. Errors have an ErrorCode as their code. This
+   * may take as long as flushing the memtable.
    */
   open(options: ExecuteOptions, done: Callback<BackupSource>): void
 }
@@ -282,13 +282,13 @@ export interface Executor {
   closeSession(session: Session): void
   /** Every replica's effects of every command, in log order; the returned function ends it. */
   listen(listener: EffectsListener): () => void
-  /** The classes of notices (protocol/notice-classes.ts) that effects shall hold here; none at first. */
+  /** Sets the keyspace notification classes (protocol/notice-classes.ts) that effects include; none at first. */
   wantNotices(classes: number): void
   /** The value that clients gave a replicated setting, as applied here; null when they never did. */
   setting(name: SettingName): string | null
   status(): NodeStatus
   position(): Position
-  /** Pins the state that a read of these options would see. */
+  /** Opens a listing: pins a read snapshot of the state that a read with these options would see. */
   openSnapshot(options: SnapshotOptions, done: SnapshotDone): void
   readonly backups: Backups
   readonly waiting: Waiting

@@ -40,9 +40,10 @@ export interface Group {
   /** Waits until `state` is as recent as a read with these options requires; a linearizable one uses ReadIndex (R3). */
   readBarrier(options: ExecuteOptions, done: (error: ErrorCode | null) => void): void
   /**
-   * Pins the stored state after a read barrier. During `done`, `state` is at the same entry as the snapshot, which the
-   * caller must release. The call waits while one more snapshot could evict an older one, and fails with OVERLOADED at
-   * the deadline. `barrier` is a read to use in place of the default, for data that expires by rules of its own.
+   * Pins a read snapshot of the stored state after a read barrier. During `done`, `state` is at the same entry as the
+   * snapshot, which the caller must release. The call waits while one more snapshot could evict an older one, and fails
+   * with OVERLOADED at the deadline. `barrier` is a read to use in place of the default, for data that expires by rules
+   * of its own.
    */
   snapshot(
     options: ExecuteOptions,
@@ -88,7 +89,7 @@ export interface RowBounds {
   readonly to: ByteString
 }
 
-/** A durable manifest and its SSTables, which stay on disk until the snapshot is released. */
+/** A durable manifest and its SSTables, which stay on disk until `snapshot` is released. */
 export interface Checkpoint {
   readonly snapshot: StoreSnapshot
   /** The result of Engine.save() at the manifest's entry. */

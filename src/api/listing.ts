@@ -1,4 +1,4 @@
-/** What doors see of listings: one moment of the keyspace, kept while other pages of it are asked for. */
+/** The listing API for frontends: pages through the keyspace on one pinned read snapshot. */
 import type { ErrorCode } from '../protocol/errors.ts'
 import type { KvItem } from '../protocol/kv-reply.ts'
 import type { ExecuteOptions } from './execute.ts'
@@ -8,8 +8,8 @@ export interface SnapshotOptions extends ExecuteOptions {
 }
 
 /**
- * A range of keys in byte order. A prefix is the range up to the next prefix. At least one entry comes, unless there is
- * none; then as many as fit.
+ * A range of keys in byte order. A prefix is the range up to the next prefix. A page has as many entries as fit, and at
+ * least one unless the range is empty.
  */
 export interface PageOptions {
   /** Inclusive. */
@@ -22,7 +22,7 @@ export interface PageOptions {
   readonly limit: number
   /** Bytes of keys and values at which the page ends (with the entry that reaches it). */
   readonly maxBytes: number
-  /** Items come without values. They are read all the same: a record lies in one piece. */
+  /** Omits the values. They are read anyway, because a record is stored in one piece. */
   readonly keysOnly: boolean
 }
 
@@ -39,18 +39,18 @@ export interface ListingPage {
 }
 
 /**
- * The keyspace of one database as it was at `revision`. It holds memory and files until release(), and may be gone
- * before: when this node's state is replaced by a snapshot, or when what is held becomes too much (limits.ts).
+ * The keyspace of one database at `revision`. It holds memory and files until release(). It can end earlier: when a
+ * Raft snapshot replaces this node's state, or when pinned read snapshots hold too much (limits.ts).
  */
 export interface PinnedSnapshot {
   readonly revision: number
-  /** When it was made, as the clocks of the cluster show it: keys due by then are left out. */
+  /** The cluster's wall-clock time when it was opened. Keys that had expired by then are left out. */
   readonly timeMs: number
-  /** 'gone': the snapshot ended. 'damaged': its files cannot be read. `done` is called once, in a later turn. */
+  /** 'gone': the listing has ended. 'damaged': its files are unreadable. `done` is called once, asynchronously. */
   page(options: PageOptions, done: (page: ListingPage | 'gone' | 'damaged') => void): void
-  /** Idempotent. A page under way still comes. */
+  /** Idempotent. A page that is being read is still delivered. */
   release(): void
 }
 
-/** The snapshot, or why there is none. */
+/** Receives the listing or an error. */
 export type SnapshotDone = (snapshot: PinnedSnapshot | null, error: ErrorCode | null) => void

@@ -1,31 +1,31 @@
-/** Live queries as doors see them: the rows of a SELECT, and then every change of them, in the order of `_seq`. */
+/** The live query API for frontends: the rows of a SELECT, then every change to them in `_seq` order. */
 
 import type { Value } from '../sql/types/value.ts'
 import type { ExecuteOptions } from './execute.ts'
 import type { ParameterValue, ResultColumn } from './sql.ts'
 
 export interface LiveRequest {
-  /** Of the subscription, as its client names it, and of what carries it: `system.live` shows both. */
+  /** The client's id for the subscription, and the id of its connection. `system.live` shows both. */
   readonly id: string
   readonly connection: string
   readonly sql: string
   /** For $1, $2 and so on, and the size of the text in which they came. */
   readonly parameters?: { readonly values: readonly ParameterValue[]; readonly bytes: number } | undefined
   /**
-   * Goes on behind this `_seq`: only what has changed since is told, as changes. Null: begins with the rows; 0: with
-   * all of them, whatever `lastRows` says.
+   * Resumes after this `_seq` and sends only later changes. Null starts with the initial rows; 0 starts with all rows,
+   * whatever `lastRows` says.
    */
   readonly from: number | null
-  /** Begins with so many rows, the newest ones; null: with all. */
+  /** Limits the initial rows to the newest ones; null for all rows. */
   readonly lastRows: number | null
-  /** Rows of a batch at most. */
+  /** The maximum number of rows in a batch. */
   readonly batchRows: number
 }
 
-/** What the rows of a subscription are made of: the columns that were asked for, the primary key and `_seq`. */
+/** The columns of a subscription's rows: the selected ones, the primary key and `_seq`. */
 export interface LiveShape {
   readonly columns: readonly ResultColumn[]
-  /** Places of the primary key's columns among them, in the order of the key; without one rows are known by `_seq`. */
+  /** The column indexes of the primary key, in key order. Without a key, `_seq` identifies a row. */
   readonly keyAt: readonly number[]
   readonly seqAt: number
 }
@@ -33,20 +33,18 @@ export interface LiveShape {
 export type LiveRow = readonly Value[]
 
 export interface LiveChange {
-  /** What became of the row for this query: one that enters its condition is an insert, one that leaves it a delete. */
+  /** Relative to this query: a row that starts to match is an insert, and one that stops matching is a delete. */
   readonly kind: 'insert' | 'update' | 'delete'
   readonly shape: LiveShape
-  /** Of the row. */
+  /** The key of the row. */
   readonly key: LiveRow
-  /**
-   * Null where there was none; of an update or a delete: nobody knows any more, for it was while the client was away.
-   */
+  /** Null for an insert, and for a change made while the client was away, whose old row is no longer known. */
   readonly before: LiveRow | null
   /** Null: the row is gone. */
   readonly after: LiveRow | null
-  /** Of this change, and where to go on behind it. */
+  /** The `_seq` of this change, which is also the point to resume from. */
   readonly seq: number
-  /** What doors made of it, by names of theirs: all who get the change share it. */
+  /** A cache of this change as frontends encoded it, by their own keys. All subscribers share it. */
   readonly bodies: Map<string, Buffer>
 }
 
@@ -55,7 +53,7 @@ export type LiveError =
   | 'NOT_FOUND'
   | 'UNAUTHORIZED'
   | 'UNSUPPORTED'
-  /** What happened since then is not known any more: begin anew, without `from`. */
+  /** The changes since `from` are no longer known: start again without it. */
   | 'RESUME_TOO_OLD'
   | 'SLOW_CLIENT'
   | 'SUBSCRIPTION_LIMIT_EXCEEDED'
@@ -63,27 +61,25 @@ export type LiveError =
   | 'KILLED'
 
 export interface LiveBatch {
-  /** From 0. */
+  /** Counted from 0. */
   readonly number: number
   readonly isLast: boolean
-  /** Where to go on behind it. */
+  /** The point to resume from after this batch. */
   readonly seq: number
 }
 
-/**
- * The door's side of a subscription. Called in turns of their own, and never throws; encodes at once, keeps nothing.
- */
+/** The frontend's end of a subscription. Called asynchronously; must encode at once, keep nothing, never throw. */
 export interface LiveSink {
-  /** False: nothing more is made for it until hasRoomAgain(). */
+  /** Backpressure: while this is false, nothing more is produced until onDrain(). */
   readonly hasRoom: boolean
   /**
-   * Once, before all else. `total`: rows that come in batches, 0 when none do; of very many at least so many.
-   * `checkpoint`: where to go on from now on, null while there are rows to come.
+   * Called once, first. `total` is the number of rows in the batches (a lower bound if there are very many).
+   * `checkpoint` is the point to resume from, or null while there are rows to come.
    */
   opened(shape: LiveShape, total: number, checkpoint: number | null): void
   batch(rows: readonly LiveRow[], batch: LiveBatch): void
   change(change: LiveChange): void
-  /** All changes up to this `_seq` were told: once it has begun, and whenever it had to catch up. */
+  /** All changes up to this `_seq` have been sent. Called after the start and after each catch-up. */
   settled(seq: number): void
   /** The last call. */
   ended(code: LiveError, text: string): void
@@ -91,7 +87,7 @@ export interface LiveSink {
 
 export interface LiveSubscription {
   hasRoomAgain(): void
-  /** Idempotent; nothing is told any more. */
+  /** Idempotent. The sink is not called afterwards. */
   close(): void
 }
 
@@ -101,11 +97,11 @@ export interface LiveFacts {
   readonly user: string
   readonly namespace: string
   readonly table: string
-  /** It was told everything up to now, and is told each change as it comes; else it is reading what it has missed. */
+  /** True if it has caught up and gets each change as it happens; false while it reads what it has missed. */
   readonly isCurrent: boolean
   /** Log time. */
   readonly createdMs: number
-  /** Changes that were told, and when the last one was; 0: none was. */
+  /** The number of changes sent, and the time of the last one (0 if there was none). */
   readonly changes: number
   readonly updatedMs: number
 }
@@ -113,6 +109,6 @@ export interface LiveFacts {
 export interface LiveQueries {
   open(request: LiveRequest, options: ExecuteOptions, sink: LiveSink): LiveSubscription
   list(): readonly LiveFacts[]
-  /** Those that list() has. */
+  /** The length of list(). */
   readonly count: number
 }

@@ -1,4 +1,4 @@
-/** What a node tells of the machine that it runs on; of the machines of others nothing is known. */
+/** Host metrics. A node knows only those of its own machine. */
 
 export interface MachineFigures {
   readonly hostname: string
@@ -19,7 +19,7 @@ const UNKNOWN = {
   uptime_human: null,
 }
 
-/** As both lists of members have it; null: of another node, or not told. */
+/** The host fields of both member lists. They are null for other nodes and when metrics are unavailable. */
 export function machineFields(
   machine: (() => MachineFigures) | null,
 ): Record<keyof typeof UNKNOWN, string | number | null> {

@@ -1,16 +1,16 @@
-/** What the status of a node says of one member: the same in every list of members. */
+/** The summary of one member, derived from a node's status and shared by all member lists. */
 
 import type { NodeStatus, PeerStatus } from './execute.ts'
 
 export interface PeerFacts {
-  /** It is the node whose status this is. */
+  /** The member is the node that reported the status. */
   readonly isSelf: boolean
   readonly isLeader: boolean
   readonly isActive: boolean
   readonly role: 'leader' | 'follower' | 'learner'
   /**
-   * Entries of the log that it lacks. A node knows this of itself, by what it has applied, and the leader of all, by
-   * what is surely on their disks. Null: not known here.
+   * The number of log entries that it lacks, or null if unknown. A node knows its own lag from what it has applied; the
+   * leader knows that of the others from what is durable on their disks.
    */
   readonly lag: number | null
 }

@@ -1,4 +1,4 @@
-/** What a door asks of SQL, and what it is told. Frozen, as execute.ts is. */
+/** The SQL API for frontends: requests, results and errors. It is frozen, like execute.ts. */
 
 import type { JsonNumber } from '../lib/exact-json.ts'
 import type { ErrorCode } from '../protocol/errors.ts'
@@ -11,37 +11,37 @@ import type { ExecuteOptions } from './execute.ts'
 export interface ResultColumn {
   readonly name: string
   readonly type: SqlType
-  /** Of a table's column as it is. */
+  /** The constraints of the column, if it is a table column that is selected unchanged. */
   readonly isKey: boolean
   readonly isRequired: boolean
   readonly isUnique: boolean
 }
 
-/** Takes the rows of one result as they are found, so that the node holds what a door needs and no more. */
+/** Receives the rows of one result as they are found, so that the node holds only what the frontend needs. */
 export interface RowSink {
-  /** The answer has no room for any more results. */
+  /** The response has no room for more results. */
   readonly isOver?: boolean
-  /** `row` is used again for the next one. Returns the bytes that it takes now; they count for the query. */
+  /** `row` is reused for the next row. Returns the bytes that the row now takes, which are charged to the query. */
   add(row: readonly Value[]): number
 }
 
-/** A parameter as a door got it; text fits every type, as a literal in quotes does. */
+/** A parameter as the frontend received it. Text converts to any type, like a quoted literal. */
 export type ParameterValue = null | boolean | number | string | JsonNumber | readonly number[]
 
 export interface SqlRequest {
   readonly text: string
   readonly parameters: readonly ParameterValue[]
-  /** Where names without one are looked for. */
+  /** The namespace of unqualified names. */
   readonly namespace: string
-  /** Each statement, or transaction, takes effect once under it; null = without. */
+  /** The idempotency key under which each statement or transaction takes effect once, or null. */
   readonly idempotency: KvIdempotency | null
-  /** Where the client is, without a port; left out: nowhere. */
+  /** The client's address without the port, if known. */
   readonly address?: string
-  /** Nobody is asked for a password: whoever gives none is root. */
+  /** Root has no password: a client without credentials is root. */
   readonly isRootOpen?: boolean
   /** It came over TLS. */
   readonly isSecure?: boolean
-  /** Opens the sink of a statement that answers rows. */
+  /** Opens the sink of a statement that returns rows. */
   readonly rows: (columns: readonly ResultColumn[]) => RowSink
 }
 
@@ -53,7 +53,7 @@ export type StatementResult =
       readonly sink: RowSink
       readonly count: number
     }
-  /** `returned`: what RETURNING gave, else null. */
+  /** `returned` is the result of RETURNING, or null. */
   | {
       readonly kind: 'changed'
       readonly verb: 'insert' | 'update' | 'delete'
@@ -66,7 +66,7 @@ export type StatementResult =
     }
   | { readonly kind: 'done'; readonly message: string; readonly count: number }
 
-/** Why a request ended before its end: by itself, or because the cluster refused or lost a statement. */
+/** Why a request ended early: a SQL error, or the cluster refused or lost a statement. */
 export type StatementError = (
   | { readonly kind: 'sql'; readonly failure: SqlFailure }
   | { readonly kind: 'cluster'; readonly code: ErrorCode; readonly detail: string }
@@ -79,25 +79,25 @@ export type StatementError = (
 export type Effect = 'none' | 'unknown' | 'applied' | 'partial'
 
 export interface SqlAnswer {
-  /** Of the statements that were executed, in their order. */
+  /** The results of the executed statements, in order. */
   readonly results: readonly StatementResult[]
-  /** Whom each of them acted as. */
+  /** The user that each statement ran as. */
   readonly users: readonly string[]
   /** Null when all were executed. */
   readonly error: StatementError | null
   /** What the request left behind. After a success it is `applied`, or `none` if nothing was changed. */
   readonly effect: Effect
-  /** Which statement failed, from 0. */
+  /** The index of the statement that failed, counted from 0. */
   readonly failed: number
-  /** Statements of the text; 0 when it could not be read. */
+  /** The number of statements in the text; 0 if it could not be parsed. */
   readonly statements: number
-  /** Something of it was done by an earlier request with the same idempotency key. */
+  /** An earlier request with the same idempotency key had already executed some of it. */
   readonly isReplay: boolean
-  /** How long this node worked on them, in ms; waiting does not count. */
+  /** This node's execution time in ms, without waits. */
   readonly workMs: number
 }
 
 export interface SqlExecutor {
-  /** `done` is called once, in a later turn. Ends early when the session is closed. */
+  /** `done` is called once, asynchronously. The request ends early if the session is closed. */
   run(request: SqlRequest, options: ExecuteOptions, done: (answer: SqlAnswer) => void): void
 }

@@ -1,4 +1,4 @@
-/** What doors see of watches: the committed changes of a range of keys, in order and without gaps. */
+/** The watch API for frontends: the committed changes of a key range, in order and without gaps. */
 import type { KvItem } from '../protocol/kv-reply.ts'
 
 /** `after` and `afterSub` are those of the last event that was seen. */
@@ -9,42 +9,42 @@ export interface WatchOptions {
   /** Exclusive; null = no bound. One key is the range up to itself with a zero byte. */
   readonly to: Buffer | null
   /**
-   * Events of higher revisions come. It may be above what this node has applied: the watch waits for it. To begin with
-   * the present, take the revision of a reply or of position().
+   * Delivers events with higher revisions. If this node has not applied it yet, the watch waits. To start from now, use
+   * the revision of a reply or of position().
    */
   readonly after: number
-  /** Of revision `after`, events with a higher sub-number come too; without it none do. */
+  /** If given, events of revision `after` with a higher sub-number are delivered too. */
   readonly afterSub?: number
 }
 
 /** Buffers are views of the history: encode them at once, and keep none. */
 export interface WatchEvent {
-  /** The revision of the command, and the event's place among those of the command, from 0. */
+  /** The revision of the command, and the event's index among the command's events. */
   readonly revision: number
   readonly sub: number
-  /** `flush` and `swap` concern the database as a whole. A swap comes to the watchers of both databases. */
+  /** `flush` and `swap` concern a whole database. The watchers of both databases get a swap. */
   readonly kind: 'put' | 'delete' | 'expire' | 'flush' | 'swap'
   readonly database: number
   /** The other database of a swap; else the same. */
   readonly other: number
   /** Null for flush and swap. */
   readonly key: Buffer | null
-  /** What a put left there; else null. */
+  /** The value that a put stored; else null. */
   readonly item: KvItem | null
 }
 
 /**
- * A place in the history of this node. Events are not kept for a watcher: it takes them from the history that all
- * share, and one that falls behind it is told 'compacted'.
+ * A cursor into this node's change history. Events are not buffered per watcher: all read from the shared history, and
+ * one that falls too far behind gets 'compacted'.
  */
 export interface Watch {
   /**
-   * The next events: at most `maxEvents`, ending with the one that reaches `maxBytes` of keys and values. None: there
-   * is nothing now, and `onReady` will be called when there may be. 'compacted': the history no longer reaches back to
-   * where this watch stands; it is over.
+   * Returns up to `maxEvents` events, ending with the one that reaches `maxBytes` of keys and values. If there are
+   * none, `onReady` is called when there may be more. 'compacted' ends the watch: the history no longer reaches back to
+   * its position.
    */
   take(maxEvents: number, maxBytes: number): readonly WatchEvent[] | 'compacted'
-  /** Everything up to this revision was taken, or is of no concern: a safe `after` for resuming. */
+  /** Everything up to this revision was taken or is irrelevant, so it is a safe `after` for resuming. */
   readonly revision: number
   /** Idempotent. */
   close(): void

@@ -1,4 +1,4 @@
-/** What fails is tried again with growing pauses, and told once. */
+/** Tests of retries: the backoff grows, and a failure is logged once. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { codedError } from '../lib/coded-error.ts'
@@ -6,7 +6,7 @@ import { silentLogger } from '../lib/logger.ts'
 import { Attempts } from './attempts.ts'
 import { notLeading } from './leader-destination.ts'
 
-/** With a clock that stands still but for pauses, and what the log says. */
+/** Records the log lines, on a clock that advances only during pauses. */
 class Fixture {
   nowMs = 0
   readonly lines: string[] = []
@@ -24,7 +24,7 @@ class Fixture {
     })
   }
 
-  /** In seconds, behind five failures. */
+  /** The pauses after five failures, in seconds. */
   pauses(code: string): number[] {
     return Array.from({ length: 5 }, () => {
       this.attempts.ended(codedError(code, 'x'))

@@ -1,4 +1,4 @@
-/** One thing that is tried again and again: with growing pauses while it fails, and told once until it works again. */
+/** The retry state of a recurring task: exponential backoff while it fails, and one log line per kind of failure. */
 import { type Backoff, backoffMs } from '../lib/backoff.ts'
 import type { Clock } from '../lib/clock.ts'
 import { errorCode } from '../lib/coded-error.ts'
@@ -10,11 +10,11 @@ const BACKOFF: Backoff = { initialMs: 5_000, maxMs: 15 * 60_000 }
 export interface AttemptsOptions {
   readonly logger: Logger
   readonly clock: Pick<Clock, 'monotonicMs'>
-  /** For messages: where it is tried. */
+  /** The backup destination, for messages. */
   readonly place: string
-  /** The longest pause that makes sense. */
+  /** The upper bound of the backoff. */
   readonly longestMs: number
-  /** What the log says when it fails, and when it works again. */
+  /** The log messages for a failure and for the recovery from it. */
   readonly failed: string
   readonly works: string
 }
@@ -23,7 +23,7 @@ export class Attempts {
   readonly #options: AttemptsOptions
   #retries = 0
   #nextMs = 0
-  /** Of the failure that was told last; null: it works. */
+  /** The code of the last logged failure; null while the task works. */
   #toldCode: string | null = null
   failures = 0
 
@@ -39,13 +39,13 @@ export class Attempts {
     return this.#options.clock.monotonicMs() >= this.#nextMs
   }
 
-  /** Whatever failed before: it may be tried at once. */
+  /** Resets the backoff, so that the next attempt may start at once. */
   restart(): void {
     this.#nextMs = 0
     this.#retries = 0
   }
 
-  /** Null: it worked. NOT_WANTED says nothing of it. */
+  /** Records the outcome of an attempt; null is success. NOT_WANTED counts as neither success nor failure. */
   ended(error: Error | null): void {
     if (error === null) this.#succeeded()
     else if (errorCode(error) !== NOT_WANTED) this.#failed(error)

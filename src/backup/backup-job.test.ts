@@ -1,4 +1,4 @@
-/** When the leader makes a backup although the last one is young. */
+/** Tests of the cases in which the leader makes a backup although the last one is recent. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { WallTime } from '../engine/keyspace/wall-time.ts'
@@ -63,7 +63,7 @@ test('damage that is found while one is copied wants another, and wants it still
     return on.files().filter((name) => idOfBackup(name) !== null).length
   }
   assert.deepEqual([backupsAfterLook(), patrol.wantsBackup], [1, true])
-  // The table is there by now, so nothing is read.
+  // The SSTable is at the destination by now, so nothing is read.
   assert.deepEqual([backupsAfterLook(), patrol.wantsBackup], [2, false])
   assert.equal(backupsAfterLook(), 2)
   patrol.wantsBackup = true

@@ -1,6 +1,7 @@
 /**
- * Makes the backups of a plan while this node leads: one per period of log time. What lies in the place says when the
- * last one was begun, so a new leader goes on in time, and one whose place is its own makes one at once if that is old.
+ * Scheduled backup job: makes one backup per period of log time while this node leads. The destination's contents tell
+ * when the last one started, so a new leader keeps the schedule. If each node has its own destination, a new leader
+ * makes a backup at once when the newest one there is old.
  */
 
 import type { BackupPlan } from '../api/backup-plan.ts'
@@ -21,7 +22,7 @@ import { type LeaderPlace, NOT_WANTED, notLeading } from './leader-destination.t
 import { type OwnBackup, ownBackups } from './own-backups.ts'
 import type { PlacePatrol } from './scrub.ts'
 
-/** Gaps in the archive of the log want a backup at once, but not one right behind the other. */
+/** A gap in the log archive triggers a backup at once, but at most this often. */
 const GAP_PAUSE_MS = 5 * 60_000
 const SECOND_MS = 1_000
 
@@ -31,13 +32,13 @@ export interface BackupDutyOptions {
   readonly clock: Clock
   readonly random: Random
   readonly logger: Logger
-  /** Log time while this node leads and the plan holds, else null. */
+  /** Log time while this node leads and the plan is current; else null. */
   readonly logMs: () => number | null
   readonly wallTime: Pick<WallTime, 'toWall' | 'whenShown'>
   readonly appliedIndex: () => number
   readonly place: (done: Callback<LeaderPlace>) => void
   readonly openSource: (done: Callback<BackupSource>) => void
-  /** What is known of damage in the place. */
+  /** The damage that the scrub has found at the destination. */
   readonly patrol: Pick<PlacePatrol, 'damaged' | 'wantsBackup'>
   /** A linearizable read: fails unless a majority follows the leader that answers. */
   readonly confirm: (done: Callback) => void
@@ -47,22 +48,22 @@ export class BackupDuty {
   readonly attempts: Attempts
   readonly #options: BackupDutyOptions
   readonly #removals: Attempts
-  /** Of this cluster, the newest last; null: this reign has not looked. */
+  /** This cluster's backups, newest last; null until they are listed in this term of leadership. */
   #backups: readonly OwnBackup[] | null = null
   #isBusy = false
-  /** The archive of the log goes on behind the next backup only. */
+  /** The log archive can continue only after the next backup. */
   hasGap = false
-  /** When the next gap may want one. */
+  /** The earliest time at which another gap may trigger a backup. */
   #gapMs = 0
-  /** What is being copied. */
+  /** The source that is being copied. */
   #source: BackupSource | null = null
-  /** That one, as it will be called once it has an id. */
+  /** The backup in progress, which has no id yet. */
   #begun: OwnBackup | null = null
-  /** One is being made. */
+  /** A backup is in progress. */
   isRunning = false
-  /** When the newest one was begun that this node ever saw here, in log time; 0: it saw none. */
+  /** The log time at which the newest backup that this node ever saw here started; 0 if it saw none. */
   #lastLogMs = 0
-  /** How long the last one took. */
+  /** The duration of the last backup. */
   durationMs = 0
 
   constructor(options: BackupDutyOptions) {
@@ -81,12 +82,12 @@ export class BackupDuty {
     })
   }
 
-  /** When the newest one was begun, in log time; null: there is none, or this reign has not looked. */
+  /** The log time at which the newest backup started; null if there is none or they are not listed yet. */
   get newestMs(): number | null {
     return this.#backups?.at(-1)?.logMs ?? null
   }
 
-  /** What archived log is of use behind: those in the place, and the one that is being made. The newest is the last. */
+  /** The backups that archived log can follow: those at the destination and the one in progress, newest last. */
   get followed(): readonly OwnBackup[] {
     const known = this.#backups ?? []
     return this.#begun === null ? known : [...known, this.#begun]
@@ -98,8 +99,8 @@ export class BackupDuty {
   }
 
   /**
-   * When the newest one was begun that this node ever saw here, by the clocks of people as they are now; its id may say
-   * otherwise, when they were wrong.
+   * The start of the newest backup that this node ever saw here, converted to wall-clock time as it is now. Its id may
+   * differ if the clocks were wrong then.
    */
   get lastMs(): number {
     return this.#options.wallTime.toWall(this.#lastLogMs)
@@ -116,7 +117,7 @@ export class BackupDuty {
     this.attempts.restart()
   }
 
-  /** `atMs`: log time. */
+  /** `atMs` is log time. */
   tick(atMs: number): void {
     if (this.#isBusy || !this.attempts.mayTry || !this.#isDue(atMs)) return
     this.#isBusy = true
@@ -127,12 +128,12 @@ export class BackupDuty {
     })
   }
 
-  /** Files that only the backup under way needs may go: it fails, and another one is made. */
+  /** Releases the files that only the backup in progress needs. That backup fails and is retried. */
   letGo(): void {
     this.#source?.release()
   }
 
-  /** Asked before a backup is complete: this node may have stood still, and others led and made one meanwhile. */
+  /** Called before a backup completes: this node may have stalled while another leader made one. */
   mayFinish(done: Callback): void {
     const before = this.#backups?.at(-1)?.id
     this.#options.confirm((error) => {
@@ -153,7 +154,7 @@ export class BackupDuty {
     return this.hasGap && this.#options.clock.monotonicMs() >= this.#gapMs
   }
 
-  /** Others may have made one since this node looked: by hand, or as leaders. */
+  /** Lists first, because a user or another leader may have made a backup since the last listing. */
   #consider(done: Callback): void {
     this.#look((error, place) => {
       const atMs = this.#options.logMs()
@@ -199,12 +200,12 @@ export class BackupDuty {
         this.#begun = null
         source.release()
         if (failure === null) this.#removeOld(place, atMs, null, () => done(null))
-        // What is of no use may be what fills the place. What was copied is of use to the next attempt.
+        // Obsolete backups may be what fills the destination. The next attempt can reuse what was copied.
         else if (errorCode(failure) === 'ENOSPC') this.#removeOld(place, atMs, source, () => done(failure))
         else done(failure)
       }
       const options = { source, target: place, clock: withWallTime(clock, wallMs), damaged: patrol.damaged }
-      // This one knows of all damage that was found by now. What is found from here on wants another.
+      // This backup covers all damage found so far. Damage that is found later triggers another one.
       const { wantsBackup } = patrol
       patrol.wantsBackup = false
       takeBackup(options, (failure, taken) => {
@@ -224,15 +225,15 @@ export class BackupDuty {
     })
   }
 
-  /** The time of a new backup: later than that of the newest, for `keep` goes by it, even when clocks were set back. */
+  /** A new backup's time is after the newest one's even if clocks were set back, because retention sorts by it. */
   #newWallMs(atMs: number): number {
     const newestMs = this.#backups?.at(-1)?.wallMs ?? 0
     return Math.max(this.#options.wallTime.toWall(atMs), newestMs + SECOND_MS)
   }
 
   /**
-   * What stays although it should go does no harm to the backup that was made. `source`: its tables stay, too. Ids of
-   * clients whose clocks were wrong may be later than the newest one that counts here: it does not go for them.
+   * Applies retention. A failure here does not harm the new backup. The SSTables of `source` are kept too. Clients with
+   * wrong clocks may have made ids later than the newest backup, which must not be removed in their favor.
    */
   #removeOld(place: LeaderPlace, atMs: number, source: BackupSource | null, done: () => void): void {
     const { plan, clusterId, clock, random, wallTime, logMs } = this.#options

@@ -1,4 +1,4 @@
-/** The place as the leader uses it: one call at a time, and nothing written that is not wanted. */
+/** Tests of the leader's access to the destination: one call at a time, and no unwanted writes. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { errorCode } from '../lib/coded-error.ts'
@@ -22,7 +22,7 @@ function fixture() {
     mayFinish: (done) => done(state.refusal),
     hasRoom: (done) => done(state.room),
   })
-  /** Lets the place answer everything. */
+  /** Completes all calls to the destination. */
   const settle = (): void => {
     for (let call = calls.shift(); call !== undefined; call = calls.shift()) call()
   }

@@ -1,7 +1,7 @@
 /**
- * The place for backups as the leader uses it: nothing is written there by a node that does not lead (except for the
- * log at its shutdown), nor when the node needs the room itself.
- * One call at a time: a place that hangs holds one thread of this process, and no more.
+ * The backup destination as the leader uses it. Writes are refused if this node does not lead (except for the log at
+ * shutdown), or if the node needs the disk space itself. Calls run one at a time, so a destination that hangs blocks
+ * only one thread of this process.
  */
 import type { Clock } from '../lib/clock.ts'
 import { codedError } from '../lib/coded-error.ts'
@@ -9,22 +9,22 @@ import { idOfBackup, isCleaningMark, isTableObject } from '../storage/backup/nam
 import type { BackupTarget, ObjectWriter, StoredObject } from '../storage/backup/types.ts'
 import type { Callback } from '../storage/disk.ts'
 
-/** So much is written between two looks at the room. */
+/** Free space is checked again after this many bytes. */
 const LOOK_BYTES = 16 * 1024 * 1024
 
-/** Who removes tables may do that for a bounded time (remove-old.ts), which must not pass while others write. */
+/** SSTables may be removed only for a bounded time (remove-old.ts), which must not run out behind other writes. */
 const REMOVAL_WAIT_MS = 5_000
 
-/** The code of what fails because this node's part in it is over: no failure of the place. */
+/** The error code of work that this node should no longer do. It is not a failure of the destination. */
 export const NOT_WANTED = 'NOT_WANTED'
 
 export interface LeaderPlaceOptions {
   readonly target: BackupTarget
   readonly clock: Pick<Clock, 'monotonicMs'>
   readonly leads: () => boolean
-  /** Fails when a backup, all of which is there but its last object, is not wanted any more. */
+  /** Called before a backup's last object is written. Fails if the backup is no longer wanted. */
   readonly mayFinish: (done: Callback) => void
-  /** Fails when this node needs the room itself. */
+  /** Fails if this node needs the disk space itself. */
   readonly hasRoom: (done: Callback) => void
 }
 
@@ -32,7 +32,7 @@ export class LeaderPlace implements BackupTarget {
   readonly place: string
   readonly #options: LeaderPlaceOptions
   readonly #waiting: (() => void)[] = []
-  /** When the call under way began; null: there is none. */
+  /** When the call in progress began, or null. */
   #calledMs: number | null = null
 
   constructor(options: LeaderPlaceOptions) {
@@ -40,12 +40,12 @@ export class LeaderPlace implements BackupTarget {
     this.#options = options
   }
 
-  /** A call is under way. */
+  /** A call is in progress. */
   get isAsked(): boolean {
     return this.#calledMs !== null
   }
 
-  /** For how long the place has not answered. */
+  /** How long the destination has not responded. */
   silentMs(nowMs: number): number {
     return this.#calledMs === null ? 0 : nowMs - this.#calledMs
   }
@@ -79,7 +79,7 @@ export class LeaderPlace implements BackupTarget {
         (error, writer) => done(error, error === null ? this.#guarded(writer) : writer),
       )
     }
-    // Removing what is old makes room.
+    // Removing old backups frees space, so its marker needs no check.
     if (isCleaningMark(name)) return begin(null)
     this.#look((error) => {
       if (error !== null || idOfBackup(name) === null) begin(error)

@@ -1,4 +1,4 @@
-/** The archive of the log as the leader keeps it: behind which backups, through failovers and gaps. */
+/** Tests of the leader's log archive: which backups it follows, across failovers and gaps. */
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { must } from '../lib/assert.ts'

@@ -1,4 +1,4 @@
-/** Archives the log of a plan about once a minute while this node leads, sooner when much of it waits. */
+/** Log archive job: archives the log about once a minute while this node leads, and sooner if the backlog is large. */
 
 import type { BackupPlan } from '../api/backup-plan.ts'
 import type { Clock } from '../lib/clock.ts'
@@ -30,9 +30,9 @@ export class LogDuty {
   /** Called when the run in progress ends. */
   #whenIdle: (() => void) | null = null
   #nextMs = 0
-  /** The newest backup when it was archived last, made or being made: behind each one it is again. */
+  /** The newest backup (complete or in progress) at the last run. Each new backup triggers a run. */
   #newest: OwnBackup | null = null
-  /** Behind this one, and all before it, the log is gone: only a newer one helps. */
+  /** The log after this backup and all earlier ones is gone. Only a newer backup helps. */
   #lacking: OwnBackup | null = null
 
   constructor(options: LogDutyOptions) {
@@ -60,7 +60,7 @@ export class LogDuty {
     const nowMs = clock.monotonicMs()
     const followed = backups.followed
     const newest = followed.at(-1)
-    // Before the first backup there is nothing that log could follow.
+    // The archive needs a base backup to follow.
     if (this.#isBusy || newest === undefined || newest === this.#lacking) return
     if (!this.attempts.mayTry) return
     const isNew = newest !== this.#newest
@@ -68,7 +68,7 @@ export class LogDuty {
     this.#isBusy = true
     this.#newest = newest
     this.#nextMs = nowMs + Math.min(INTERVAL_MS, plan.everyMs)
-    // Others may have made it, or removed pieces that were damaged.
+    // Another node may have made it, or may have removed damaged segments.
     if (isNew) archiver.doubt()
     this.#archive(followed, (error, outcome) => {
       if (outcome === 'gap') {

@@ -1,4 +1,4 @@
-/** The archive of the log: where it goes on, what it does about gaps and other histories, and what log it keeps. */
+/** Tests of the log archiver: where it resumes, gaps, divergent histories, and how much log it retains. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { must } from '../lib/assert.ts'
@@ -33,7 +33,7 @@ class Fixture {
   applied = 0
   /** More is applied whenever something is archived. */
   isBusy = false
-  /** Instead of what the log says. */
+  /** Overrides what the log reports. */
   waitingBytes: number | null = null
 
   constructor() {
@@ -86,7 +86,7 @@ class Fixture {
     return found.map(({ first, last }) => `${first}-${last}`)
   }
 
-  /** The last entry of a backup that is made of this log at `index`. */
+  /** The header of a backup of this log at `index`. */
   headAt(index: number): ReplayedHead {
     const [entry] = this.wait<readonly Entry[]>((done) => this.log.group.read(index, index + 1, 1, done))
     const { term } = must(entry, 'entry')
@@ -221,7 +221,7 @@ test('log of a history that ended stays as it is, and runs on no backup of the n
   fixture.append(entries(2, 6, 20))
   fixture.archive(2)
   const old = fixture.headAt(12)
-  // The machine is put back to where it was, and has as many elections as before.
+  // The machine is rolled back, and then holds as many elections as before.
   fixture.log.kill()
   const disk = fixture.log.disk.jobDisk()
   for (const [path, bytes] of before) disk.open(path, 'write').write(0, must(bytes, path))
@@ -238,7 +238,7 @@ test('log of a history that ended stays as it is, and runs on no backup of the n
   assert.equal(fixture.replayed(fixture.headAt(2)), 'a'.repeat(18))
   assert.equal(fixture.replayed(old), 'a'.repeat(8))
   assert.throws(() => fixture.replayed(fixture.headAt(12)), /another history/)
-  // Once this log does not have its own entry 20 any more, it must not go on from the old one.
+  // Once this log has compacted its own entry 20, it must not continue from the old one.
   fixture.log.settle()
   fixture.log.group.compact(20)
   fixture.newLeader()
@@ -272,7 +272,7 @@ test('while an older backup lies behind a gap, it leaves out nothing before a ne
   fixture.archiver.doubt()
   assert.equal(fixture.archive(3, 12, 25), 'archived')
   assert.equal(fixture.replayed(head), 'a'.repeat(17))
-  // Another leader does not, either.
+  // Neither must another leader.
   fixture.append(entries(1, 31, 40))
   fixture.newLeader()
   assert.equal(fixture.archive(3, 12, 25, 35), 'archived')

@@ -1,7 +1,7 @@
 /**
- * Copies committed log into the place for backups, behind the oldest backup there, piece after piece. What the archive
- * lacks is kept in the log for a while (R9), so that the archive has no gaps, nor a place that is gone costs this disk
- * more than a bound.
+ * Log archiver: copies the committed log to the backup destination in segments, starting after the oldest backup there,
+ * for point-in-time recovery. Entries that are not archived yet are retained in the log (R9) to avoid gaps, but only up
+ * to a limit, so that an unreachable destination cannot fill this disk.
  */
 import { assert, must } from '../lib/assert.ts'
 import { codedError, errorCode } from '../lib/coded-error.ts'
@@ -15,9 +15,9 @@ import type { Callback } from '../storage/disk.ts'
 import type { Log } from '../storage/log/types.ts'
 import type { OwnBackup } from './own-backups.ts'
 
-/** A piece ends behind the entry with which it reaches so much. */
+/** A segment ends with the entry that brings it to this size. */
 const PIECE_BYTES = 64 * 1024 * 1024
-/** A smaller one is written anew with what follows, so that the place does not get one for each minute. */
+/** A smaller segment is rewritten with the entries after it, to avoid one object per minute. */
 const SMALL_BYTES = 1024 * 1024
 
 export interface LogArchiverOptions {
@@ -26,59 +26,57 @@ export interface LogArchiverOptions {
   readonly log: Pick<Log, 'group' | 'bytesSince' | 'engineLevel'>
   /** The last applied entry: it and all before it are committed. */
   readonly appliedIndex: () => number
-  /** What clocks of people showed at a time of the log. */
+  /** Converts a log time to the wall-clock time of that moment. */
   readonly toWall: (logMs: number) => number
   readonly wallMs: () => number
 }
 
-/** gap: entries are gone that were not archived: only a new backup helps. unknown: the next call looks anew. */
+/** gap: unarchived entries are gone, and only a new backup helps. unknown: the next call checks again. */
 export type Outcome = 'archived' | 'gap' | 'unknown'
 
 export class LogArchiver {
   readonly #options: LogArchiverOptions
-  /** The archive lacks what is behind this entry; null: that is not known. */
+  /** The last archived entry; null if unknown. */
   #index: number | null = null
-  /** Ends there, and is small. */
+  /** The segment that ends at #index, if it is small. */
   #small: SmallPiece | null = null
-  /** What lies in the place may be other log than this node has put there. */
+  /** The destination may no longer hold what this node has put there. */
   #isDoubted = false
-  /** By the clocks of people: no write before then is missing in it. */
+  /** The archive has every write before this wall-clock time. */
   untilMs = 0
 
   constructor(options: LogArchiverOptions) {
     this.#options = options
   }
 
-  /** Another place, or others may have written there. */
+  /** Call when the destination has changed or other nodes may have written to it. */
   forget(): void {
     this.#index = null
   }
 
-  /** Bytes of log that wait for the archive. */
+  /** The size of the log that is not archived yet. */
   get waitingBytes(): number {
     const { log, group } = this.#options
     return log.bytesSince(group, Math.max((this.#index ?? 0) + 1, log.group(group).firstIndex()))
   }
 
   /**
-   * Log up to here may go; Infinity: too much of it waits. The last archived entry stays, because the next piece begins
-   * with it, and a new leader goes on only behind one that it has.
+   * The log may be compacted up to here; Infinity if the backlog is too large. The last archived entry is kept, because
+   * the next segment starts with it and a new leader continues only after an entry that it has.
    */
   get freeIndex(): number {
     return this.waitingBytes > limits.backupLogBytes ? Number.POSITIVE_INFINITY : (this.#index ?? 1) - 1
   }
 
-  /**
-   * The next call looks whether what was archived is there without a gap, and writes what is not, if the log has it.
-   */
+  /** Makes the next call check the archive for gaps, and fill them if the log still has the entries. */
   doubt(): void {
     this.#isDoubted = true
   }
 
   /**
-   * Archives all that is applied by now. `backups`: those in the place, the newest last, and one that is being made.
-   * OTHER_LOG: the place has log of a history that this cluster does not have. It may be all that is left of it, so
-   * nothing is written beside it.
+   * Archives everything applied so far. `backups` are those at the destination and the one in progress, newest last.
+   * Fails with OTHER_LOG if the destination has log from a divergent history. That may be its only copy, so nothing is
+   * written next to it.
    */
   archive(target: BackupTarget, backups: readonly OwnBackup[], done: Callback<Outcome>): void {
     const until: Moment = { index: this.#options.appliedIndex(), wallMs: this.#options.wallMs() }
@@ -96,7 +94,7 @@ export class LogArchiver {
     })
   }
 
-  /** Goes on at the first of these ends that is of this history. */
+  /** Resumes at the first of `ends` that belongs to this cluster's history. */
   #follow(target: BackupTarget, ends: readonly ArchiveEnd[], done: Callback): void {
     const { backup, piece } = must(ends[0], 'end of the archive')
     if ((piece?.last ?? backup.index) === this.#index) return done(null)
@@ -106,7 +104,7 @@ export class LogArchiver {
     }
     readSummary(target, piece, (error, summary) => {
       if (error !== null) return done(error)
-      // Only the newest piece was compared: this one may still be of another history.
+      // Only the newest segment was compared, so this one may still be from another history.
       this.#isOurs(summary, (isOurs) => {
         const others = ends.filter((end) => end.piece !== piece)
         if (!isOurs) return this.#follow(target, others, done)
@@ -123,7 +121,7 @@ export class LogArchiver {
     this.untilMs = untilMs
   }
 
-  /** An error when the newest piece is of another history. */
+  /** Fails if the newest segment is from another history. */
   #ownPieces(target: BackupTarget, done: Callback<readonly LogPiece[]>): void {
     logPieces(target, this.#options.clusterId, (error, pieces) => {
       const newest = pieces.toSorted((a, b) => a.last - b.last).at(-1)
@@ -136,8 +134,8 @@ export class LogArchiver {
   }
 
   /**
-   * Where the archive can go on, the oldest backup first: behind each one nothing shall be missing that the log still
-   * has. A piece is followed only while the log has its last entry, with which the next piece begins.
+   * The points at which archiving can resume, oldest backup first, so that no backup lacks entries that the log still
+   * has. A segment can be continued only while the log has its last entry, with which the next segment starts.
    */
   #endsBehind(pieces: readonly LogPiece[], backups: readonly OwnBackup[]): ArchiveEnd[] {
     const { log, group } = this.#options
@@ -148,13 +146,13 @@ export class LogArchiver {
       .filter(({ backup, piece }) => (piece?.last ?? backup.index + 1) >= firstIndex)
   }
 
-  /** Piece after piece. What is applied meanwhile waits for the next call: there would always be a little more. */
+  /** Writes segments up to `until`. Entries applied meanwhile wait for the next call, or this would never end. */
   #next(target: BackupTarget, until: Moment, done: Callback<Outcome>): void {
     const { log, group, clusterId, toWall } = this.#options
     const groupLog = log.group(group)
     const index = this.#index
     this.#isDoubted = false
-    // It was forgotten meanwhile.
+    // forget() was called meanwhile.
     if (index === null) return done(null, 'unknown')
     if (index + 1 < groupLog.firstIndex()) return this.#gap(done)
     if (index >= until.index) {
@@ -162,9 +160,9 @@ export class LogArchiver {
       return done(null, 'archived')
     }
     const last = this.#lastOfPiece(index + 1, until.index)
-    // The log may have given up what is archived.
+    // The log may have compacted the archived entries.
     const small = this.#small !== null && this.#small.first >= groupLog.firstIndex() ? this.#small : null
-    // With the entry that it follows, so that who reads sees whether that is the one that he has.
+    // A segment starts with its predecessor's last entry, so that a reader can verify that they connect.
     const first = small?.first ?? Math.max(index, groupLog.firstIndex())
     const bytes = log.bytesSince(group, first) - log.bytesSince(group, last + 1)
     const range = { first, last, sinceMs: small?.fromMs ?? this.untilMs }
@@ -172,7 +170,7 @@ export class LogArchiver {
     const engineLevel = log.engineLevel
     writePiece({ target, clusterId, engineLevel, toWall, read, ...range }, (error, summary) => {
       if (errorCode(error) === 'COMPACTED') {
-        // It went by what had been archived before: the next call looks what is left.
+        // The log was compacted according to what was archived before. The next call checks what is left.
         this.forget()
         return done(null, 'unknown')
       }
@@ -209,14 +207,14 @@ export class LogArchiver {
     return low
   }
 
-  /** A leader has every committed entry, so what it does not have was never one of its history. */
+  /** A leader has every committed entry, so an entry that it lacks was never part of its history. */
   #isOurs({ last, lastTerm, lastChecksum }: PieceSummary, done: (isOurs: boolean) => void): void {
     const { log, group } = this.#options
     const groupLog = log.group(group)
     if (last < groupLog.firstIndex()) return done(true)
     if (last > groupLog.lastIndex()) return done(false)
     groupLog.read(last, last + 1, 1, (error, [entry]) => {
-      // What cannot be read is told by the log.
+      // The log reports read errors itself.
       if (error !== null) return done(true)
       assert(entry !== undefined, () => `The log gives no entry ${last}`)
       done(entry.term === lastTerm && entryChecksum(entry) === lastChecksum)
@@ -224,7 +222,7 @@ export class LogArchiver {
   }
 }
 
-/** Up to where it goes, and when that was, by the clocks of people. */
+/** The last entry to archive, and the wall-clock time at which it was chosen. */
 interface Moment {
   readonly index: number
   readonly wallMs: number
@@ -237,10 +235,10 @@ interface SmallPiece {
   readonly fromMs: number
 }
 
-/** How far the archive goes without a gap behind a backup. */
+/** How far the archive extends after a backup without a gap. */
 interface ArchiveEnd {
   readonly backup: OwnBackup
-  /** The one that ends there; null: none is behind the backup. */
+  /** The last segment; null if none follows the backup. */
   readonly piece: LogPiece | null
 }
 

@@ -1,4 +1,4 @@
-/** Which backups in a place are those of this cluster, and how old they are. */
+/** Tests of which backups at a destination belong to this cluster, and of their age. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { WallTime } from '../engine/keyspace/wall-time.ts'

@@ -1,35 +1,35 @@
-/** Which backups of this cluster lie in a place, and when they were made in log time: by their names alone. */
+/** Finds this cluster's backups at a destination, and their log times, from their names alone. */
 import type { WallTime } from '../engine/keyspace/wall-time.ts'
 import { idOfBackup, parseBackupId } from '../storage/backup/names.ts'
 import type { StoredObject } from '../storage/backup/types.ts'
 
-/** Ids tell whole seconds: it was begun by the end of that one. */
+/** Ids have whole seconds, so a backup started by the end of the second in its id. */
 const SECOND_MS = 1_000
 
 export interface OwnBackup {
   readonly id: string
   /** The last entry in it. */
   readonly index: number
-  /** When it was begun, in log time. */
+  /** Its start, in log time. */
   readonly logMs: number
-  /** The same by the clocks of people, as its id has it. */
+  /** Its start in wall-clock time, as in its id. */
   readonly wallMs: number
 }
 
 export interface Present {
   readonly clusterId: string
-  /** Of the leader. */
+  /** The leader's applied index. */
   readonly appliedIndex: number
   /** Log time. */
   readonly nowMs: number
   readonly wallTime: Pick<WallTime, 'whenShown'>
-  /** What is known of some already, more exactly than their ids have it. */
+  /** Backups whose times are already known more exactly than their ids say. */
   readonly known: readonly OwnBackup[]
 }
 
 /**
- * The newest is the last. Left out are those of entries that this cluster does not have, of a history that ended when
- * machines were put back to an earlier state, and those of a time to come, made by a clock that was wrong.
+ * Newest last. Omits backups of entries that this cluster lacks (from a history that ended when machines were rolled
+ * back), and backups that a wrong clock dated in the future.
  */
 export function ownBackups(objects: readonly StoredObject[], present: Present): OwnBackup[] {
   const { clusterId, appliedIndex, nowMs, wallTime, known } = present

@@ -1,4 +1,4 @@
-/** One plan at work: its place, the backups and the log that go there. */
+/** Runs one backup plan: opens its destination, and drives the backup job, the log archive job and the scrub. */
 
 import type { BackupFigures } from '../api/backup-metrics.ts'
 import type { Clock } from '../lib/clock.ts'
@@ -11,7 +11,7 @@ import { LogDuty } from './log-archive-job.ts'
 import { LogArchiver, type LogArchiverOptions } from './log-archiver.ts'
 import { PlacePatrol } from './scrub.ts'
 
-/** A call to the place that takes longer is told as a failure. Nothing else is asked of it before that one ends. */
+/** A slower call to the destination is reported as a failure. No other call starts until it ends. */
 const SILENT_MS = 60_000
 /** How long a shutdown waits for the last entries to be archived. */
 export const FLUSH_MS = 4_000
@@ -20,9 +20,9 @@ export interface PlannedBackupsOptions
   extends Omit<BackupDutyOptions, 'place' | 'patrol'>,
     Pick<LogArchiverOptions, 'group' | 'log' | 'toWall' | 'wallMs'> {
   readonly clock: Clock
-  /** Fails when the places of former plans hang: each takes a thread of this process, and there are four. */
+  /** Fails if the destinations of earlier plans hang: each blocks one of this process's four I/O threads. */
   readonly mayOpen: () => Error | null
-  /** Fails when this node needs the room on the disk of the place itself. */
+  /** Fails if this node needs the space on the destination's disk itself. */
   readonly hasRoom: (done: Callback) => void
 }
 
@@ -33,11 +33,11 @@ export class PlannedBackups {
   readonly #archiver: LogArchiver
   readonly #patrol: PlacePatrol
   #place: LeaderPlace | null = null
-  /** What lies there can be read with this node's key. */
+  /** This node's key can decrypt what is at the destination. */
   #isChecked = false
-  /** For the place to be opened. */
+  /** Callers that wait for the destination to open. */
   readonly #waiting: Callback<LeaderPlace>[] = []
-  /** Since when its key is being read; null: it is not. */
+  /** When reading its key began; null if that is not in progress. */
   #openedMs: number | null = null
   #isLeading = false
   #isSilent = false
@@ -99,12 +99,12 @@ export class PlannedBackups {
     )
   }
 
-  /** Nothing that is under way keeps files of this node any longer, whether the place answers or not. */
+  /** Releases the local files that work in progress holds, whether or not the destination responds. */
   letGo(): void {
     this.#backups.letGo()
   }
 
-  /** A call to a folder is under way: a thread waits for it, and perhaps for ever. */
+  /** A file system call is in progress. It blocks a thread, possibly forever. */
   get holdsThread(): boolean {
     const { folder } = this.#options.plan
     return this.#openedMs !== null || (folder !== null && this.#place?.isAsked === true)
@@ -114,7 +114,7 @@ export class PlannedBackups {
     return this.holdsThread && (this.#flush !== 'none' || this.#silentMs() > SILENT_MS)
   }
 
-  /** Log up to here may go. */
+  /** The log may be compacted up to here. */
   get freeIndex(): number {
     return this.#options.plan.log && this.#isLeading ? this.#archiver.freeIndex : Number.POSITIVE_INFINITY
   }
@@ -146,7 +146,7 @@ export class PlannedBackups {
     const refused = mayOpen()
     if (refused !== null) return end(refused, undefined as never)
     this.#openedMs = clock.monotonicMs()
-    // Each time anew: the key may be another one by now.
+    // Opened again each time, because the key may have changed.
     plan.open((error, target) => {
       this.#openedMs = null
       if (error !== null) return end(error, undefined as never)
@@ -158,7 +158,7 @@ export class PlannedBackups {
         mayFinish: (next) => this.#backups.mayFinish(next),
       })
       this.#place = place
-      // Log would be written there without reading anything first.
+      // The archiver would otherwise write there without reading anything first.
       checkKey(place, (refusal) => end(refusal, place))
     })
   }

@@ -1,4 +1,4 @@
-/** A machine is put back to an earlier state, and its place for backups has log of what came after that. */
+/** Tests of a machine that is rolled back to an earlier state while its backup destination has later log. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { must } from '../lib/assert.ts'

@@ -1,12 +1,12 @@
 /**
- * Spaces the reads of all backups of a node, so that clients notice little: one at a time, and behind each a pause in
- * proportion to how long it took. A loop or a disk that has more to do makes reads, and so the pauses, longer.
+ * Throttles the reads of all backups of a node to protect client latency: one read at a time, each followed by a pause
+ * in proportion to its duration. A busier event loop or disk makes the reads, and so the pauses, longer.
  */
 import type { Clock } from '../lib/clock.ts'
 
-/** Milliseconds of pause for each one of a read. */
+/** Milliseconds of pause per millisecond of reading. */
 const PAUSE_SHARE = 3
-/** A process that stood still during a read does not pause for as long again. */
+/** The cap keeps a process stall during a read from causing a long pause as well. */
 const PAUSE_MAX_MS = 1_000
 
 /** Calls `ended` once it is done. */
@@ -21,7 +21,7 @@ export class ReadPace {
     this.#clock = clock
   }
 
-  /** Calls `work` in its turn, perhaps at once. */
+  /** Calls `work` after the earlier reads, possibly at once. */
   run(work: Work): void {
     this.#waiting.push(work)
     if (!this.#isBusy) this.#next()

@@ -1,4 +1,4 @@
-/** Backups that the leader makes by itself: when, through what, and what the place then holds. */
+/** Tests of scheduled backups: their timing, their behavior under faults, and what the destination holds. */
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import type { BackupFigures } from '../api/backup-metrics.ts'
@@ -121,7 +121,7 @@ describe('scheduled backups', () => {
     cluster.leader.kill()
     fixture.pass(EVERY_MS)
     assert.notDeepEqual(fixture.ids(), before)
-    // Its id is of the year to come.
+    // Its id is dated next year.
     for (const { sim } of cluster.machines.slice(1)) sim.time.jump(-400 * DAY)
     fixture.pass(EVERY_MS)
     const { leader } = cluster
@@ -169,7 +169,7 @@ describe('a place that does not work', () => {
     const name = (): string => tableObject({ name: 'other', crc })
     while (!hasTurn(name(), lastMs + LATE_MS, lastMs + EVERY_MS - LATE_MS)) crc++
     shared.folders.makeFolder(`${FOLDER}/tables`)
-    // No table goes while a backup cannot be read.
+    // No SSTable is removed while a backup is unreadable.
     for (const path of [name(), '20260101T000000Z-1-01234567-00000000.backup'])
       shared.jobDisk().open(`${FOLDER}/${path}`, 'create').write(0, Buffer.from('damaged'))
     const told = (): number[] => {
@@ -219,7 +219,7 @@ describe('a place that does not work', () => {
     const tables = (): string[] => fixture.names().filter(isTableObject)
     const before = tables()
     fixture.write(cluster.leader, 20)
-    // There is room for the table, and not for what makes the backup complete.
+    // There is space for the SSTable, but not for the object that completes the backup.
     fixture.untilThere(isTableObject)
     disk.setCapacity(disk.usedBytes())
     const copied = tables().filter((name) => !before.includes(name))

@@ -1,6 +1,6 @@
 /**
- * The backups that a node makes by itself: looks a few times a second whether it leads and what its plan is now, and
- * keeps the figures over changes of the plan.
+ * Backup schedule: checks a few times a second whether this node leads and which plan is configured, runs that plan,
+ * and keeps the metrics across changes of the plan.
  */
 
 import { type BackupFigures, NO_BACKUPS } from '../api/backup-metrics.ts'
@@ -17,11 +17,11 @@ import type { Log } from '../storage/log/types.ts'
 import { PlannedBackups } from './planned-backups.ts'
 
 const LOOK_MS = 250
-/** While there is no plan. */
+/** The polling interval while there is no plan. */
 const IDLE_MS = 2_000
-/** So many places of former plans may hang before no other is opened. */
+/** No new destination is opened while this many destinations of earlier plans hang. */
 const HANGING_MAX = 2
-/** The node keeps this many times its reserve free on its disk before a backup may have anything of it. */
+/** Backups must leave this multiple of the node's reserve free on its disk. */
 const RESERVES = 2
 
 export interface BackupScheduleOptions {
@@ -32,7 +32,7 @@ export interface BackupScheduleOptions {
   readonly random: Random
   readonly logger: Logger
   readonly disk: Disk
-  /** Of the node's data. */
+  /** The data directory. */
   readonly folder: string
   /** R6: the node's reserve on its disk. */
   readonly lowSpaceBytes: number
@@ -44,9 +44,9 @@ export class BackupSchedule {
   readonly #options: BackupScheduleOptions
   #plan: BackupPlan | null = null
   #planned: PlannedBackups | null = null
-  /** Of plans that do not hold any more: those whose places have not answered yet. */
+  /** The runners of earlier plans whose destinations have not responded yet. */
   #former: readonly PlannedBackups[] = []
-  /** Of those plans. */
+  /** The failures of earlier plans. */
   #failures = 0
   #timer: Timer | null = null
   #isStopped = false
@@ -100,12 +100,12 @@ export class BackupSchedule {
     else done()
   }
 
-  /** R9: log up to here may go, as far as its archive is concerned. */
+  /** R9: the archive allows the log to be compacted up to here. */
   get freeIndex(): number {
     return this.#planned?.freeIndex ?? Number.POSITIVE_INFINITY
   }
 
-  /** An ordinary end of the process would wait for a place, perhaps for ever. */
+  /** A normal exit of the process would wait for a destination, possibly forever. */
   get isHanging(): boolean {
     return [...this.#former, this.#planned].some((planned) => planned?.isHanging === true)
   }
@@ -150,13 +150,13 @@ export class BackupSchedule {
     )
   }
 
-  /** A folder on the disk of the data may fill it, but for what the node itself may need. */
+  /** A destination on the data disk may fill it, except for the space that the node itself may need. */
   #hasRoom({ folder, place }: BackupPlan, done: Callback): void {
     const { disk, folder: dataFolder, lowSpaceBytes } = this.#options
     const reserveBytes = RESERVES * lowSpaceBytes
     if (folder === null) return done(null)
     disk.space(folder, (error, there) => {
-      // Whatever is wrong with the place is told when it is used.
+      // Any problem with the destination is reported when it is used.
       if (error !== null || there.freeBytes >= reserveBytes) return done(null)
       disk.space(dataFolder, (failure, here) => {
         const isSame =

@@ -1,4 +1,4 @@
-/** What lies in a place is read once a round, whoever leads, and damage is told until it is gone. */
+/** Tests of the backup scrub: each object is read once per round under any leader, and damage is reported. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { crc32 } from '../lib/crc32.ts'
@@ -41,7 +41,7 @@ class Fixture {
     this.backup(0)
   }
 
-  /** Another backup, so much later. */
+  /** Simulates another backup, `laterMs` later. */
   backup(laterMs: number): void {
     this.nowMs += laterMs
     this.patrol.tick(this.nowMs)

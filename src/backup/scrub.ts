@@ -1,7 +1,7 @@
 /**
- * Reads what lies in the place for backups, slowly and in turns, so that damage is found before a restore needs what is
- * lost: behind each backup the part whose turn has come since the one before. Damaged tables want another backup, which
- * writes those anew that it needs (take-backup.ts), and all that share them are whole again.
+ * Backup scrub: slowly verifies the objects at the backup destination, so that damage is found before a restore needs
+ * them. After each backup it reads the objects that became due since the previous one. A damaged SSTable triggers
+ * another backup, which rewrites those that it needs (take-backup.ts) and so repairs all backups that share them.
  */
 import type { Clock } from '../lib/clock.ts'
 import { errorCode } from '../lib/coded-error.ts'
@@ -17,9 +17,9 @@ import type { Callback } from '../storage/disk.ts'
 import { inTurn } from '../storage/steps.ts'
 import { notLeading } from './leader-destination.ts'
 
-/** Each object has its turn once in this time. */
+/** Each object is verified once in this period. */
 export const ROUND_MS = 7 * 24 * 60 * 60 * 1000
-/** Before each read, of up to a MiB. */
+/** The pause before each read of up to 1 MiB. */
 const PAUSE_MS = 200
 
 export interface PlacePatrolOptions {
@@ -33,13 +33,13 @@ export class PlacePatrol {
   readonly #options: PlacePatrolOptions
   /** Names of the objects that are damaged. */
   readonly damaged = new Set<string>()
-  /** The last look found damaged tables that nobody knew of: the newest backup may need them. */
+  /** The last pass found newly damaged SSTables, which the newest backup may need. */
   wantsBackup = false
   #hasFoundTable = false
   #isBusy = false
-  /** The newest backup when it looked last, in log time; null: this reign has not. */
+  /** The log time of the newest backup at the last pass; null before the first pass as leader. */
   #lookedMs: number | null = null
-  /** Whatever had its turn before then was read. */
+  /** All objects that were due before this time have been read. */
   #readMs = 0
 
   constructor(options: PlacePatrolOptions) {
@@ -52,7 +52,7 @@ export class PlacePatrol {
     this.wantsBackup = false
   }
 
-  /** `newestMs`: when the newest backup was begun, in log time. */
+  /** `newestMs` is the log time at which the newest backup started. */
   tick(newestMs: number): void {
     if (this.#isBusy || newestMs === this.#lookedMs) return
     if (this.#lookedMs === null) this.#readMs = newestMs
@@ -64,7 +64,7 @@ export class PlacePatrol {
       const end = (failure: Error | null): void => {
         this.#isBusy = false
         this.wantsBackup ||= this.#hasFoundTable
-        // What is wrong with the place as a whole is told by backups.
+        // The backup job reports problems with the destination as a whole.
         if (failure === null) this.#readMs = newestMs
       }
       if (error === null) this.#read(place, (name) => hasTurn(name, sinceMs, newestMs), end)
@@ -91,7 +91,7 @@ export class PlacePatrol {
     const { name } = object
     const file = pathIn(place, name)
     let found = ''
-    /** Others may remove it meanwhile. */
+    /** Another process may remove it meanwhile. */
     let isGone = false
     const onDamage: OnDamage = (_, offset, what) => {
       found ||= `${what} at offset ${offset}`
@@ -127,7 +127,7 @@ export class PlacePatrol {
   }
 }
 
-/** Each name has its own moment in every round, so leaders that follow each other need not agree on anything. */
+/** A hash of the name fixes its time in each round, so successive leaders need no shared state. */
 export function hasTurn(name: string, sinceMs: number, untilMs: number): boolean {
   const turnMs = (crc32(Buffer.from(name)) / 2 ** 32) * ROUND_MS
   const rounds = (atMs: number): number => Math.floor((atMs - turnMs) / ROUND_MS)

@@ -1,4 +1,4 @@
-/** Backups from running nodes: one linearizable moment, on any member, whatever the node is doing. */
+/** Tests of backups from running nodes: any member gives a linearizable state, whatever it is doing. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { ENGINE_LEVEL, FIRST_LEVEL } from '../engine/level.ts'
@@ -41,7 +41,7 @@ function read(
   )
 }
 
-/** Copies everything, in pieces of odd sizes, and releases the source. */
+/** Copies everything in chunks of odd sizes, and releases the source. */
 function contentOf(cluster: SmallCluster, machine: Machine, source: BackupSource): BackupContent {
   const tables = new Map<string, Buffer>()
   for (const { name, size } of manifestTables(decodeManifest(source.manifest))) {
@@ -126,7 +126,7 @@ test('backups that are asked for in the middle of writes wait for the tables, an
     for (let i = 0; i < 400; i++) {
       const write = command('set', `k${i}`, 'v'.repeat(1_000))
       node.execute(write, { ...optionsOf(follower, node), session }, () => {})
-      // On the same connection: behind the writes that it sent before.
+      // On the same connection, and so after the writes that it sent before.
       if (i % 100 === 99)
         node.backups.open({ ...optionsOf(follower, node), session }, (error, source) => {
           opened.push(error ?? source)

@@ -1,7 +1,7 @@
 /**
- * Where backups of a running cluster come from: a read that is confirmed like any other, then the first durable
- * manifest that holds what it would have seen. Manifest and tables never change, so a backup needs nothing else of the
- * node but that the tables stay until it is over; any member can give one.
+ * Backup sources of a running node: a linearizable read barrier, then a checkpoint, which is the first durable manifest
+ * that covers it. Manifests and SSTables are immutable, so a backup only needs the node to retain the SSTables until it
+ * ends. Any member can serve one.
  */
 
 import type { Backups, ExecuteOptions } from '../api/execute.ts'
@@ -35,7 +35,7 @@ export class BackupSources implements Backups {
     this.#pace = new ReadPace(options.clock)
   }
 
-  /** Sources that were not released. */
+  /** The number of open sources. */
   get size(): number {
     return this.#open
   }
@@ -57,9 +57,7 @@ export class BackupSources implements Backups {
     })
   }
 
-  /**
-   * Disk space is short (R6): what backups keep of it may go. They fail, and one that is begun now may come through.
-   */
+  /** Disk space is short (R6), so backups must release their files. They fail, but a new one may succeed. */
   letGo(): void {
     for (const source of [...this.#held]) source.end(codedError('GONE', 'the node is short of disk space'))
   }
@@ -94,7 +92,7 @@ class HeldSource implements BackupSource {
   readonly manifest: Buffer
   readonly #options: HeldOptions
   readonly #tables: ReadonlySet<string>
-  /** Why it gives nothing any more; null: it does. */
+  /** Why the source was closed; null while it is open. */
   #ended: Error | null = null
 
   constructor(options: HeldOptions) {
@@ -121,7 +119,7 @@ class HeldSource implements BackupSource {
     this.end(new GoneError())
   }
 
-  /** `reason` is told to who reads on. */
+  /** Later reads fail with `reason`. */
   end(reason: Error): void {
     if (this.#ended !== null) return
     this.#ended = reason
@@ -135,7 +133,7 @@ function refuse(code: ErrorCode, detail: string, done: Callback<BackupSource>): 
   done(withCode(code, message), null as unknown as BackupSource)
 }
 
-/** Its message is for people as it stands. */
+/** The message is shown to users unchanged. */
 function withCode(code: ErrorCode, message: string): Error {
   return Object.assign(new Error(message), { code })
 }

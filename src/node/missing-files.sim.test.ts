@@ -1,4 +1,4 @@
-/** R8, R10: a node that lost a part of its data folder is refused, by the part's name; one that crashed never is. */
+/** Tests of R8 and R10: startup names a missing part of the data directory, and never rejects a crashed node. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { must } from '../lib/assert.ts'
@@ -7,7 +7,7 @@ import { DATA_FOLDER, type Machine } from '../testing/node-sim/machine.ts'
 import { SmallCluster } from '../testing/node-sim/small-cluster.ts'
 import { missingPart } from './missing-files.ts'
 
-/** A node of its own that was killed with some data, all of its log still there or a part of it given up. */
+/** A single node that was killed with some data, with its log either complete or partly compacted. */
 class KilledNode {
   readonly cluster = new SmallCluster({ names: ['n1'] })
   readonly machine: Machine = must(this.cluster.machines[0], 'machine')
@@ -28,7 +28,7 @@ class KilledNode {
     )
   }
 
-  /** Paths of the data folder that match, oldest first. */
+  /** The matching paths in the data directory, oldest first. */
   paths(pattern: RegExp): string[] {
     const { folders } = this.machine.sim.disk
     return folders
@@ -37,7 +37,7 @@ class KilledNode {
       .sort()
   }
 
-  /** Removes files; the value puts them back. */
+  /** Removes files. The returned function restores them. */
   lose(paths: readonly string[]): () => void {
     const { disk } = this.machine.sim
     assert.notEqual(paths.length, 0)
@@ -51,7 +51,7 @@ class KilledNode {
     }
   }
 
-  /** What the start is refused with. */
+  /** The error message with which startup fails. */
   refusal(): string {
     let message = ''
     assert.throws(

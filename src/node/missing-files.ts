@@ -1,11 +1,12 @@
 /**
- * Judges at a start whether parts of the data folder are missing, by what the others say of them. A node that lost its
- * log would vote as if it were new, and a majority of such votes elects a leader without what was acknowledged. Pure.
+ * Startup check for missing parts of the data directory, using what the other parts imply. A node that lost its log
+ * would vote as if it were new, and a majority of such votes could elect a leader that lacks acknowledged writes. There
+ * is no I/O here.
  *
- * What must hold after a crash at any moment:
- * - a formed node has a log (bootstrap-driver.ts sees to it), and a node whose log has a term or an entry is formed;
- * - the log reaches back to what the store holds, and further on (R9; only durable entries are applied);
- * - the log's term is at least that of every entry it or the store holds.
+ * These invariants hold after a crash at any moment:
+ * - a bootstrapped node has a log (bootstrap-driver.ts), and a node whose log has a term or an entry is bootstrapped;
+ * - the log starts no later, and ends no earlier, than the store's state (R9; only durable entries are applied);
+ * - the log's term is at least that of every entry in the log or the store.
  */
 import type { FoundGroup } from '../storage/log/types.ts'
 import { CorruptError } from '../storage/store/errors.ts'
@@ -20,14 +21,14 @@ export interface FolderParts {
   readonly log: FoundGroup
 }
 
-/** What is read of a data folder before its log: it is judged by that. */
+/** The parts of a data directory that are read before the log, and against which the log is checked. */
 export interface ReadParts {
   readonly formation: FormationRecord | null
   /** The bytes of the store's manifest; null: there is none. */
   readonly manifest: Buffer | null
 }
 
-/** What is missing in `folder`, as missingPart() says it, or the error of a damaged manifest; null: all is there. */
+/** Returns the result of missingPart(), or the error of a damaged manifest. Null if nothing is missing. */
 export function judgeFolder(
   folder: string,
   { formation, manifest }: ReadParts,
@@ -43,7 +44,7 @@ export function judgeFolder(
   return missingPart({ formation, stored, log })
 }
 
-/** What is missing, and how that is known: a path in the data folder, then a reason. Null: nothing. */
+/** The missing path within the data directory, followed by the evidence; null if nothing is missing. */
 export function missingPart({ formation, stored, log }: FolderParts): string | null {
   const isFormed = formedClusterId(formation) !== ''
   const { hardState, install, firstIndex, lastIndex, lastTerm } = log

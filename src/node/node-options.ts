@@ -1,4 +1,4 @@
-/** What a node is made of and told: the seams, the settings, and what it reports upwards. */
+/** The options of a node: its seams, its settings and its callbacks. */
 
 import type { BackupPlan } from '../api/backup-plan.ts'
 import type { MachineFigures } from '../api/machine-metrics.ts'
@@ -23,34 +23,34 @@ export interface NodeSeams {
   /** For the log's own jobs, which must never wait behind a compaction; default: `jobs`. */
   readonly logJobs?: Jobs
   readonly passwordWork: PasswordWork
-  /** For files of tables, which take long; it runs what the others do not know. Default: `jobs`. */
+  /** For the slow jobs of the Parquet export, which only this runner knows. Default: `jobs`. */
   readonly fileJobs?: Jobs
 }
 
 export interface NodeDiscovery {
   readonly name: string
-  /** Of nodes that A and AAAA records name; SRV records say their own. */
+  /** The port of nodes found in A and AAAA records. SRV records carry their own. */
   readonly port: number
   readonly expect: number
 }
 
-/** What a node is told (server/config-settings.ts has the meaning and the defaults). */
+/** The settings of a node. server/config-settings.ts has their meanings and defaults. */
 export interface NodeSettings {
-  /** '': the name that the folder has; a new folder gets one. */
+  /** '' uses the name stored in the data directory, or generates one for a new directory. */
   readonly name: string
   readonly folder: string
-  /** Below which the files of tables lie. */
+  /** The root directory of the Parquet export. */
   readonly storageRoot: string
   /** Null: no port of its own; other nodes come through the HTTP port (Node.acceptPeer). */
   readonly peerListen: Address | null
-  /** Where other nodes reach the peer door, 'host:port'. */
+  /** The 'host:port' at which other nodes reach the peer listener. */
   readonly peerAddress: string
   /**
    * The --cluster list, this node included; empty = a cluster of one. Names may be '' (all of them): then only the
    * addresses are known, this node's may be missing, and the names are learned.
    */
   readonly cluster: readonly { readonly name: string; readonly address: string }[]
-  /** Instead of the list: a name at which DNS has the nodes, `expect` of which found the cluster. */
+  /** Replaces the list: a DNS name of the nodes, `expect` of which bootstrap the cluster. */
   readonly discovery?: NodeDiscovery | null
   readonly redisAddress: string
   readonly httpAddress: string
@@ -65,24 +65,24 @@ export interface NodeSettings {
   readonly trailingLogBytes: number
   /** Recent changes kept for watches. */
   readonly watchHistoryBytes: number
-  /** What only pinned states hold; default: protocol/limits.ts. */
+  /** The memory that only pinned read snapshots hold; default: protocol/limits.ts. */
   readonly snapshotMemoryBytes?: number
-  /** What the node holds for its clients; default: protocol/limits.ts. */
+  /** The memory that the node holds for its clients; default: protocol/limits.ts. */
   readonly clientBytes?: number
   /** 0 = twice what two segments, a flush and a compaction need. */
   readonly lowSpaceBytes: number
   readonly timing: Timing
   /** R12: the start in UTC of the date up to which an outage of any length counts; 0 or absent = none. */
   readonly confirmOutageUntil?: number
-  /** Backups that it shall make while it leads, as that is now; null or left out: none. */
+  /** Returns the current plan for scheduled backups; null or absent if there is none. */
   readonly backups?: () => BackupPlan | null
-  /** How much is under way to a member at once; default: protocol/limits.ts. */
+  /** Limits on the data in flight to one member; default: protocol/limits.ts. */
   readonly coreLimits?: Partial<CoreLimits>
-  /** What one file of a table holds; default: protocol/limits.ts. */
+  /** Limits of one Parquet file; default: protocol/limits.ts. */
   readonly fileLimits?: FileLimits
-  /** What its program executes (R7). Default: all of engine/level.ts; less stands for an older program. */
+  /** The highest cluster version supported (R7). Default: engine/level.ts. Less simulates an older binary. */
   readonly engineLevel?: number
-  /** When collections change their form; the same on every node. Default: that of the engine level. */
+  /** The thresholds at which collections change encoding, equal on all nodes. Default: by cluster version. */
   readonly collectionShape?: Partial<Shape>
 }
 
@@ -96,6 +96,6 @@ export interface NodeOptions {
   readonly onFatal: (error: Error) => void
   /** R4: the disk hangs for good: the process must kill itself, for an exit would wait for it. */
   readonly onDead: () => void
-  /** SHUTDOWN came through a door: run R17. */
+  /** A frontend received SHUTDOWN: run R17. */
   readonly onShutdown: (now: boolean) => void
 }

@@ -1,11 +1,12 @@
 /**
- * Opens what a node keeps on disk, in the order that crash recovery needs (R10): the folder's lock and identity, the
- * log, then the store, which redoes an install that the log has a record of. A folder that has lost a part is refused.
+ * Node storage: opens a node's files in the order that crash recovery needs (R10). First come the directory's lock and
+ * identity, then the log, then the store, which redoes a Raft snapshot install that the log has a record of. A
+ * directory with a missing part is rejected.
  *
- *   <data>/IDENTITY, formation   who this node is and which cluster it formed
+ *   <data>/IDENTITY, formation   the node's identity and its bootstrap record
  *   <data>/applying              the entry that is being replayed (apply-trace.ts)
  *   <data>/log/                  the write-ahead log
- *   <data>/store/                tables and manifest
+ *   <data>/store/                SSTables and manifest
  */
 
 import { ENGINE_LEVEL } from '../engine/level.ts'
@@ -57,11 +58,11 @@ export interface NodeStorage {
   readonly log: Log
   readonly store: Store
   readonly trace: ApplyTrace
-  /** What was found wrong with the files of this node. */
+  /** The damage found in this node's files. */
   readonly damage: DamageRegister
-  /** What earlier starts left of formation. */
+  /** The bootstrap record of earlier starts. */
   readonly formation: FormationRecord | null
-  /** Calls back when something of the log is durable. */
+  /** Makes a first record of the log durable, then calls back. */
   readonly beginLog: (done: () => void) => void
   close(done: () => void): void
 }
@@ -168,7 +169,7 @@ function reportFailure(trace: ApplyTrace, logger: Logger): void {
   logger.error('This node keeps crashing or hanging at one log entry', { entry, command, count, advice })
 }
 
-/** An error when parts of the folder are missing, or the manifest is damaged. */
+/** An error if parts of the directory are missing or the manifest is damaged. */
 function judge(
   { folder, peerAddress }: NodeStorageOptions,
   dataFolder: DataFolder,
@@ -196,7 +197,7 @@ function replacement({ identity: { node } }: DataFolder, peerAddress: string): s
   )
 }
 
-/** Table files are named uniquely across nodes: by name and incarnation. */
+/** SSTable file names are unique across nodes, because they start with the node's name and incarnation. */
 export function filePrefix({ node, incarnation }: Pick<Identity, 'node' | 'incarnation'>): string {
   return `${node}-${incarnation.slice(0, 12)}`
 }

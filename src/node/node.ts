@@ -195,7 +195,7 @@ export class Node implements Executor {
     return this.#transport.port
   }
 
-  /** The doors are open: where clients reach them. */
+  /** Sets the client addresses once the frontends are listening. */
   setAddresses(redisAddress: string, httpAddress: string): void {
     this.#addresses = { redisAddress, httpAddress }
     this.#announce()
@@ -310,7 +310,7 @@ export class Node implements Executor {
     this.#settleWaiting(() => (this.#schedule === null ? close() : this.#schedule.stop(close)))
   }
 
-  /** What is under way for clients that wait becomes a reply or goes back first, if that comes soon. */
+  /** Waits briefly until the commands in flight for blocked clients are answered or their elements are put back. */
   #settleWaiting(done: () => void): void {
     let isOver = false
     const goOn = (): void => {
@@ -322,12 +322,12 @@ export class Node implements Executor {
     if (!isOver) this.#options.seams.clock.setTimer(SETTLE_MS, goOn)
   }
 
-  /** R4's last resort: other nodes see this one gone. */
+  /** R4's last resort: makes the other nodes see that this one is gone. */
   closeSockets(): void {
     this.#transport.close(() => {})
   }
 
-  /** A connection of another node that came through another door. */
+  /** Accepts a peer connection that arrived through another listener. */
   acceptPeer(connection: Connection): void {
     this.#transport.accept(connection)
   }

@@ -1,6 +1,6 @@
 /**
- * Opens a node in the order that crash recovery and formation need: storage with the formation record, the transport,
- * and then the node, which takes part in formation (R8) from there on.
+ * Node startup, in the order that crash recovery and bootstrap need: the storage with the bootstrap record, then the
+ * transport, and then the node, which takes part in bootstrap (R8).
  */
 import { Scheduler } from '../lib/scheduler.ts'
 import { linkSilentMs } from '../replica/timing.ts'
@@ -15,7 +15,7 @@ import { type NodeStorage, openNodeStorage, selfMember } from './node-storage.ts
 
 const BOOT_ID_BYTES = 16
 
-/** Opens everything; the node takes part in formation from then on and runs once it is formed. */
+/** Opens everything. The node serves commands once the cluster is bootstrapped. */
 export function openNode(options: NodeOptions, done: Callback<Node>): void {
   const { seams, settings, logger, onFatal } = options
   const fail = (error: Error): void => done(error, undefined as never)
@@ -55,7 +55,7 @@ function openPeers(
         onReconnected: (peer, lane) => node?.group.onReconnected(peer, lane),
         onControlLost: (peer) => node?.group.onControlLost(peer),
         onRefused: (remote, reason) => {
-          // Of listed addresses it means a mistake in the list.
+          // With a fixed list of addresses, a refusal means that the list is wrong.
           const isUsual = settings.discovery != null && isExpectedRefusal(reason)
           logger[isUsual ? 'debug' : 'warn']('Refused a connection between nodes', { remote, reason })
         },

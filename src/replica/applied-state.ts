@@ -1,4 +1,4 @@
-/** What a manifest says beside its tables, between its bytes (meta.ts) and the parts that own it in memory. */
+/** Saves and loads the applied state that a manifest holds besides its SSTables. meta.ts has the encoding. */
 import type { Engine } from '../engine/types.ts'
 import type { SnapshotMeta } from '../raft/types.ts'
 import type { Store } from '../storage/store/types.ts'
@@ -11,13 +11,13 @@ export interface AppliedState {
   readonly configuration: Configuration
 }
 
-/** The bytes to be kept with a seal: everything as of the last applied entry. */
+/** The metadata to store with a sealed memtable, as of the last applied entry. */
 export function saveAppliedState({ engine, configuration }: Omit<AppliedState, 'store'>): Buffer {
   const { confState, members, removed, former } = configuration
   return encodeMeta({ confState, members, removed, former, engine: engine.save() })
 }
 
-/** Takes over what the store's manifest says; nothing when there is none yet. */
+/** Loads the metadata of the store's manifest, if there is one. */
 export function loadAppliedState({ store, engine, configuration }: AppliedState): void {
   if (store.manifestIndex === 0) return
   const meta = decodeMeta(store.manifestMeta)
@@ -25,7 +25,7 @@ export function loadAppliedState({ store, engine, configuration }: AppliedState)
   configuration.replace(meta)
 }
 
-/** The snapshot that a follower would get: the durable manifest, or null. */
+/** The Raft snapshot that a follower would get, which is the durable manifest; null if there is none. */
 export function snapshotMetaOf(store: Store): SnapshotMeta | null {
   if (store.manifestIndex === 0) return null
   const { confState } = decodeMeta(store.manifestMeta)

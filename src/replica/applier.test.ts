@@ -1,4 +1,4 @@
-/** The applier: order, misses (R2), reads ahead of a write of the same connection (R3), slices and waiting. */
+/** Tests of the applier: order, misses (R2), reads before a write of the same connection (R3), slices and stalls. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { commandTable } from '../engine/commands/command-table.ts'
@@ -120,7 +120,7 @@ function fixture(missShare = 0) {
     const chunks = [encodeStamp(STAMP_MS), run]
     entries.push(encodeEntry(0, 1, entries.length + 1, EntryKind.commands, chunks))
   }
-  /** Runs what was put off until nothing is left. */
+  /** Runs deferred callbacks until none is left. */
   const settle = (): void => {
     for (let fn = deferred.shift(); fn !== undefined; fn = deferred.shift()) fn()
   }

@@ -1,7 +1,7 @@
 /**
- * The applier: runs committed, locally durable entries through the engine in log order, in slices that leave the loop
- * to others. A command that misses is fetched for and run again, and nothing behind it starts (R2). Right before a
- * write of this node's own clients it serves the reads that were ahead of it (R3); right behind it the reply is given.
+ * Applier: runs committed, locally durable entries through the engine in log order, in time slices. When a command
+ * misses, its data is fetched and it runs again; no later command starts meanwhile (R2). Just before a write of a local
+ * client it serves the reads that preceded it on its connection (R3), and just after it delivers the reply.
  *
  * Invariants: `index` is the last fully applied entry; the store is sealed at entry boundaries only (R1).
  */
@@ -25,7 +25,7 @@ import type { EffectsHub } from './effects-hub.ts'
 import { decodeLevel } from './leader/cluster-version.ts'
 import { TimeSlice, type TimeSliceOptions } from './time-slice.ts'
 
-/** Keys fetched ahead when a command of an entry misses. */
+/** The most keys to prefetch when a command of an entry misses. */
 const PREFETCH_KEYS = 1_024
 const READ_BYTES = 4 * 1024 * 1024
 
@@ -36,15 +36,15 @@ export interface ApplierOptions extends TimeSliceOptions {
   /** The replicated session of this process, 0 when none. */
   readonly ownSession: () => number
   readonly effects: Pick<EffectsHub, 'isOn' | 'setAuthor'>
-  /** The client session that gave this process's write with `sequence`; null when it is gone. */
+  /** The client session that submitted this process's write with `sequence`; null if it is gone. */
   readonly authorOf: (sequence: number) => Session | null
   readonly readsBefore: (sequence: number) => readonly PendingRead[] | null
-  /** Serves a read on the present state; false when `resume` will be called once it is answered. */
+  /** Serves a read on the current state. Returns false if it calls `resume` once the read is answered. */
   readonly serveRead: (read: PendingRead, resume: () => void) => boolean
   readonly resolve: (sequence: number, reply: Buffer, index: number) => void
   /** Session, config and level entries; runs before the entry counts as applied. */
   readonly applyOther: (entry: Entry) => void
-  /** `index` is applied: tell the core, serve reads, seal when due. Runs after each entry. */
+  /** Called after each entry, to notify the Raft core, serve reads and seal the memtable when due. */
   readonly onApplied: (index: number, term: number) => void
   /** True when the memtable must be sealed and cannot be: applying waits for resume(). */
   readonly mustWait: () => boolean
@@ -74,7 +74,7 @@ export class Applier {
   /** Counters for status and tests. */
   commandsApplied = 0
   misses = 0
-  /** Times that applying had to wait for the store (its memtables) or an install. */
+  /** The number of times that applying had to wait for a memtable flush or a Raft snapshot install. */
   stalls = 0
   #isStalled = false
 
@@ -97,7 +97,7 @@ export class Applier {
     return this.#cursor === null
   }
 
-  /** Starts over at `index` (start of the process, or an installed snapshot): what was under way is dropped. */
+  /** Restarts at `index`, at startup or after a Raft snapshot install. Work in progress is dropped. */
   reset(index: number): void {
     assert(index >= this.#index, () => `The applied index would fall from ${this.#index} to ${index}`)
     this.#options.trace.leave(index)
@@ -117,7 +117,7 @@ export class Applier {
     return this.#isStuck
   }
 
-  /** Nothing is applied any more; what is under way is dropped. */
+  /** Stops applying for good, and drops the work in progress. */
   stop(): void {
     this.reset(this.#index)
     this.#stopped = true
@@ -135,7 +135,7 @@ export class Applier {
     this.resume()
   }
 
-  /** Goes on after mustWait() turned false, or after anything else that may have changed. */
+  /** Continues after mustWait() has turned false, or after any other change that may allow progress. */
   resume(): void {
     if (this.#running || this.#blocked || this.#slice.isPaused) return
     this.#running = true
@@ -198,7 +198,7 @@ export class Applier {
     const resume = this.#block()
     const generation = this.#generation
     this.#options.log.read(low, this.#target + 1, READ_BYTES, (error, entries) => {
-      // A snapshot that is being installed has replaced the log: mustWait() holds until the reset.
+      // A Raft snapshot that is being installed has replaced the log. mustWait() holds until the reset.
       if (errorCode(error) === 'COMPACTED') return resume(() => {})
       if (error !== null) return this.#failed(error, generation)
       resume(() => {
@@ -209,7 +209,7 @@ export class Applier {
     return null
   }
 
-  /** False when it has to go on later. */
+  /** Returns false if the entry has to be continued later. */
   #apply(entry: Entry): boolean {
     switch (entry.kind) {
       case EntryKind.commands:
@@ -235,7 +235,7 @@ export class Applier {
     if (wallMs !== null) engine.setWallTime(stampMs, wallMs)
   }
 
-  /** False when this program does not know the level: it was started as an older one meanwhile. */
+  /** Returns false if this binary does not know the cluster version, because the node was downgraded meanwhile. */
   #applyLevel(entry: Entry): boolean {
     try {
       const { level, salt } = decodeLevel(entryPayload(entry))
@@ -262,7 +262,7 @@ export class Applier {
 
   readonly #onRun = (run: RunHeader): void => this.#options.engine.advanceFloor(run.session, run.floor)
 
-  /** One command; false when it waits for a fetch or a read ahead of it. */
+  /** Applies one command. Returns false if it waits for a fetch or for an earlier read. */
   #applyOne(cursor: CommandCursor): boolean {
     const { engine, effects } = this.#options
     const { session, sequence } = cursor
@@ -316,7 +316,7 @@ export class Applier {
     store.fetch(this.#keysAhead(), engine.missedRanges, fetched, engine.missedPlan)
   }
 
-  /** What the command that missed wants, and what the rest of its entry declares: one fetch for all of them. */
+  /** The keys that the command missed and those that the rest of its run declares, so that one fetch gets all. */
   #keysAhead(): ByteString[] {
     const { engine } = this.#options
     const keys = [...engine.missedKeys]
@@ -329,7 +329,7 @@ export class Applier {
     return keys
   }
 
-  /** The entry was written by a later version (R7): nothing behind it can be applied here. Anything else is a bug. */
+  /** A later version wrote the entry (R7), so nothing after it can be applied here. Any other error is a bug. */
   #refused(error: unknown): false {
     if (!isTooNew(error)) throw error
     this.#options.trace.leave(this.#index)
@@ -338,7 +338,7 @@ export class Applier {
     return false
   }
 
-  /** What was dropped meanwhile may fail: its entries went, or the files are closed. */
+  /** Errors of dropped work are expected: its entries were compacted, or the files are closed. */
   #failed(error: Error, generation: number): void {
     if (generation !== this.#generation) return
     // The disk is at fault, not the entry.

@@ -1,4 +1,4 @@
-/** Apply lag in time, and its effect on the readiness of a simulated node. */
+/** Tests of apply lag and of its effect on the readiness of a simulated node. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { must } from '../lib/assert.ts'

@@ -1,4 +1,4 @@
-/** The apply trace: what the next process learns from each way in which a process can end. */
+/** Tests of the apply trace: what the next process learns from each way in which a process can end. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { Clock } from '../lib/clock.ts'

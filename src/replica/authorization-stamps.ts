@@ -1,4 +1,4 @@
-/** On whose behalf commands go into the log (protocol/warrant.ts), and what becomes of those whose account changed. */
+/** Adds authorization stamps (protocol/warrant.ts) to writes, and reports writes refused for a changed account. */
 
 import type { ExecuteDone, ExecuteOptions, Principal } from '../api/execute.ts'
 import { ACCOUNT_CHANGED } from '../engine/accounts/under-warrant.ts'
@@ -8,9 +8,7 @@ import { encodeWarrant } from '../protocol/warrant.ts'
 
 const NO_NOTE = Buffer.alloc(0)
 
-/**
- * The write as it stands in the log: it counts while the account is as it is here and now. Root's bear nothing more.
- */
+/** Encodes a write for the log. It applies only if the account is unchanged since now. Root needs no stamp. */
 export function encodeWrite(
   { spec, database, args }: Command,
   { principal, note = NO_NOTE }: ExecuteOptions,
@@ -19,12 +17,12 @@ export function encodeWrite(
   const { account } = principal
   const command = encodeCommand(spec.code, database, args)
   if (account === null && (note.length === 0 || engineLevel < ACCOUNTS_LEVEL)) return command
-  // No account has revision 0: what was dropped may do nothing.
+  // No account has revision 0, so a dropped account can do nothing.
   const warrant = { account: account?.name ?? '', revision: account?.now?.revision ?? 0, note }
   return withWarrant(command, encodeWarrant(warrant))
 }
 
-/** Tells whether the cluster refused a write because its account had changed. */
+/** Wraps `done` so that a write refused for a changed account has the error ACCOUNT_CHANGED. */
 export function tellingChanges({ account }: Principal, done: ExecuteDone): ExecuteDone {
   if (account === null) return done
   return (result) => {

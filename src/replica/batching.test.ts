@@ -1,15 +1,15 @@
-/** For how long commands wait for others. */
+/** Tests of group commit: how long commands wait for others. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { limits } from '../protocol/limits.ts'
 import { Gathering } from './batching.ts'
 
 const { entryDelayMs } = limits
-/** An entry takes so long, and an answered client to come back. */
+/** The round trip of an entry, and the time that an answered client takes to return. */
 const WAY_MS = 0.8
 const BACK_MS = 0.1
 
-/** Groups of the given sizes leave, are applied, and as many come back at once, one after the other. */
+/** Sends and applies batches of the given sizes. After each, its clients return at once, one by one. */
 function habit(gathering: Gathering, sizes: readonly number[], backMs = BACK_MS): number {
   let nowMs = 0
   for (const [i, size] of sizes.entries()) {

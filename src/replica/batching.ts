@@ -1,22 +1,23 @@
 /**
- * How long commands wait for others before they leave together (R1), as an entry or on the way to the leader: that
- * costs every node the same, whatever it carries.
+ * Group commit (R1): decides how long commands wait to be batched, into a log entry or into a frame to the leader. Each
+ * batch has a fixed cost on every node, whatever it carries.
  *
- * They leave when as many wait as are under way. Clients that go on as soon as they are answered are served best
- * together: once they came back several times in a row, commands wait until nothing is under way, and then until those
- * just answered are back. A lone client waits for nobody, but once when it brings less than it used to. Where the way
- * takes longer than the longest wait (slow disks, nodes far apart), waiting gains little: there it is short.
+ * A batch is sent when as many commands wait as are in flight. Closed-loop clients, which send again as soon as they
+ * are answered, are best served together: once they have returned several times in a row, commands wait until nothing
+ * is in flight, and then until the clients just answered have returned. A lone client does not wait, except once when
+ * it sends less than before. If the round trip exceeds the longest wait (slow disks, distant nodes), waiting gains
+ * little and is kept short.
  */
 import { limits } from '../protocol/limits.ts'
 
-/** Who was answered is expected back for so long. */
+/** How long an answered client is expected to take to return. */
 const BACK_MS = 1
-/** The longest wait where the way is long. */
+/** The longest wait when the round trip is long. */
 const FAR_MS = 1
-/** Who came back so many times in a row is waited for. */
+/** Clients are waited for once they have returned this many times in a row. */
 const HABIT = 8
 
-/** Beyond so many groups under way the newest grows: applying may stand still for long (R20). */
+/** With this many batches in flight, later ones merge into the newest, because applying may stall (R20). */
 const GROUPS = 1_000
 
 interface Group {
@@ -27,30 +28,30 @@ interface Group {
 }
 
 export class Gathering {
-  /** What left and is not applied here, oldest first. */
+  /** The batches that were sent and are not applied here yet, oldest first. */
   readonly #groups: Group[] = []
   #underWay = 0
-  /** How long the group took that was applied last. */
+  /** The latency of the last applied batch. */
   #tookMs = 0
-  /** How many commands waited when somebody last looked. */
+  /** The number of waiting commands at the last call of waitMs(). */
   #waiting = 0
-  /** Commands that were answered since a group left, and when the replies had left; how many came back since. */
+  /** The commands answered since a batch was sent, when their replies left, and how many have returned. */
   #answered = 0
   #answeredMs = 0
   #isAnswering = false
   #back = 0
   #timesBack = 0
-  /** Those that waited already when they were answered. */
+  /** The commands that were already waiting when those were answered. */
   #before = 0
   #hasLeft = false
 
-  /** A turn begins: replies given in the one before have left. */
+  /** An event-loop iteration begins, so the replies of the previous one have been sent. */
   onTurn(nowMs: number): void {
     if (this.#isAnswering) this.#answeredMs = nowMs
     this.#isAnswering = false
   }
 
-  /** A group of `commands` leaves. */
+  /** Records that a batch of `commands` was sent. */
   left(last: number, commands: number, nowMs: number): void {
     const newest = this.#groups[GROUPS - 1]
     if (newest === undefined) this.#groups.push({ last, commands, leftMs: nowMs })
@@ -63,7 +64,7 @@ export class Gathering {
     this.#hasLeft = true
   }
 
-  /** What left is applied here up to `number`, while `waiting` commands wait: its clients are answered. */
+  /** The batches up to `number` are applied here and their clients are answered, while `waiting` commands wait. */
   applied(number: number, waiting: number, nowMs: number): void {
     for (;;) {
       const oldest = this.#groups[0]
@@ -85,7 +86,7 @@ export class Gathering {
     this.#before = waiting
   }
 
-  /** Milliseconds until `waiting` commands, the oldest for `waitedMs`, leave although nothing happens; 0 = now. */
+  /** How many more ms `waiting` commands, the oldest queued for `waitedMs`, should wait at most; 0 sends them now. */
   waitMs(waiting: number, waitedMs: number, nowMs: number): number {
     if (nowMs - this.#answeredMs < BACK_MS) this.#back += Math.max(0, waiting - this.#waiting)
     this.#waiting = waiting

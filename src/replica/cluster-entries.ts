@@ -1,6 +1,6 @@
 /**
- * What entries about the cluster itself mean to this replica: a node's session (R13), the configuration (R8), the
- * engine level (R7).
+ * Applies the entries that concern the cluster itself: node sessions (R13), configuration changes (R8) and the cluster
+ * version (R7).
  */
 import { assert } from '../lib/assert.ts'
 import { type Entry, EntryKind, entryPayload } from '../protocol/entry.ts'
@@ -38,7 +38,7 @@ export class ClusterEntries {
     this.#configure(entry)
   }
 
-  /** R7: the log's header says the engine level too, so that an older program does not even read it. */
+  /** R7: writes the cluster version to the log's header too, so that an older binary does not even read the log. */
   keepLevel(): void {
     const { engine, log, logger } = this.#options
     if (engine.engineLevel <= log.engineLevel) return

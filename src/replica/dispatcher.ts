@@ -65,7 +65,7 @@ export class Dispatcher {
     this.#submitWrite(write)
   }
 
-  /** A command of the node's own; `awaitsOutcome` as in ExecuteOptions. */
+  /** Submits a command of the node itself. `awaitsOutcome` is as in ExecuteOptions. */
   submit(command: OwnCommand, done: ExecuteDone, awaitsOutcome: boolean): void {
     this.#submitWrite(ownWrite(command, this.#deadline(Number.POSITIVE_INFINITY), done, awaitsOutcome))
   }
@@ -98,7 +98,7 @@ export class Dispatcher {
     })
   }
 
-  /** On the leader: its applied state, unconfirmed; behind the writes ahead of it on its connection. */
+  /** Reads the leader's applied state without ReadIndex, after the earlier writes of the same connection. */
   #readHere(read: PendingRead): void {
     read.nowMs = this.#replica.time.nowMs()
     if (!waitsForWrite(read)) this.#replica.clients.runner.serve(read)
@@ -109,12 +109,12 @@ export class Dispatcher {
     this.#supervisor.wake()
   }
 
-  /** In the client side's time; at most the hold limit from now on (R15). */
+  /** The deadline on the client side's clock, capped by the hold limit (R15). */
   #deadline(deadlineMs: number): number {
     return this.#replica.clients.deadline(this.#options.clock.monotonicMs(), deadlineMs)
   }
 
-  /** R7: some member might not know the command. Once all know what this program does there is nothing to look at. */
+  /** R7: some member might not know the command. Once the cluster is at this binary's version, all do. */
   #isAhead(command: Command): boolean {
     const { engine, engineLevelMax } = this.#options
     return engine.engineLevel < engineLevelMax && levelOf(command) > engine.engineLevel

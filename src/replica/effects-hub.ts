@@ -1,7 +1,8 @@
 /**
- * Hands the engine's effects to everybody who listens on this node, in log order, with the client session that gave the
- * command when it was one of this node's. Says 'reset' when a snapshot replaced the state: what lay between was never
- * here. Listeners are called while entries are applied: they only take note, and never throw.
+ * Effects hub: delivers the engine's effects to all listeners on this node in log order, with the session that
+ * submitted the command if it is local. It calls reset() when a Raft snapshot has replaced the state, because the
+ * effects in between were never seen here. Listeners run while entries are applied: they only take notes and never
+ * throw.
  */
 
 import type { EffectsListener, Session } from '../api/execute.ts'
@@ -25,7 +26,7 @@ export class EffectsHub {
     return this.#listeners.length
   }
 
-  /** The returned function ends it. */
+  /** The returned function removes the listener. */
   listen(listener: EffectsListener): () => void {
     this.#setListeners([...this.#listeners, listener])
     return () => this.#setListeners(this.#listeners.filter((other) => other !== listener))

@@ -1,6 +1,6 @@
 /**
- * Says in the log what happens to leadership, one line per change of role or leader, and for each election why it
- * began: the operator's first question after a failover.
+ * Logs leadership changes: one line per change of role or leader, and the reason for each election, which is the
+ * operator's first question after a failover.
  */
 import type { Logger } from '../lib/logger.ts'
 import type { PeerId } from '../protocol/members.ts'

@@ -1,4 +1,4 @@
-/** Which entries are timed from stage to stage, and from when to when. */
+/** Tests of entry latencies: which entries are timed, and between which stages. */
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { EntryStages } from './entry-stages.ts'

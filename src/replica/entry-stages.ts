@@ -1,13 +1,13 @@
 /**
- * How long entries take from stage to stage on this node: appended (handed to the log), durable here, known to be
- * committed, applied, replied. Keeps the times of the newest entries only; an entry that this process did not append
- * itself (recovered, from a snapshot) is not measured.
+ * Latency histograms of log entries on this node, by stage: appended (handed to the log), durable here, known to be
+ * committed, applied, replied. Only the newest entries are tracked. Entries that this process did not append
+ * (recovered, or from a Raft snapshot) are not measured.
  */
 import { Histogram } from '../lib/histogram.ts'
 
-/** Entries under way that are timed; of more than these the oldest are forgotten. */
+/** The most entries in flight that are timed. Beyond that the oldest are forgotten. */
 const RING = 4_096
-/** Entries of one turn whose replies are timed. */
+/** The most entries per event-loop iteration whose replies are timed. */
 const REPLIES = 1_024
 
 export class EntryStages {
@@ -17,7 +17,7 @@ export class EntryStages {
   readonly committed = new Histogram()
   /** Seconds from known to be committed to applied. */
   readonly applied = new Histogram()
-  /** Seconds from applied to the turn behind the one in which the replies left; entries of own clients only. */
+  /** Seconds from applied to the iteration after the replies were sent; only for entries of local clients. */
   readonly replied = new Histogram()
   readonly #indexes = new Float64Array(RING)
   readonly #appendedMs = new Float64Array(RING)
@@ -70,7 +70,7 @@ export class EntryStages {
     this.#hasReplies = false
   }
 
-  /** A turn begins: the replies given in the one before have left for their sockets. */
+  /** An event-loop iteration begins, so the replies of the previous one have been written to their sockets. */
   onTurn(nowMs: number): void {
     for (let i = 0; i < this.#unrepliedCount; i++) {
       this.replied.record((nowMs - (this.#unreplied[i] as number)) / 1000)

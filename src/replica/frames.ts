@@ -1,6 +1,6 @@
 /**
- * Payloads of the frames between an origin node and the leader: forwarded runs, refusals, read rounds, session
- * requests. Integers are little-endian; u64 fields hold integers up to 2^53 - 1.
+ * The payloads of the frames between a gateway node and the leader: forwarded runs, refusals, ReadIndex rounds and
+ * session requests. Integers are little-endian; u64 fields hold integers up to 2^53 - 1.
  *
  *   forward       u64 stream, u32 frame number, runs (protocol/runs.ts)
  *   refuse        u64 stream, u32 frame number, u8 reason
@@ -13,7 +13,7 @@ import { readU32, readU64, writeU32, writeU64 } from '../lib/bytes.ts'
 export const FORWARD_HEADER_SIZE = 12
 
 export interface ForwardHeader {
-  /** Numbered by the origin; a new one after each refusal, reconnection or change of leader. */
+  /** Numbered by the gateway node. A new stream starts after each refusal, reconnection or leader change. */
   readonly stream: number
   /** Position in the stream; 0 starts it. */
   readonly frame: number

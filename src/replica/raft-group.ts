@@ -52,7 +52,7 @@ import { Supervisor } from './supervisor.ts'
 
 /** How long a checkpoint waits for its flush before the disk counts as stuck. */
 const CHECKPOINT_MS = 60_000
-/** How often a waiting snapshot checks for room. */
+/** How often a waiting snapshot() checks whether another read snapshot can be pinned. */
 const PIN_ROOM_MS = 20
 
 export class RaftGroup implements Group {

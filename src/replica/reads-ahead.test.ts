@@ -1,4 +1,4 @@
-/** Which records the store is told of when entries come. */
+/** Tests of which records the store is asked to prefetch for new entries. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { commandTable, internalCommands } from '../engine/commands/command-table.ts'
@@ -35,7 +35,7 @@ function fixture() {
     return !key.endsWith('cached')
   }
   const store = { isCold: true, expect }
-  /** By their names: what stands before is the database's. */
+  /** The key names, without the database prefix. */
   const names = (): string[] => expected.splice(0).map((key) => must(/[a-z]+$/.exec(key)?.[0], key))
   return { ahead: new ReadsAhead(engine, store), engine, store, names }
 }

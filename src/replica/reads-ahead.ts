@@ -1,6 +1,6 @@
 /**
- * Tells the store early which records will be read (G6): those of entries as soon as this node has them, for a sync and
- * the majority take their time; those of clients' reads before their round leaves.
+ * Record prefetcher (G6): tells the store early which records will be read. It does so for entries as soon as this node
+ * has them, while the sync and replication are in progress, and for reads before their ReadIndex round is sent.
  */
 import type { Engine } from '../engine/types.ts'
 import { type Command, type DecodedCommand, decodeCommand, skipCommand } from '../protocol/commands.ts'
@@ -8,16 +8,16 @@ import { type Entry, EntryKind, entryPayload } from '../protocol/entry.ts'
 import { decodeRunHeader, STAMP_SIZE } from '../protocol/runs.ts'
 import type { Store } from '../storage/store/types.ts'
 
-/** When so many keys in a row needed no block from the disk, one in so many entries or reads is looked at. */
+/** After this many keys in a row needed no disk block, only one in SAMPLE entries or reads is examined. */
 const IN_VAIN_KEYS = 1_024
 const SAMPLE = 16
 
-/** To look a key up costs half as much as to write it, and a disk stays cold for as long as nothing is read. */
+/** Looking a key up costs half as much as writing it, and the store counts as cold as long as nothing is read. */
 class Sampling {
   #inVain = 0
   #passed = 0
 
-  /** Whether the next entry, or read, is looked at. */
+  /** Whether to examine the next entry or read. */
   takesNext(): boolean {
     if (this.#inVain < IN_VAIN_KEYS) return true
     this.#passed = (this.#passed + 1) % SAMPLE
@@ -32,7 +32,7 @@ class Sampling {
 export class ReadsAhead {
   readonly #engine: Pick<Engine, 'declaredKeys'>
   readonly #store: Pick<Store, 'isCold' | 'expect'>
-  /** Apart: reads of a few keys may go with writes of any. */
+  /** Sampled separately, because reads of a few hot keys may be mixed with writes of any keys. */
   readonly #entries = new Sampling()
   readonly #reads = new Sampling()
 
@@ -66,7 +66,7 @@ export class ReadsAhead {
     try {
       for (const key of this.#engine.declaredKeys(command)) sampling.onKey(this.#store.expect(key))
     } catch {
-      // G7: only a later version knows its form, and whoever runs the command says so (R7).
+      // G7: only a later version can parse the command. Executing it reports that (R7).
     }
   }
 }

@@ -1,4 +1,4 @@
-/** The order of a replica's turn. */
+/** Tests of the order of work within one drain of a replica. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { must } from '../lib/assert.ts'

@@ -1,11 +1,12 @@
 /**
- * One Raft group on this node: drives the pure core with ticks and messages and carries out what it asks for (send,
- * persist, apply, confirm reads, install), once per turn of the loop. The parts own their state; this class
- * connects them and owns the order between them.
+ * Replica: one Raft group on this node. It drives the pure Raft core with ticks and messages and performs what the core
+ * asks for (send, persist, apply, confirm reads, install), once per event-loop iteration. The parts own their state;
+ * this class connects them and fixes their order.
  *
- * A turn (drain): the client side forwards and asks, the leader side cuts entries; then every Ready is taken: messages
- * leave before the disk write starts, so that the followers' disks work in parallel with ours (Raft thesis 10.2.1).
- * What is committed is applied behind that: the leader waits for a follower's disk, not for its state (R1).
+ * In each drain the client side forwards writes and requests reads, the leader side cuts entries, and then every Ready
+ * is taken. Messages are sent before the disk write starts, so that the followers' disks work in parallel with ours
+ * (Raft thesis 10.2.1). Committed entries are applied last: the leader waits for a follower's disk, not for its state
+ * machine (R1).
  */
 
 import { assert } from '../lib/assert.ts'
@@ -58,7 +59,7 @@ export class Replica {
   #stopped = false
   /** The arrays of a Ready are valid until the next one is taken. */
   #isPumping = false
-  /** Of the last Ready. Whatever makes it grow asks for a turn. */
+  /** From the last Ready. Whatever advances it schedules a drain. */
   #applyTo = 0
   #role = 'follower'
   #leader: PeerId = 0
@@ -103,19 +104,19 @@ export class Replica {
     return this.leaderSide.reign.leading
   }
 
-  /** Asks for a drain at the end of this turn. */
+  /** Schedules a drain at the end of this event-loop iteration. */
   schedule(): void {
     if (this.#scheduled || this.#stopped) return
     this.#scheduled = true
     this.#options.clock.defer(() => this.#drain())
   }
 
-  /** R6: space is short; what was deleted shall leave the disk. */
+  /** R6: space is short, so deleted data must leave the disk. */
   sealEarly(): void {
     if (this.#maySeal) this.#retention.sealEarly(this.applier.index)
   }
 
-  /** Whether a durable manifest holds the applied state up to `index`. If not, it is seen to as soon as it can be. */
+  /** Whether a durable manifest holds the applied state up to `index`. If not, starts a flush when possible. */
   isPersisted(index: number): boolean {
     if (this.#options.store.manifestIndex >= index) return true
     if (this.#maySeal) this.#retention.sealUpTo(index, this.applier.index)
@@ -126,7 +127,7 @@ export class Replica {
     return this.applier.atBoundary && !this.intake.isInstalling
   }
 
-  /** `ticks` ticks of the core, the slow clocks of the parts and `others`; what they ask for is done in this turn. */
+  /** Ticks the core `ticks` times, then the parts and `others`, and drains within this call. */
   tick(ticks: number, others: () => void): void {
     this.#scheduled = true
     const nowMs = this.#options.clock.monotonicMs()
@@ -156,7 +157,7 @@ export class Replica {
     if (type !== FrameType.raft || this.#isDue) this.schedule()
   }
 
-  /** Frames to `peer` take another connection from now on. */
+  /** Frames to `peer` use a new connection from now on. */
   onReconnected(peer: PeerId, lane: Lane): void {
     this.clients.reconnected(peer, lane)
     this.schedule()
@@ -186,16 +187,16 @@ export class Replica {
     this.#options.log.flush()
     this.applier.advance(this.#applyTo)
     this.leaderSide.commitNews.consider()
-    // A configuration that was applied may have ended this node's reign.
+    // An applied configuration change may have ended this node's leadership.
     this.#noteRole()
   }
 
-  /** The core has something to do or to tell. */
+  /** The core has a Ready, or its role has changed. */
   get #isDue(): boolean {
     return this.core.hasReady() || this.#hasNewRole
   }
 
-  /** Commands wait for others: a turn comes in `ms` although nothing happens. 0 = none is wanted. */
+  /** Schedules a drain in `ms` for commands that wait for group commit. 0 schedules none. */
   #wait(ms: number, nowMs: number): void {
     if (ms === 0 || (this.#waitTimer !== null && this.#waitUntilMs <= nowMs + ms)) return
     this.#waitTimer?.cancel()
@@ -206,7 +207,7 @@ export class Replica {
     })
   }
 
-  /** Takes every Ready: sends its messages, gathers its entries for the log. */
+  /** Takes every Ready: sends its messages and queues its entries for the log. */
   #pump(nowMs: number): void {
     assert(!this.#isPumping, 'A Ready is taken while another one is carried out')
     this.#isPumping = true
@@ -461,7 +462,7 @@ export class Replica {
     })
   }
 
-  /** What frames of other nodes mean here. */
+  /** Routes the frames of other nodes to the parts. */
   #wireHandlers(): WireHandlers {
     const { clock } = this.#options
     return {
@@ -504,7 +505,7 @@ export class Replica {
     }
   }
 
-  /** From the leader to nodes with clients, of which this node is one. */
+  /** From the leader to the gateway nodes, including this node. */
   #originLink(): OriginLink {
     const { self } = this.#options
     return {

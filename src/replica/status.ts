@@ -1,4 +1,4 @@
-/** Builds the NodeStatus that doors, CLI and readiness probes see from the parts of a running node. */
+/** Node status: builds the NodeStatus for frontends, the CLI and readiness probes from a running node's parts. */
 
 import type { HealthCheck, NodeStatus, PeerStatus, Position } from '../api/execute.ts'
 import type { MachineFigures } from '../api/machine-metrics.ts'
@@ -46,7 +46,7 @@ export interface StatusSources {
   readonly leaving: boolean
 }
 
-/** The status of a node that waits to be formed or to be made a member; `reasons` say for what. */
+/** The status of a node that waits for bootstrap or to be added. `reasons` say what is missing. */
 export function formingStatus(identity: NodeIdentity, reasons: readonly string[]): NodeStatus {
   const own = selfPeer(identity, identity.self, { voter: false, learner: false, matchIndex: 0 })
   return {
@@ -75,7 +75,7 @@ export function formingStatus(identity: NodeIdentity, reasons: readonly string[]
   }
 }
 
-/** `replica` null = the node is not formed yet. */
+/** `replica` is null before bootstrap. */
 export function positionOf(node: string, engine: Engine, replica: Replica | null): Position {
   return {
     revision: engine.revision,
@@ -128,7 +128,7 @@ function healthChecks(sources: StatusSources): HealthCheck[] {
   const { core, configuration, applier } = replica
   const lag = replica.lag.commitIndex - applier.index
   const lagMs = replica.lag.ms(nowMs)
-  // Nobody else has what is whole here.
+  // No other node has the data that is still intact here.
   const isNeeded = configuration.confState.voters.length === 1 && !applier.isStuck
   return [
     check('node', leaving, 'this node is shutting down'),
@@ -163,7 +163,7 @@ function check(name: string, fails: boolean, failure: string): HealthCheck {
 
 function ownStatus({ identity, replica: { configuration, core } }: StatusSources): PeerStatus {
   const { peerId } = identity.self
-  // The cluster may know this node under another address than it was told itself.
+  // The cluster may know this node under another address than its own setting.
   const member = configuration.member(peerId) ?? identity.self
   return selfPeer(identity, member, rolesOf(peerId, configuration, matchesOf(core)))
 }
@@ -187,7 +187,7 @@ function otherStatuses({ identity, replica, transport, nowMs, timing }: StatusSo
     })
 }
 
-/** What is surely on whose disk; only the leader knows. */
+/** The durable log index of each member. Only the leader knows them. */
 function matchesOf(core: RaftCore): ReadonlyMap<PeerId, number> {
   if (core.role !== 'leader') return new Map()
   return new Map(core.status().progress.map((progress) => [progress.peer, progress.match]))
@@ -201,7 +201,7 @@ function rolesOf(peer: PeerId, configuration: Configuration, matches: ReadonlyMa
   }
 }
 
-/** Of a node that listens at all its addresses: at the host under which the other nodes reach it. */
+/** For a node that listens on all interfaces, uses the host at which the other nodes reach it. */
 function clientAddresses(
   member: Member,
   peer: ConnectedPeer | undefined,

@@ -136,12 +136,12 @@ export class Supervisor {
     this.replica.stop()
   }
 
-  /** A peer was reached: it may be a member that was looked for. */
+  /** A peer has connected. It may be a member that is being searched for. */
   peerSeen(): void {
     if (this.#whereabouts.look(this.#clock.monotonicMs())) this.#peersChanged()
   }
 
-  /** R17: leads no more, takes nothing new; `done` when leadership is handed over, or could not be within `waitMs`. */
+  /** R17: gives up leadership for good. Calls `done` when it is transferred, or after `waitMs`. */
   leave(waitMs: number, done: () => void): void {
     const { core } = this.replica
     this.#setUnfit('leaving', true)

@@ -1,4 +1,4 @@
-/** The ticker by itself, on a clock moved by hand: how many ticks it counts, and when it wakes the process up. */
+/** Tests of the ticker on a manual clock: how many ticks it counts, and when it wakes the process. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { HandClock } from '../testing/frontends/hand-clock.ts'
@@ -9,7 +9,7 @@ interface Setup {
   readonly ticker: Ticker
   /** The ticks of each call so far. */
   readonly calls: number[]
-  /** What the next looks ahead find. */
+  /** The value that ticksAhead() returns. */
   ahead: number
 }
 

@@ -1,20 +1,20 @@
 /**
- * The ticks of a replica. While somebody waits here, or the core is about to act, one comes every TICK_MS; else the
- * ticker rests until the core has something to do, REST_TICKS at most: an idle node costs what its wake-ups cost. A
- * tick tells how many passed, so the core counts time all the same.
+ * Ticker: drives a replica's ticks. While a request waits or the core is about to act, it fires every TICK_MS.
+ * Otherwise it sleeps until the core has work, for IDLE_TICKS_MAX at most, because wake-ups are the main cost of an
+ * idle node. Each call reports how many ticks have passed, so the core still counts time correctly.
  */
 import { assert } from '../lib/assert.ts'
 import type { Clock, Timer } from '../lib/clock.ts'
 import { TICK_MS } from './timing.ts'
 
-/** Short enough that no deadline, and nothing that counts silence, notices. */
+/** Short enough not to affect any deadline or failure detection. */
 const REST_TICKS = 5
 /** After a pause of the process at most this many ticks are made up for beyond those that were due. */
 const LATE_TICKS_MAX = 1
 
 export interface TickerOptions {
   readonly clock: Clock
-  /** Ticks until something may be due, that one included; 1 while each counts. */
+  /** The number of ticks until something may be due, including that tick; 1 while every tick matters. */
   readonly ticksAhead: () => number
   /** `ticks` have passed since the last call. */
   readonly tick: (ticks: number) => void
@@ -46,7 +46,7 @@ export class Ticker {
     this.#timer?.cancel()
   }
 
-  /** Something came that may not wait for the end of a rest. */
+  /** Ends an idle sleep, because something has arrived that cannot wait. */
   wake(): void {
     if (!this.#isResting || this.#isStopped) return
     this.#timer?.cancel()

@@ -1,4 +1,4 @@
-/** Slow reads on a simulated node: they leave the event loop to heartbeats, and keep their order. */
+/** Tests of slow reads on a simulated node: they leave time for heartbeats, and keep their order. */
 import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'
 import { KvEngine } from '../engine/engine.ts'

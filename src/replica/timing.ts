@@ -1,12 +1,12 @@
-/** How patient a node is with the others. Whoever runs on a slow network or machine makes it more so, on every node. */
+/** Timeouts between nodes. On slow networks or machines, operators raise them on every node. */
 import { limits } from '../protocol/limits.ts'
 import { timing } from '../transport/timing.ts'
 
 /** All in milliseconds. */
 export interface Timing {
-  /** Silence of the leader after which a follower asks for votes: drawn from this up to twice this. */
+  /** The election timeout: a follower campaigns after a random silence between this and twice this. */
   readonly electionMs: number
-  /** Between two heartbeats of the leader; at most half of `electionMs`. */
+  /** The leader's heartbeat interval; at most half of `electionMs`. */
   readonly heartbeatMs: number
   /** R15: silence of a majority after which commands are refused. */
   readonly silenceMs: number
@@ -22,20 +22,19 @@ export const DEFAULT_TIMING: Timing = {
 }
 
 /**
- * Silence after which a connection between nodes counts as broken, and with it its end as lost: never before an
- * election would begin without that.
+ * The silence after which a peer connection counts as broken and the peer as lost. It is never shorter than the longest
+ * election timeout.
  */
 export function linkSilentMs({ electionMs }: Timing): number {
   return Math.max(timing.controlSilentMs, 2 * electionMs)
 }
 
-/** Beyond it a round trip says more of a node that stands still than of the way to it. */
+/** A longer round trip indicates a stalled node rather than a slow link. */
 const RTT_MAX_MS = 1_000
 
 /**
- * The election timeout among voters whose longest round trip is `rttMs`. A vote must be possible in it, a new leader
- * must hear its majority, and a lost packet, whose repetition comes a round trip and a few heartbeats later, is no
- * reason for an election.
+ * The election timeout for voters whose longest round trip is `rttMs`. It must allow for a vote, for a new leader to
+ * hear its majority, and for a lost packet, which is retransmitted a round trip and a few heartbeats later.
  */
 export function electionMsOver({ electionMs }: Timing, rttMs: number): number {
   return Math.max(electionMs, 200 + 2 * Math.min(rttMs, RTT_MAX_MS))
@@ -44,7 +43,7 @@ export function electionMsOver({ electionMs }: Timing, rttMs: number): number {
 /** One tick of the core. */
 export const TICK_MS = 10
 
-/** The same for the core, which counts in ticks. */
+/** The timeouts in ticks, for the Raft core. */
 export function coreTicks({ electionMs, heartbeatMs }: Timing): {
   readonly electionTicks: number
   readonly heartbeatTicks: number

@@ -1,6 +1,6 @@
 /**
- * The typed frames of one group between replicas: encodes and sends on the right lane, decodes and dispatches. Votes,
- * heartbeats, refusals and read rounds travel on the control lane and never wait behind data.
+ * Wire: encodes one group's frames and sends them on the right lane, and decodes and dispatches received ones. Votes,
+ * heartbeats, refusals and ReadIndex rounds use the control lane and never wait behind data.
  */
 import { assert } from '../lib/assert.ts'
 import type { Logger } from '../lib/logger.ts'
@@ -24,7 +24,7 @@ import {
 } from './frames.ts'
 import { type ClockFrame, decodeClockFrame, encodeClockFrame } from './time/clock-frames.ts'
 
-/** What a frame of another node means here. */
+/** The handlers for frames from other nodes. */
 export interface WireHandlers {
   onMessage(message: Message): void
   onForward(from: PeerId, payload: Buffer): void
@@ -47,7 +47,7 @@ export interface WireOptions {
 
 const FORWARD_QUEUE_BYTES = 1024 * 1024
 
-/** Every send is false when the frame surely did not leave. */
+/** Every send returns false if the frame was certainly not sent. */
 export class Wire {
   readonly #options: WireOptions
 

@@ -1,4 +1,4 @@
-/** Formation (R8) over simulated networks and disks: start orders, crashes, wiped nodes, wrong lists. */
+/** Tests of bootstrap (R8) on simulated networks and disks: start orders, crashes, wiped nodes, wrong lists. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { must } from '../../lib/assert.ts'

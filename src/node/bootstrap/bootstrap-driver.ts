@@ -1,7 +1,7 @@
 /**
- * Carries formation (bootstrap.ts) out: timer, transport, the file `formation` in the data folder. Until the
- * cluster is formed it owns the transport's list of peers; afterwards it only answers nodes that still look
- * for a cluster.
+ * Bootstrap driver: performs the I/O of the bootstrap state machine (bootstrap.ts), with a timer, the transport and the
+ * file `formation` in the data directory. Until the cluster is bootstrapped it owns the transport's peer list. After
+ * that it only answers nodes that are still looking for a cluster.
  */
 
 import type { Clock, Timer } from '../../lib/clock.ts'
@@ -25,9 +25,9 @@ import type { Discovery } from './discovery.ts'
 import type { FormationDirectory } from './seed-directory.ts'
 
 const TICK_MS = 200
-/** Nodes that are started together find each other in this time: nothing is said of what is missing before. */
+/** Nodes that start together find each other within this time, so missing nodes are not logged earlier. */
 const PATIENCE_MS = 2_000
-/** DNS takes longer, with nodes that are started for it. */
+/** DNS discovery takes longer, because the records appear as the nodes start. */
 const DISCOVERY_PATIENCE_MS = 10_000
 /** An unchanged reason is logged again after this time. */
 const LOG_AGAIN_MS = 30_000
@@ -36,32 +36,26 @@ export interface FormationDriverOptions {
   readonly self: Member
   /** The --cluster list; empty = a cluster of one. */
   readonly listed: readonly ListedNode[]
-  /** When only addresses were listed, or are to be found. */
+  /** Set if only addresses were listed, or if DNS provides them. */
   readonly directory?: FormationDirectory | null
-  /** Where the directory's addresses come from, when they were not listed. */
+  /** The source of the seed directory's addresses, if they were not listed. */
   readonly discovery?: Discovery | null
-  /** From loadFormation(). */
+  /** From loadBootstrapRecord(). */
   readonly record: FormationRecord | null
   readonly disk: Disk
   readonly dataFolder: string
   readonly clock: Clock
   readonly transport: Transport
   readonly logger: Logger
-  /**
-   * Calls back when something of the log is durable, which must be before the node is formed: a formed one without a
-   * log has lost it.
-   */
+  /** Makes a first record of the log durable. This precedes bootstrap, so a member without a log must have lost it. */
   readonly beginLog: (done: () => void) => void
-  /**
-   * Called once, in a later turn than start() unless the disk said so already. The hello must then carry the
-   * id.
-   */
+  /** Called once, within start() if the disk already has the result. The hello must then carry the cluster id. */
   readonly onFormed: (result: FormationResult) => void
 }
 
 /**
- * What earlier starts of `self` left behind; null on the first. An error when the file is damaged, or another
- * node's: guessing here could found a second cluster.
+ * Loads the record of earlier starts; null on the first start. Fails if the file is damaged or belongs to another node,
+ * because guessing here could bootstrap a second cluster.
  */
 export function loadFormation(
   disk: Disk,
@@ -92,11 +86,11 @@ function fileIn(dataFolder: string): string {
 export class FormationDriver {
   readonly #options: FormationDriverOptions
   readonly #formation: Formation
-  /** The addresses that the transport was told of. */
+  /** The addresses last given to the transport. */
   #dialled = ''
   #timer: Timer | null = null
   #isStopped = false
-  /** Since when it has been gathering, or has agreed. */
+  /** When it began gathering, or accepted a member set. */
   #sinceMs = 0
   #logged = ''
   #loggedMs = -Infinity
@@ -106,7 +100,7 @@ export class FormationDriver {
     this.#formation = new Formation(options)
   }
 
-  /** Dials the listed nodes unless the cluster is formed; onFormed may be called within. */
+  /** Dials the listed nodes unless the cluster exists. onBootstrapped may be called within this call. */
   start(): void {
     const formation = this.#formation
     if (!formation.isFormed) {
@@ -124,7 +118,7 @@ export class FormationDriver {
     this.#timer?.cancel()
   }
 
-  /** For transport.onPeer: a new peer is told at once. */
+  /** For transport.onPeer: sends this node's state to a new peer at once. */
   peerSeen(): void {
     if (this.#formation.isFormed) return
     this.#lookAround()
@@ -141,8 +135,8 @@ export class FormationDriver {
   }
 
   /**
-   * A leader invited this node to become a member of its cluster. False when this node cannot be
-   * its member; true says that onFormed follows or came already.
+   * Handles a leader's invitation. Returns false if this node cannot join that cluster; if it returns true,
+   * onBootstrapped will be called or has been.
    */
   join(clusterId: string, founders: readonly Member[]): boolean {
     const canJoin = this.#formation.join(clusterId, founders)
@@ -150,7 +144,7 @@ export class FormationDriver {
     return canJoin
   }
 
-  /** The committed configuration, whenever it changes: outsiders are told what to do by it. */
+  /** Called whenever the committed configuration changes. Nodes outside the cluster derive their advice from it. */
   setMembers(members: readonly Member[]): void {
     this.#formation.setMembers(members)
   }
@@ -175,7 +169,7 @@ export class FormationDriver {
     })
   }
 
-  /** Who is at the listed addresses, when only these were listed. */
+  /** Learns which nodes are at the seed addresses, if only addresses were listed. */
   #lookAround(): void {
     const { directory } = this.#formation
     if (directory === null) return
@@ -187,7 +181,7 @@ export class FormationDriver {
   }
 
   #dial(): void {
-    // What DNS names changes hands, and several addresses may lead to one node.
+    // An address from DNS can pass to another node, and several addresses may lead to one node.
     const isLoose = this.#formation.directory?.expected != null
     const addresses = this.#formation
       .addresses()
@@ -220,7 +214,7 @@ export class FormationDriver {
     }
   }
 
-  /** Over the connections this node dialled, or those that were dialled to it. */
+  /** Uses the connections that this node dialled, or else inbound ones. */
   #announce(payload: Buffer): void {
     const { transport } = this.#options
     const peers = transport.peers()
@@ -231,9 +225,7 @@ export class FormationDriver {
     }
   }
 
-  /**
-   * Tries again until it works: nobody is told of what is not durable, so waiting is all that an error costs.
-   */
+  /** Retries until it succeeds. Nothing is announced before it is durable, so an error only costs time. */
   #persist(record: FormationRecord): void {
     if (record.state === 'accepted') this.#write(record)
     else this.#options.beginLog(() => this.#write(record))

@@ -1,7 +1,7 @@
 /**
- * What formation (R8) keeps on disk and says on the wire, with their encodings, and the cluster id. Pure but
- * for the hash. Both encodings are JSON behind a version: they are small, rare, and an operator may have to
- * read them.
+ * The bootstrap record (R8), which is stored in the file `formation`, the bootstrap message, and the cluster id. There
+ * is no I/O here. Both encodings are a version and JSON: they are small and rare, and an operator may have to read
+ * them.
  *
  *   file      'kvorum formation 1 <CRC-32 of the next line, 8 hex digits>\n' JSON '\n'
  *   message   u8 version (1), JSON; unknown keys are skipped
@@ -13,41 +13,41 @@ import { type Member, peerIdOf } from '../../protocol/members.ts'
 /** A node as the operator listed it. */
 export interface ListedNode {
   readonly name: string
-  /** host:port of its peer door. */
+  /** The host:port of its peer listener. */
   readonly address: string
 }
 
 /** The durable state. A node without one has agreed to nothing yet. */
 export type FormationRecord =
-  /** This node agreed to found a cluster with exactly these members and will never agree to another set. */
+  /** This node agreed to bootstrap a cluster with exactly these members and will never agree to another set. */
   | { readonly state: 'accepted'; readonly members: readonly Member[] }
-  /** The cluster founded by these members exists. */
+  /** The cluster with these initial members exists. */
   | { readonly state: 'formed'; readonly clusterId: string; readonly members: readonly Member[] }
-  /** This node was added to a cluster that these members had founded. */
+  /** This node was added later to the cluster with these initial members. */
   | { readonly state: 'joined'; readonly clusterId: string; readonly members: readonly Member[] }
 
-/** The id of the cluster that a node belongs to; '': of none, though it may have agreed to found one. */
+/** The id of the node's cluster; '' if it has none yet, even if it has accepted a member set. */
 export function formedClusterId(record: FormationRecord | null): string {
   return record === null || record.state === 'accepted' ? '' : record.clusterId
 }
 
-/** What a node says of its own formation; who it is, the transport knows. */
+/** A node's bootstrap state as it announces it. The transport identifies the sender. */
 export interface FormationMessage {
   readonly state: 'gathering' | 'accepted' | 'formed'
-  /** Sorted by name: the nodes it would found, or agreed to found, a cluster with. */
+  /** The initial members that it proposes or has accepted, sorted by name. */
   readonly list: readonly ListedNode[]
   /** The id of the set it accepted, or of the cluster it belongs to; '' while gathering. */
   readonly clusterId: string
   /** The members of its cluster as it knows them, for explanations only; empty while there is none. */
   readonly members: readonly { readonly name: string; readonly incarnation: string }[]
   /**
-   * Of a node that was told addresses only: whom it found where, itself included (under '' when it does not know its
-   * own address), once all of them have answered (seed-directory.ts).
+   * Sent by a node that was given only addresses, once all have answered: the node at each address, including itself
+   * (with the address '' if it does not know its own). See seed-directory.ts.
    */
   readonly view?: readonly ListedNode[]
 }
 
-/** R8: the hash of the founding set. 32 hex digits. */
+/** R8: the hash of the initial members, as 32 hex digits. */
 export function clusterIdOf(members: readonly Member[]): string {
   const hash = createHash('sha256').update('kvorum cluster 1\n')
   for (const { name, incarnation, peerAddress } of sortedByName(members)) {
@@ -62,7 +62,7 @@ export function sortedByName<T extends { readonly name: string }>(items: readonl
 
 const FILE_MAGIC = 'kvorum formation 1'
 const MESSAGE_VERSION = 1
-/** How decodeFormationFile() begins what it says of a file that a later version of this program wrote. */
+/** The prefix of decodeBootstrapFile()'s error message for a file that a later version wrote. */
 export const NEWER_FORMATION = 'its version is not known'
 
 export function encodeFormationFile(record: FormationRecord): Buffer {
@@ -70,7 +70,7 @@ export function encodeFormationFile(record: FormationRecord): Buffer {
   return Buffer.from(`${FILE_MAGIC} ${checksum(json)}\n${json}\n`)
 }
 
-/** The record, or why the bytes are none: a damaged file is refused, never taken for an absent one. */
+/** Returns the record or an error message. A damaged file is rejected, never treated as absent. */
 export function decodeFormationFile(bytes: Buffer): FormationRecord | string {
   const [head, json] = bytes.toString('utf8').split('\n')
   if (head?.startsWith('kvorum formation ') !== true || json === undefined)
@@ -95,7 +95,7 @@ export function encodeFormationMessage(message: FormationMessage): Buffer {
   return Buffer.concat([Buffer.from([MESSAGE_VERSION]), Buffer.from(JSON.stringify(message))])
 }
 
-/** Null for what is no message of a version this program knows. Never throws. */
+/** Null if the message is malformed or of an unknown version. Never throws. */
 export function decodeFormationMessage(bytes: Buffer): FormationMessage | null {
   if (bytes[0] !== MESSAGE_VERSION) return null
   const value = parse(bytes.toString('utf8', 1))
@@ -127,7 +127,7 @@ function text(value: unknown): string {
   return typeof value === 'string' ? value : ''
 }
 
-/** Null when `value` is no array, or one of its items is not what `convert` wants. */
+/** Null if `value` is not an array or `convert` rejects one of its items. */
 function list<T>(value: unknown, convert: (fields: Fields) => T | null): T[] | null {
   if (!Array.isArray(value)) return null
   const out: T[] = []
@@ -155,7 +155,7 @@ function toIdentity(fields: Fields): { name: string; incarnation: string } | nul
   return identity.name === '' || identity.incarnation === '' ? null : identity
 }
 
-/** The peer id is derived, not believed. */
+/** The peer id is recomputed rather than trusted. */
 function toMember(fields: Fields): Member | null {
   const identity = toIdentity(fields)
   const peerAddress = text(fields.peerAddress)

@@ -1,6 +1,6 @@
 /**
- * What an operator needs to know of a cluster that is not formed yet (R8): whom it waits for and the remedy,
- * for the log and /readyz; and what a --cluster list given to an existing node means. Pure.
+ * Bootstrap status (R8) for the log and /readyz: which nodes are missing and what the operator can do. Also checks a
+ * --cluster list that is given to an existing member. There is no I/O here.
  */
 import type { Member } from '../../protocol/members.ts'
 import { clusterIdIn, type Formation, type HeardNode, isMember, isSameList, PRESENT_MS } from './bootstrap.ts'
@@ -10,9 +10,9 @@ import type { FormationDirectory } from './seed-directory.ts'
 
 export interface FormationStatus {
   /**
-   * gathering: looks for the listed nodes. accepted: waits until all of them agreed durably. waiting: found
-   * an existing cluster to which it must be added. notMember: found its cluster, but this data folder is not
-   * the member of its name.
+   * gathering: looking for the listed nodes. accepted: waiting until all of them have durably agreed. waiting: found an
+   * existing cluster and must be added to it. notMember: found its cluster, but the member of this name has another
+   * data directory.
    */
   readonly state: 'gathering' | 'accepted' | 'waiting' | 'notMember' | 'formed'
   /** Names of the nodes it waits for. */
@@ -23,7 +23,7 @@ export interface FormationStatus {
 
 const START_AGAIN = 'nothing was stored yet: stop these nodes, empty their data folders and start them again'
 
-/** `nowMs` on the clock that receive() was given; `discovery` where the directory's addresses come from. */
+/** `nowMs` is on the clock that receive() was given. `discovery` is the source of the seed addresses. */
 export function formationStatus(
   formation: Formation,
   nowMs: number,
@@ -77,7 +77,7 @@ function outsideStatus(formation: Formation, existing: HeardNode): FormationStat
   const address = formation.ownAddress
   if (namesake === undefined) {
     const command = `kvorum node add ${name} ${address}`
-    // A node that was given no name has another one after its folder was emptied: a founder is known by its address.
+    // An unnamed node gets a new name when its directory is wiped, so its address identifies the initial member.
     const lost = list.find((node) => node.address === address)?.name ?? 'OLD'
     const instead =
       formation.directory === null
@@ -110,7 +110,7 @@ function learningStatus(directory: FormationDirectory): FormationStatus {
   }
 }
 
-/** DNS is to name a certain number of nodes. */
+/** DNS discovery must find the expected number of nodes. */
 function discoveringStatus(
   directory: FormationDirectory,
   { name, problem }: Pick<Discovery, 'name' | 'problem'>,
@@ -156,18 +156,18 @@ type Explain = (
 const whyNotGathered: Explain = (formation, node, heard, nowMs) => {
   if (heard === undefined || !isPresent(heard, nowMs)) return notAnswered(node)
   if (!isSameList(heard.message.list, formation.list)) {
-    // Told addresses only, it may not know the names yet.
+    // A node that was given only addresses may not know the names yet.
     if (formation.directory !== null) return `${node.name} still looks for the other nodes`
     const theirs = heard.message.list.map(({ name, address }) => `${name}=${address}`).join(',')
     const remedy = 'start all nodes with the same list'
     return `${node.name} was started with another --cluster list (${theirs}); ${remedy}`
   }
-  // Whoever agreed with this very node in its present incarnation shows the same set soon.
+  // A node that accepted a set with this incarnation of this node will soon show the same set.
   if (heard.message.state === 'accepted' && !isGathered(formation, nowMs)) return null
   return heard.message.state === 'accepted' ? lostData(node.name) : null
 }
 
-/** Every listed node was heard lately. */
+/** Every listed node was heard recently. */
 function isGathered(formation: Formation, nowMs: number): boolean {
   return formation.list.every((node) => {
     const heard = formation.heard.get(node.name)
@@ -207,8 +207,8 @@ export interface ListComparison {
 }
 
 /**
- * R8: what a --cluster list means to a node that belongs to a cluster. `members` is the committed
- * configuration (empty = not known yet: nothing is refused), `former` were members before.
+ * R8: checks the --cluster list of a node that already belongs to a cluster. `members` is the committed configuration;
+ * if it is empty (not known yet), nothing is refused. `former` are the former members.
  */
 export function compareClusterFlag(
   listed: readonly ListedNode[],
@@ -227,7 +227,7 @@ export function compareClusterFlag(
     node.name === self.name ||
     (node.name === '' && members.some(({ peerAddress }) => peerAddress === node.address))
   const others = listed.filter((node) => !isOwn(node))
-  // It was a cluster: its list is out of date, and no mistake.
+  // The cluster once had more members, so the list is outdated rather than wrong.
   if (members.length === 1 && others.length > 0 && former.length > 0) {
     const names = others.map(({ name, address }) => name || address).join(', ')
     const remedy = "to bring them in, start them with empty data folders and use 'kvorum node add'"
@@ -244,7 +244,7 @@ export function compareClusterFlag(
 }
 
 function warningsOf(node: ListedNode, members: readonly Member[]): string[] {
-  // The same node may have been listed under several addresses: nothing can be said of one alone.
+  // One node may be listed under several addresses, so a single address proves nothing.
   if (node.name === '') return []
   const member = members.find((one) => one.name === node.name)
   if (member === undefined) {

@@ -1,4 +1,4 @@
-/** The machine of formation (R8): a model under random schedules, then one test per rule and sentence. */
+/** Tests of the bootstrap state machine (R8): a model under random schedules, then each rule and message. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
@@ -61,7 +61,7 @@ interface Flight {
   readonly message: FormationMessage
 }
 
-/** Formation among nodes under a random schedule; the invariants of R8 are checked after every step. */
+/** Bootstrap under a random schedule. The invariants of R8 are checked after every step. */
 class Model {
   readonly random: SeededRandom
   readonly nodes = new Map<string, ModelNode>()
@@ -99,7 +99,7 @@ class Model {
     this.#drain(node)
   }
 
-  /** The write in flight may have reached the disk, but nobody was told. */
+  /** The write in flight may have reached the disk without being acknowledged. */
   crash(node: ModelNode): void {
     if (node.machine === null) return
     if (node.writing !== null && this.random.below(2) === 0) this.#durable(node, node.writing)
@@ -113,7 +113,7 @@ class Model {
     node.self = member(node.name, `${node.self.incarnation}x`)
   }
 
-  /** Delivers the flight at `at`; keeps it when it is to come again. */
+  /** Delivers the message at `at`, and keeps it for a duplicate delivery if `again` is set. */
   deliver(at: number, again: boolean): void {
     const flight = this.flights[at]
     if (flight === undefined) return
@@ -164,7 +164,7 @@ class Model {
     if (this.flights.length > 200) this.flights.splice(0, 100)
   }
 
-  /** One random step; `faults` allows crashes, losses and repetitions, `wipes` empty data folders. */
+  /** One random step. `faults` allows crashes, losses and duplicates; `wipes` allows wiped data directories. */
   step(faults: boolean, wipes: boolean): void {
     const nodes = [...this.nodes.values()]
     const node = nodes[this.random.below(nodes.length)] as ModelNode
@@ -180,7 +180,7 @@ class Model {
     else if (wipes) this.wipe(node)
   }
 
-  /** Runs without faults until everybody formed. */
+  /** Runs without faults until all nodes are bootstrapped. */
   settle(names: readonly string[]): void {
     for (let i = 0; i < 20_000; i++) {
       if (names.every((name) => this.nodes.get(name)?.formedAs != null)) return

@@ -1,20 +1,19 @@
 /**
- * Formation (R8): how nodes that were started with the same list become one cluster, exactly once. A pure
- * step machine; bootstrap-driver.ts carries out what it asks for.
+ * Cluster bootstrap (R8): turns nodes that were started with the same list into one cluster, exactly once. This is a
+ * pure state machine; bootstrap-driver.ts performs its outputs.
  *
  *   gathering --accept--> accepted --form--> formed
  *       \------------------join-----------------^
  *
- * - accept: every listed node was heard lately, with the same list; the set of (name, incarnation, address)
- *   is made durable before anyone is told. Never revoked, never replaced by another set.
- * - form: every member of the accepted set says it accepted it, or any node says that the cluster of this id
- *   is formed. What makes this safe: two different sets with a common (name, incarnation) cannot both be
- *   accepted by all their members, so at most one of them ever forms; and who adopts 'formed' has accepted
- *   the same set, for the id is its hash.
- * - join: a node that agreed to nothing was made a member of an existing cluster (`kvorum node add`, `node
- *   replace`).
+ * - accept: every listed node was heard recently, with the same list. The set of (name, incarnation, address)
+ *   is made durable before it is announced, and is never revoked or replaced.
+ * - form: every member of the set has accepted it, or any node says that the cluster with this id is formed.
+ *   This is safe because two different sets with a common (name, incarnation) cannot both be accepted by all
+ *   their members, so at most one of them forms. A node that adopts 'formed' has accepted the same set,
+ *   because the id is its hash.
+ * - join: a node that has accepted nothing is added to an existing cluster (`kvorum node add` or `replace`).
  *
- * Messages carry the sender's whole state, so loss, duplication and delay cost time only.
+ * Messages carry the sender's whole state, so loss, duplication and delay only cost time.
  */
 import { assert } from '../../lib/assert.ts'
 import { type Member, peerIdOf } from '../../protocol/members.ts'
@@ -30,27 +29,25 @@ import type { FormationDirectory } from './seed-directory.ts'
 
 export interface FormationResult {
   readonly clusterId: string
-  /**
-   * The founders: the configuration at index 0, from which the log or a snapshot leads to the present one.
-   */
+  /** The initial members: the configuration at index 0. The log or a Raft snapshot leads to the current one. */
   readonly members: readonly Member[]
 }
 
 export type FormationOutput =
   /** Make it durable, then call persisted(). One at a time. */
   | { readonly kind: 'persist'; readonly record: FormationRecord }
-  /** Tell every address in addresses(). */
+  /** Send to every address in addresses(). */
   | { readonly kind: 'announce'; readonly message: FormationMessage }
-  /** Tell one connected peer. */
+  /** Send to one connected peer. */
   | { readonly kind: 'reply'; readonly to: number; readonly message: FormationMessage }
-  /** Once: the cluster exists and this node knows. */
+  /** Emitted once, when this node knows that the cluster exists. */
   | { readonly kind: 'formed'; readonly result: FormationResult }
 
 export interface FormationOptions {
   readonly self: Member
   /** The --cluster list, this node included or not; empty = a cluster of one. */
   readonly listed: readonly ListedNode[]
-  /** Instead of `listed`: the list is to be learned, with the help of this. */
+  /** Replaces `listed` when the list has to be learned from seed addresses. */
   readonly directory?: FormationDirectory | null
   /** What the disk holds; null on the first start. */
   readonly record: FormationRecord | null
@@ -66,8 +63,8 @@ export interface HeardNode {
 /** A node that was not heard for this long does not count as present. */
 export const PRESENT_MS = 3_000
 /**
- * A list that took the place of another must stand for so long before it is agreed to: by then nobody present goes by
- * what this node said of the one before. Otherwise two nodes could agree to two sets, and neither would ever form.
+ * A list that replaced another must be stable this long before it is accepted, so that no live node still relies on the
+ * old one. Otherwise two nodes could accept different sets, and neither set would ever form.
  */
 const STEADY_MS = PRESENT_MS + 1_000
 
@@ -75,19 +72,19 @@ export class Formation {
   readonly self: Member
   /** Sorted by name, this node included. */
   #list: readonly ListedNode[]
-  /** While it is not complete, nothing can be agreed to; null when the list was given. */
+  /** Nothing can be accepted until it is complete. Null if the list was given. */
   readonly directory: FormationDirectory | null
   #isLearning: boolean
-  /** A list was learned, maybe another than the present one. */
+  /** Some list has been learned, possibly an earlier one. */
   #hasLearned = false
-  /** From when on the present list may be agreed to. */
+  /** The earliest time at which the current list may be accepted. */
   #steadyMs = -Infinity
   /** By name. */
   readonly heard = new Map<string, HeardNode>()
   #record: FormationRecord | null
   #persisting: FormationRecord | null = null
   #outputs: FormationOutput[] = []
-  /** The present members of the formed cluster, for explanations to others. */
+  /** The current members of the cluster, only for the status messages of other nodes. */
   #members: readonly Member[] = []
   #started = false
 
@@ -108,12 +105,12 @@ export class Formation {
     return this.#list
   }
 
-  /** The list is not known yet: nothing can be agreed to. */
+  /** The list is not known yet, so nothing can be accepted. */
   get isLearning(): boolean {
     return this.#isLearning
   }
 
-  /** The directory may have learned something: another list counts until the first decision. */
+  /** Adopts what the seed directory has learned. The list can change until the first decision. */
   learn(nowMs: number): void {
     if (this.directory === null || this.#record !== null || this.#persisting !== null) return
     const agreed = this.#agreedList(nowMs)
@@ -127,7 +124,7 @@ export class Formation {
     for (const name of this.heard.keys()) if (!this.#isListed(name)) this.heard.delete(name)
   }
 
-  /** Who has agreed to a set with this node cannot change it, but this node can still follow. */
+  /** A node that has accepted a set with this node cannot change it, but this node can still adopt it. */
   #agreedList(nowMs: number): readonly ListedNode[] | null {
     for (const { message, heardMs } of this.heard.values()) {
       const isOpen = message.state === 'accepted' && nowMs - heardMs <= PRESENT_MS
@@ -136,7 +133,7 @@ export class Formation {
     return null
   }
 
-  /** Where this node is for the others. */
+  /** The address at which the others reach this node. */
   get ownAddress(): string {
     const own = this.list.find((node) => node.name === this.self.name)
     return this.directory?.ownAddress || own?.address || this.self.peerAddress
@@ -151,7 +148,7 @@ export class Formation {
     return this.#record !== null && this.#record.state !== 'accepted'
   }
 
-  /** A decision is on its way to the disk. */
+  /** A decision is being written to disk. */
   get isPersisting(): boolean {
     return this.#persisting !== null
   }
@@ -192,7 +189,7 @@ export class Formation {
       return
     }
     if (!this.#isListed(from.name)) {
-      // It lists this node, or it would not have written: let it know that the lists differ.
+      // The sender lists this node, or it would not have written. Reply, so that it learns that the lists differ.
       this.#outputs.push({ kind: 'reply', to: from.peerId, message: this.#message() })
       return
     }
@@ -206,9 +203,8 @@ export class Formation {
   }
 
   /**
-   * The leader of the cluster `clusterId`, founded by `founders`, invited this node to become a member. False
-   * when this node cannot be one: it belongs to another cluster, agreed to found another, or is just about
-   * to; or when the founders are not those whose hash the id is.
+   * Handles an invitation from the leader of `clusterId`. Returns false if this node belongs to another cluster, has
+   * accepted another set or is about to, or if the id is not the hash of `initialMembers`.
    */
   join(clusterId: string, founders: readonly Member[]): boolean {
     assert(clusterId !== '', 'Cannot join a cluster without an id')
@@ -231,7 +227,7 @@ export class Formation {
     this.#announce()
   }
 
-  /** The present configuration, once known: who asks from outside is told. */
+  /** Sets the current configuration, which is reported to nodes outside the cluster. */
   setMembers(members: readonly Member[]): void {
     this.#members = members
   }
@@ -242,7 +238,7 @@ export class Formation {
     return outputs
   }
 
-  /** The set that the present list and what was heard lately make, or null while someone is missing. */
+  /** The member set from the current list and recent messages, or null while a node is missing. */
   #gatheredSet(nowMs: number): Member[] | null {
     if (this.#isLearning || nowMs < this.#steadyMs) return null
     const members: Member[] = []

@@ -1,4 +1,4 @@
-/** Clusters of nodes that find each other by DNS, which says what it likes: R8 holds, and the right nodes form. */
+/** Tests of bootstrap by DNS discovery with arbitrary DNS answers: R8 holds, and the right nodes form a cluster. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { must } from '../../lib/assert.ts'
@@ -26,7 +26,7 @@ function namesIn(node: FormingNode | undefined): string[] {
   return must(node?.result ?? null, 'result').members.map(({ name }) => name)
 }
 
-/** All of them, in one cluster. */
+/** Checks that all of them are in one cluster. */
 function checkOne(nodes: readonly FormingNode[], hosts: readonly string[]): void {
   for (const node of nodes) assert.deepEqual(node.result, nodes[0]?.result)
   assert.deepEqual(

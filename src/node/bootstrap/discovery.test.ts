@@ -1,4 +1,4 @@
-/** What is asked of DNS, how often, and what counts of its answers. */
+/** Tests of DNS discovery: which queries it sends, how often, and which answers count. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { codedError } from '../../lib/coded-error.ts'
@@ -15,7 +15,7 @@ function fixture() {
   const world = new SimWorld(7)
   const network = new SimNetwork(world)
   const discovery = new Discovery({ ...new SimNode(network, 'a').start(), name: 'kv', port: 9090 })
-  /** Looks every 200 ms, as whoever needs addresses does; what is known then. */
+  /** Polls every 200 ms, as real callers do, and returns the addresses known at the end. */
   const pass = (ms: number): readonly string[] => {
     for (let passed = 0; passed < ms; passed += 200) {
       discovery.addresses()

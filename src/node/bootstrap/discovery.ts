@@ -1,6 +1,7 @@
 /**
- * Where other nodes may be, by DNS: what SRV records say, else A and AAAA records. It has no timer: it asks when it is
- * asked and that is due. Nothing is decided here and nothing believed: whoever answers at an address proves who it is.
+ * DNS discovery: finds the addresses of other nodes in SRV records, or else in A and AAAA records. It has no timer: a
+ * call to addresses() starts a lookup when one is due. The answers are not trusted, because each peer authenticates
+ * itself.
  */
 import { type Backoff, backoffMs } from '../../lib/backoff.ts'
 import type { Clock } from '../../lib/clock.ts'
@@ -9,11 +10,11 @@ import { formatHostPort, parseHostPort } from '../../lib/host-port.ts'
 import { limits } from '../../protocol/limits.ts'
 import type { Address, Network } from '../../transport/network.ts'
 
-/** Between two questions; doubles while the answers stay the same. */
+/** The pause between lookups, which doubles while the answers stay the same. */
 const LOOKUP_BACKOFF: Backoff = { initialMs: 500, maxMs: 5_000 }
-/** Some servers name a few of many at a time, and records go while a node moves. */
+/** Addresses are remembered, because some servers return only a subset and records vanish while a node moves. */
 const FORGET_MS = 30_000
-/** A question without an answer for this long is worth a word. */
+/** A lookup that takes this long is reported. */
 const SLOW_MS = 5_000
 const SERVICE = '_peer._tcp'
 
@@ -21,19 +22,19 @@ export interface DiscoveryOptions {
   readonly network: Network
   readonly clock: Clock
   readonly name: string
-  /** Of nodes that A and AAAA records name. */
+  /** The port of nodes found in A and AAAA records. */
   readonly port: number
 }
 
 export class Discovery {
   readonly #options: DiscoveryOptions
-  /** By address: when it was named last. */
+  /** When each address was last in an answer. */
   readonly #named = new Map<string, number>()
   #isAsking = false
   #askedMs = -Infinity
   #nextMs = -Infinity
   #unchangedLookups = 0
-  /** There were SRV records once: a failure is no reason to go by other ones. */
+  /** SRV records were found once, so a failed lookup is no reason to fall back to other records. */
   #hasService = false
   #failure = ''
 
@@ -45,7 +46,7 @@ export class Discovery {
     return this.#options.name
   }
 
-  /** Addresses that DNS names, or named lately. */
+  /** The addresses in current or recent DNS answers. */
   addresses(): readonly string[] {
     const nowMs = this.#options.clock.monotonicMs()
     if (!this.#isAsking && nowMs >= this.#nextMs) this.#ask(nowMs)
@@ -73,7 +74,7 @@ export class Discovery {
         return this.#answered(services)
       }
       if (this.#hasService && errorCode(error) !== 'ENOTFOUND') return this.#failed(error)
-      // Some servers, that of Docker among them, fail when they are asked for services.
+      // Some servers, including Docker's, fail on SRV queries.
       network.findHosts(name, (failure, hosts) => {
         if (failure === null) this.#answered(hosts.map((host) => ({ host, port })))
         else this.#failed(failure)
@@ -114,7 +115,7 @@ export class Discovery {
   }
 }
 
-/** As an address of a peer, if it can be one: records may say anything. */
+/** The peer address of a record, if it is valid. Records may contain anything. */
 function usable({ host, port }: Address): string[] {
   const text = formatHostPort(host.replace(/\.$/, ''), port)
   return parseHostPort(text) === null ? [] : [text]

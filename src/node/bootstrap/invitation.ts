@@ -1,7 +1,7 @@
 /**
- * The payload of an `invite` frame: the cluster a fresh node shall become a member of, and its founders (the
- * configuration at index 0, which no log entry carries). JSON: rare, and checked against the cluster id by the
- * receiver.
+ * The payload of an `invite` frame: the cluster that a new node is to join, and its initial members (the configuration
+ * at index 0, which no log entry carries). It is JSON because it is rare. The receiver checks it against the cluster
+ * id.
  */
 import type { Member } from '../../protocol/members.ts'
 import { peerIdOf } from '../../protocol/members.ts'
@@ -15,7 +15,7 @@ export function encodeInvitation(invitation: Invitation): Buffer {
   return Buffer.from(JSON.stringify(invitation))
 }
 
-/** Null when it is none. Peer ids are derived, not believed. */
+/** Null if the payload is malformed. Peer ids are recomputed rather than trusted. */
 export function decodeInvitation(payload: Buffer): Invitation | null {
   try {
     const { clusterId, founders } = JSON.parse(payload.toString('utf8')) as Invitation

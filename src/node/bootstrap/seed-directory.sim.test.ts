@@ -1,4 +1,4 @@
-/** Clusters of nodes that were told addresses only: names are learned, and R8 holds as with a list of names. */
+/** Tests of bootstrap from addresses alone: the names are learned, and R8 holds as with a list of names. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
@@ -13,7 +13,7 @@ const hosts = ['a', 'b', 'c']
 const addressOf = (host: string): string => `${host}:${PEER_PORT}`
 const others = (host: string): string[] => hosts.filter((one) => one !== host).map(addressOf)
 
-/** A node on the host `host` that calls itself `name` and was told `addresses`. */
+/** Starts a node called `name` on `host`, with the seed `addresses`. */
 function launch(
   world: TransportWorld,
   host: string,
@@ -99,7 +99,7 @@ test('R8: with two nodes of one name nothing forms, and each node says what it w
   const nodes = hosts.map((host) =>
     launch(world, host, others(host), host === 'c' ? 'node-b' : `node-${host}`),
   )
-  // Dear: the two push each other out all the time.
+  // Expensive to simulate: the two keep displacing each other's connections.
   world.world.runFor(1_500)
   assert.ok(!nodes.some(isFormed))
   assert.match(nodes[0]?.reasons ?? '', /node-b has not found all nodes of its list yet/)

@@ -1,32 +1,32 @@
 /**
- * Learns whose addresses an operator listed, when only addresses are known (R8): names come from the handshakes, and
- * the nodes tell each other under which addresses they know whom. The result is a list as --cluster would give it, the
- * same on every node; bootstrap.ts takes it from there, so nothing here decides what is safe. Pure.
+ * Seed directory: learns the names of the nodes when the operator listed only addresses (R8). Names come from the
+ * handshakes, and the nodes exchange their views of who is at which address. The result is a list like that of
+ * --cluster, the same on every node. Safety is decided in bootstrap.ts, not here. There is no I/O here.
  *
- * The addresses are either all there are, and then each must answer; or they come and go, as DNS has them, and it takes
- * a certain number of nodes.
+ * The addresses are either fixed, and then each must answer, or they come from DNS and may change, and then a given
+ * number of nodes is required.
  */
 import type { ListedNode } from './bootstrap-record.ts'
 import { sortedByName } from './bootstrap-record.ts'
 
-/** So long a new address is waited for although all expected nodes are there: another node may be about to answer. */
+/** A new address gets this long to answer even if all expected nodes are found: it may be one node too many. */
 const LATE_MS = 3_000
 
 export class FormationDirectory {
   readonly self: string
-  /** How many nodes found the cluster; null: those at the addresses. */
+  /** The number of nodes required to bootstrap; null means all nodes at the addresses. */
   readonly expected: number | null
-  /** As the operator gave them, or DNS. By address: since when. */
+  /** The addresses from the operator or DNS, each with the time at which it appeared. */
   readonly #addresses = new Map<string, number>()
-  /** Where the list has this node, as far as that is known. */
+  /** The addresses known to be this node's own. */
   readonly #own = new Set<string>()
   /** By address: the node that answered there last. */
   readonly #names = new Map<string, string>()
-  /** By name: whom that node knows where, itself included. */
+  /** The view of each node, by name: the addresses at which it knows the nodes, including itself. */
   readonly #views = new Map<string, readonly ListedNode[]>()
   #nowMs = 0
 
-  /** `ownAddress`: the listed address that is this node's for sure, or ''. */
+  /** `ownAddress` is the listed address that is certainly this node's, or ''. */
   constructor(
     self: string,
     addresses: readonly string[],
@@ -39,7 +39,7 @@ export class FormationDirectory {
     for (const address of addresses) this.#addresses.set(address, 0)
   }
 
-  /** What counts from now on, where addresses come and go. */
+  /** Replaces the addresses with the latest ones from DNS. */
   replaceAddresses(addresses: readonly string[], nowMs: number): void {
     this.#nowMs = nowMs
     const wanted = new Set(addresses)
@@ -49,14 +49,14 @@ export class FormationDirectory {
     for (const address of wanted) if (!this.#addresses.has(address)) this.#addresses.set(address, nowMs)
   }
 
-  /** What the transport found at `address`. A node that is gone for the moment is still expected at a listed one. */
+  /** Records what the transport found at `address`. With a fixed list, a node that is down is still expected. */
   note(address: string, answer: { readonly name: string } | 'self' | null): void {
     if (answer === 'self') this.#own.add(address)
     else if (answer !== null) this.#names.set(address, answer.name)
     else if (this.expected !== null) this.#names.delete(address)
   }
 
-  /** What another node said: its whole view, or nothing yet. */
+  /** Records another node's view, which is either complete or empty. */
   receive(from: string, view: readonly ListedNode[]): void {
     if (view.length > 0 && this.isExpected(from)) this.#views.set(from, view)
   }
@@ -82,7 +82,7 @@ export class FormationDirectory {
     return [...new Set([this.self, ...this.#names.values()])].sort()
   }
 
-  /** Where this node is for the others, as far as it knows; or ''. */
+  /** The address at which the others reach this node, or '' if it is unknown. */
   get ownAddress(): string {
     return [...this.#own].reduce(least, '')
   }
@@ -116,7 +116,7 @@ export class FormationDirectory {
     return [...this.#views].filter(isOther).map(([name]) => name)
   }
 
-  /** Expected nodes that have not told their view; empty while this one's is incomplete. */
+  /** Expected nodes that have not sent their view; empty while this node's is incomplete. */
   silent(): readonly string[] {
     return this.view()
       .map(({ name }) => name)
@@ -125,8 +125,7 @@ export class FormationDirectory {
 
   /**
    * The list on which all its nodes agree, or null while a view is missing or names other nodes. A node's address is
-   * the one that it knows itself under, else the least of those under which the others know it: all nodes compute the
-   * same.
+   * the one that it reports itself, or else the smallest that the others report, so all nodes compute the same list.
    */
   list(): readonly ListedNode[] | null {
     const view = this.view()
@@ -149,7 +148,7 @@ export class FormationDirectory {
   }
 }
 
-/** For a list whose names are '', or the nodes that DNS is to name; null for any other. `self` may be in the list. */
+/** A seed directory for a list without names or for DNS discovery; else null. `self` may be in the list. */
 export function directoryOf(
   self: { readonly name: string; readonly peerAddress: string },
   listed: readonly ListedNode[],
@@ -165,7 +164,7 @@ export function directoryOf(
   )
 }
 
-/** The lesser text; '' stands for none. */
+/** The smaller string; '' counts as absent. */
 function least(a: string, b: string): string {
   if (a === '' || b === '') return a === '' ? b : a
   return a < b ? a : b

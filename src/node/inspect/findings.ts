@@ -1,25 +1,25 @@
-/** What an inspection finds wrong with a data folder, and the disk that it reads by. */
+/** The findings of an inspection of a data directory, and the read-only disk interface that it uses. */
 import { errorCode } from '../../lib/coded-error.ts'
 import type { JobDisk } from '../../storage/disk.ts'
 import { LogError } from '../../storage/log/errors.ts'
 import { CorruptError } from '../../storage/store/errors.ts'
 
-/** Beyond it findings are only counted: a disk that dies has thousands of damaged places. */
+/** Further findings are only counted, because a dying disk has thousands of damaged regions. */
 const FINDINGS_MAX = 10_000
 
 /** Nothing but open(…, 'read') is called. */
 export interface InspectedDisk extends JobDisk {
-  /** Names of the entries, unsorted. Throws as the system does. */
+  /** The names of the entries, unsorted. Throws system errors. */
   list(folder: string): readonly string[]
 }
 
-/** Bytes that were read since the last one, for who shows how far it is. */
+/** Yields the bytes read since the last yield, for progress reports. */
 export type Inspection<T> = Generator<number, T, void>
 
 /**
- * unfinished: a command that makes the folder must be given again. damaged: bytes are not what was written. missing: a
- * file is gone. newer: a later version of this program wrote it. unreadable: the system refuses, which says nothing of
- * the file. crashing: the bytes are whole, but processes keep dying or hanging at one log entry.
+ * unfinished: the command that creates the directory must be run again. damaged: the bytes differ from what was
+ * written. missing: a file is gone. newer: a later version wrote it. unreadable: the system denies access, which says
+ * nothing about the file. crashing: the bytes are intact, but processes keep dying or hanging at one log entry.
  */
 export type FindingKind = 'unfinished' | 'damaged' | 'missing' | 'newer' | 'unreadable' | 'crashing'
 
@@ -28,7 +28,7 @@ export type FolderPart = 'identity' | 'formation' | 'log' | 'manifest' | 'table'
 export interface Finding {
   readonly kind: FindingKind
   readonly part: FolderPart
-  /** Path in the data folder. */
+  /** The path within the data directory. */
   readonly file: string
   readonly offset: number
   readonly what: string
@@ -37,7 +37,7 @@ export interface Finding {
 export class Findings {
   readonly list: Finding[] = []
   readonly #folder: string
-  /** With those that are not in the list. */
+  /** Includes the findings that are not in the list. */
   count = 0
 
   constructor(folder: string) {
@@ -51,7 +51,7 @@ export class Findings {
     this.list.push({ kind, part, file: isInside ? file.slice(this.#folder.length + 1) : file, offset, what })
   }
 
-  /** Whatever reading `file` threw. */
+  /** Records an error that reading `file` threw. */
   addError(part: FolderPart, file: string, offset: number, error: unknown): void {
     if (error instanceof CorruptError || error instanceof LogError) {
       const isNewer = error instanceof LogError ? error.code === 'UNSUPPORTED' : error.isNewer

@@ -1,4 +1,4 @@
-/** R5: an inspection finds what a start would refuse, and goes on behind it. */
+/** Tests of log inspection (R5): it finds what startup would reject, and continues after the damage. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { must } from '../../lib/assert.ts'
@@ -53,7 +53,7 @@ test('R5: whatever is damaged, it finds first what a start refuses, or nothing w
     const { fixture, used } = manySegments()
     for (let flips = 1 + random.below(3); flips > 0; flips--) {
       const { path, end } = must(used[random.below(used.length)], 'segment')
-      // Half of them in the last kilobytes, where a torn write is nothing bad.
+      // Half of the flips hit the last kilobytes, where a torn write is harmless.
       const from = random.below(2) === 0 ? 0 : Math.max(0, end - 2_000)
       fixture.disk.flipBit(path, from + random.below(end - from), random.below(8))
     }

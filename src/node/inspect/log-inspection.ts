@@ -1,6 +1,6 @@
 /**
- * Reads a log as a start does (storage/log/recovery.ts, R5), but changes nothing and goes on behind damage: each place
- * that a start could refuse is found. What the log amounts to is known up to the first of them.
+ * Log inspection: reads a log as crash recovery does (storage/log/recovery.ts, R5), but changes nothing and continues
+ * after damage, to find everything that startup could reject. The log's state is known up to the first damage.
  */
 import { errorCode } from '../../lib/coded-error.ts'
 import { LogError } from '../../storage/log/errors.ts'
@@ -25,13 +25,13 @@ const SEGMENT_BYTES_MAX = 1024 * 1024 * 1024
 export interface LogFacts extends FoundGroup {
   readonly segments: number
   readonly engineLevel: number
-  /** A write was under way when the node ended: a start drops it, nobody was told that it had happened. */
+  /** A write was in progress when the node stopped. Startup drops it; it was never acknowledged. */
   readonly isTorn: boolean
-  /** False: it goes on behind `lastIndex`, and none of that can be used. */
+  /** False if the log continues after `lastIndex` with data that cannot be used. */
   readonly isWhole: boolean
 }
 
-/** `group` is the one whose entries are told of. */
+/** Reports on the entries of `group`. */
 export function* inspectLog(
   disk: InspectedDisk,
   folder: string,
@@ -53,7 +53,7 @@ export function* inspectLog(
   return walk.finish(group)
 }
 
-/** Segments in order; none where there is no log. */
+/** The segment names in order; none if there is no log. */
 function namesIn(disk: InspectedDisk, folder: string, findings: Findings): readonly string[] {
   try {
     return disk
@@ -82,16 +82,16 @@ class LogWalk {
   readonly #replay = new Replay()
   #segments = 0
   #hasBegun = false
-  /** Of the last batch. */
+  /** The sequence number and checksum of the last batch. */
   #sequence = 0
   #crc = 0
   /** Where the chain of batches ends. */
   #end: { readonly path: string; readonly offset: number } | null = null
-  /** What follows need not: something before it is lost, and was told. */
+  /** The next batch need not continue the chain: earlier data is lost, and that has been reported. */
   #isLost = false
   #isWhole = true
   #isTorn = false
-  /** The newest batch that a segment's header speaks of. */
+  /** The newest batch that a segment header mentions. */
   #known = { sequence: 0, path: '' }
 
   constructor(findings: Findings) {
@@ -122,7 +122,7 @@ class LogWalk {
     const end = this.#batches(path, bytes, header)
     this.#segments++
     if (end > SEGMENT_HEADER_SIZE) this.#end = { path, offset: end }
-    // Another segment may follow a torn tail: the log went on there.
+    // Another segment may follow a torn tail, if the log continued there.
     this.#isTorn = !isUntouched(bytes, end)
   }
 
@@ -149,7 +149,7 @@ class LogWalk {
     }
   }
 
-  /** The value: where the batches of this segment end. */
+  /** Returns the offset at which the batches of this segment end. */
   #batches(path: string, bytes: Buffer, header: SegmentHeader): number {
     let start = SEGMENT_HEADER_SIZE
     for (;;) {
@@ -168,7 +168,7 @@ class LogWalk {
     }
   }
 
-  /** Where to go on behind damage at `start`: always further on. */
+  /** The offset at which to continue after damage at `start`. It is always greater than `start`. */
   #resume(later: FoundCommit, start: number): number {
     const begins = later.offset - later.batchBytes
     const isAhead = begins > start

@@ -1,4 +1,4 @@
-/** What an inspection makes of the files of a later version. */
+/** Tests of how an inspection reports the files of a later version. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { crc32 } from '../../lib/crc32.ts'

@@ -1,6 +1,6 @@
 /**
- * What the data folder of one node holds, and everything that is wrong with it. Its parts are judged as a start judges
- * them (node-storage.ts), and nothing is changed.
+ * Node inspection: reports what a data directory holds and everything that is wrong with it. It validates the parts as
+ * startup does (node-storage.ts), and changes nothing.
  */
 import { KvEngine } from '../../engine/engine.ts'
 import { ENGINE_LEVEL } from '../../engine/level.ts'
@@ -24,7 +24,7 @@ import { Findings, type FolderPart, type InspectedDisk, type Inspection } from '
 import { inspectLog, type LogFacts } from './log-inspection.ts'
 import { inspectTables, readManifest, readWhole } from './store-inspection.ts'
 
-/** What the store's manifest says: the log's entries behind it come on top at the next start. */
+/** The state in the store's manifest. The next start applies the later log entries on top of it. */
 export interface StoreFacts {
   /** The last entry in it. */
   readonly index: number
@@ -39,7 +39,7 @@ export interface StoreFacts {
 
 export interface NodeFacts {
   readonly folder: string
-  /** Null: lost or damaged, as a finding says. */
+  /** Null if it is missing or damaged, which a finding reports. */
   readonly identity: Identity | null
   readonly formation: FormationRecord | null
   readonly log: LogFacts
@@ -62,9 +62,9 @@ export function* inspectNode(disk: InspectedDisk, folder: string): Inspection<No
   const unfinished = identity?.unfinished ?? null
   if (unfinished !== null)
     findings.add('identity', 'unfinished', path, 0, `'kvorum ${unfinished.command}' has not come to its end`)
-  // Whatever else is wrong with an unfinished folder comes from that.
+  // Any other problem of an unfinished directory is a consequence of that.
   const parts = yield* inspectParts(disk, folder, unfinished === null ? findings : new Findings(folder))
-  // A restore replays an archive, not the folder's log.
+  // A restore replays an archive, not the directory's log.
   const last = unfinished?.command === 'restore' ? Number.POSITIVE_INFINITY : parts.log.lastIndex
   const applyFailure = worstFailure(decodeFailures(readTrace(disk, folder), parts.store?.index ?? 0, last))
   if (applyFailure !== null && isCrashLoop(applyFailure)) {
@@ -112,7 +112,7 @@ function* inspectParts(
   const isManifestRead = findings.count === before
   const store = manifest === null ? null : storeFacts(manifest, `${folder}/store/${MANIFEST_NAME}`, findings)
   if (manifest !== null) yield* inspectTables(disk, `${folder}/store`, manifest, findings)
-  // What is damaged says nothing of the other parts.
+  // A damaged part is no evidence about the other parts.
   if (log.isWhole && isManifestRead) {
     const missing = missingPart({ formation, stored: manifest ?? EMPTY_MANIFEST, log })
     if (missing !== null) addMissing(folder, missing, findings)
@@ -120,7 +120,7 @@ function* inspectParts(
   return { formation, log, store }
 }
 
-/** A text says what is wrong with the bytes. */
+/** `decode` returns a string to say what is wrong with the bytes. */
 function inFile<T extends object>(
   disk: InspectedDisk,
   path: string,
@@ -140,12 +140,12 @@ function inFile<T extends object>(
   return null
 }
 
-/** 'PATH: how that is known' */
+/** `missing` has the form 'PATH: evidence'. */
 function addMissing(folder: string, missing: string, findings: Findings): void {
   const end = missing.indexOf(': ')
   const path = missing.slice(0, end)
   const part = path === 'log' || path === 'formation' ? path : 'manifest'
-  // A file that was found damaged is not told of twice.
+  // A file that was found damaged is not reported twice.
   if (findings.list.some((finding) => finding.part === part)) return
   findings.add(part, 'missing', `${folder}/${path}`, 0, missing.slice(end + 2))
 }

@@ -1,4 +1,4 @@
-/** Reads a store's manifest and every byte of the tables that it names. Changes nothing. */
+/** Store inspection: verifies the manifest and every byte of the SSTables that it names. It changes nothing. */
 import { errorCode } from '../../lib/coded-error.ts'
 import type { JobFile } from '../../storage/disk.ts'
 import { MANIFEST_NAME } from '../../storage/store/file-names.ts'
@@ -8,8 +8,8 @@ import type { TableInfo } from '../../storage/store/table-format.ts'
 import type { Findings, InspectedDisk, Inspection } from './findings.ts'
 
 /**
- * What a start would begin with, or null: there is no manifest, or a finding says why not. `pending` is that of an
- * install that the log has a record of (R10).
+ * The manifest that startup would use; null if there is none or a finding was added. `pending` is the manifest of a
+ * Raft snapshot install that the log has a record of (R10).
  */
 export function readManifest(
   disk: InspectedDisk,

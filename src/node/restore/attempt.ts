@@ -1,6 +1,6 @@
 /**
- * Steps one after the other that also end when something beside them fails: a flush that finds no room, a log that
- * cannot be written. What was asked for before that may still answer; nothing goes on then.
+ * A sequence of steps that a background failure can abort, such as a flush without space or a failed log write.
+ * Operations in flight may still call back afterwards, but no further step runs.
  */
 import type { Callback } from '../../storage/disk.ts'
 import { type Step, steps } from '../../storage/steps.ts'
@@ -9,7 +9,7 @@ export class Attempt {
   #done: Callback | null = null
   #failure: Error | null = null
 
-  /** Whoever looks again and again stops with it. */
+  /** Polling loops must stop when this is true. */
   get isOver(): boolean {
     return this.#done === null
   }

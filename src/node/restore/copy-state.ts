@@ -1,4 +1,4 @@
-/** Brings a state into an empty store: tables from wherever they are, checked when all are there, then the manifest. */
+/** Copies a state into an empty store: first the SSTables, which are verified together, and then the manifest. */
 import type { BackupSource } from '../../storage/backup/types.ts'
 import type { Callback } from '../../storage/disk.ts'
 import { inTurn, steps } from '../../storage/steps.ts'
@@ -10,14 +10,14 @@ import type { Store } from '../../storage/store/types.ts'
 const CHUNK_BYTES = 1024 * 1024
 
 export interface StateSource extends Pick<BackupSource, 'manifest' | 'read'> {
-  /** The file that a table lies in, as errors name it. */
+  /** The file that holds an SSTable, for error messages. */
   readonly fileOf?: (table: string) => string
 }
 
 export interface StateCopy {
   readonly from: StateSource
   readonly to: Store
-  /** So many bytes more are there. */
+  /** Reports that this many more bytes were copied. */
   readonly onBytes: (bytes: number) => void
 }
 
@@ -38,7 +38,7 @@ export function copyState(copy: StateCopy, done: Callback): void {
   )
 }
 
-/** From `offset` on. */
+/** Copies the rest of an SSTable, starting at `offset`. */
 function copyTable(copy: StateCopy, table: TableInfo, offset: number, done: Callback): void {
   const { from, to, onBytes } = copy
   const { name, size } = table
@@ -55,7 +55,7 @@ function copyTable(copy: StateCopy, table: TableInfo, offset: number, done: Call
   })
 }
 
-/** The store names its own copy of a damaged table. */
+/** The store's error names its own copy of a damaged SSTable. This names the source instead. */
 function named(error: Error, from: StateSource, tables: readonly TableInfo[]): Error {
   const table =
     error instanceof CorruptError ? tables.find(({ name }) => error.file.includes(`/${name}`)) : undefined

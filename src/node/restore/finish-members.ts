@@ -1,6 +1,6 @@
 /**
- * The founders of a cluster that are restored together are whole before the first of them says so. When a restore ends
- * between the first and the last, the others need nothing but that.
+ * Finishes an interrupted restore of several initial members. All their directories are complete before the first is
+ * marked as finished, so if the restore ended between the first and the last mark, only the marks are missing.
  */
 import { stateFigures } from '../../engine/state-figures.ts'
 import { decodeMeta } from '../../replica/durable/meta.ts'
@@ -15,13 +15,11 @@ import { clusterIdOf, decodeFormationFile, formedClusterId } from '../bootstrap/
 interface Founder {
   readonly folder: string
   readonly identity: Identity | null
-  /** '': it has not come as far. */
+  /** '' if the restore did not get that far. */
   readonly clusterId: string
 }
 
-/**
- * Finishes what is unfinished and gives true, if one of the founders is whole and another is not; else changes nothing.
- */
+/** If one member is finished and others are not, finishes them and gives true. Otherwise changes nothing. */
 export function finishFounders(disk: Disk, folders: readonly string[], done: Callback<boolean>): void {
   const founders: Founder[] = []
   const read = (folder: string, next: Callback): void =>
@@ -52,10 +50,10 @@ function readProgress(disk: Disk, folder: string, done: Callback<Founder>): void
   })
 }
 
-/** What a founder that never ran begins with. */
+/** The state of a restored member that has never run. */
 export interface FoundState {
   readonly clusterId: string
-  /** The last entry of the cluster that its state comes from. */
+  /** The last entry of the old cluster that the state includes. */
   readonly index: number
   readonly revision: number
   readonly keys: number

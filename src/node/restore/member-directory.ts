@@ -1,6 +1,6 @@
 /**
- * The last steps of making a folder that of a founder: its store is ready, and log, formation and identity follow, in
- * an order in which no node can start before all of it is durable.
+ * The last steps that make a data directory an initial member's. The store is ready; the log, the bootstrap record and
+ * the identity follow in an order that lets no node start before everything is durable.
  */
 
 import type { Clock } from '../../lib/clock.ts'
@@ -19,7 +19,7 @@ import type { Attempt } from './attempt.ts'
 import type { OfflineState } from './offline-state.ts'
 
 const LOOK_MS = 1_000
-/** Of nobody: others find the node by what it says of itself. */
+/** A placeholder. The others find the node at the address in its hello. */
 export const ADDRESS_UNKNOWN = '0.0.0.0:9090'
 
 export interface LogBeginning {
@@ -29,7 +29,7 @@ export interface LogBeginning {
   readonly attempt: Attempt
 }
 
-/** The log begins behind what the store holds, as behind an installed snapshot: entries of before are void (R10). */
+/** Starts the log after the store's state, as after a Raft snapshot install: earlier entries are void (R10). */
 export function beginLog({ log, store, clock, attempt }: LogBeginning, done: Callback): void {
   const group = log.group(DEFAULT_GROUP)
   const snapshot = store.snapshot()
@@ -37,7 +37,7 @@ export function beginLog({ log, store, clock, attempt }: LogBeginning, done: Cal
   snapshot.release()
   const hardState = { term, votedFor: NO_PEER, commitIndex: index }
   let isDurable = false
-  // A log that finds no room waits for it.
+  // The log would wait forever for disk space.
   const watch = (): void => {
     if (isDurable || attempt.isOver) return
     if (log.status().spaceShort) attempt.fail(codedError('ENOSPC', 'there is no room for the log'))
@@ -55,7 +55,7 @@ export function beginLog({ log, store, clock, attempt }: LogBeginning, done: Cal
   log.flush()
 }
 
-/** What is open in a folder that is being made. */
+/** The open resources of a directory that is being built. */
 export interface OpenFolder {
   readonly state: OfflineState | null
   readonly log: Log | null
@@ -63,7 +63,7 @@ export interface OpenFolder {
   readonly trace?: ApplyTrace | null
 }
 
-/** Closes everything; each folder is locked until its files are closed, but for a log that waits for room. */
+/** Closes everything. Each directory stays locked until its files are closed, except a log that waits for space. */
 export function closeAll(folders: readonly OpenFolder[], done: () => void): void {
   const closing = folders.flatMap(({ state, log, lock, trace = null }): Step[] => [
     (next) => (trace === null ? next(null) : trace.close(() => next(null))),
@@ -75,8 +75,8 @@ export function closeAll(folders: readonly OpenFolder[], done: () => void): void
 }
 
 /**
- * Files of flushed tables lie in the data folder, unless --storage-root says otherwise, and belong to the former
- * cluster: they stay as they are, under another name. `done` gets the folder's path, '' when there is none.
+ * Renames the Parquet export, which belongs to the old cluster and is in the data directory unless --storage-root is
+ * set. `done` gets its new path, or '' if there is none.
  */
 export function setFilesAside(disk: Disk, folder: string, incarnation: string, done: Callback<string>): void {
   const to = `${folder}/storage-before-${incarnation.slice(0, 8)}`
@@ -89,7 +89,7 @@ export function setFilesAside(disk: Disk, folder: string, incarnation: string, d
   })
 }
 
-/** R8: the cluster of these founders exists. */
+/** R8: records that the cluster with these initial members exists. */
 export function formed(disk: Disk, folder: string, founders: readonly Member[]): Step {
   const members = sortedByName(founders)
   const record = { state: 'formed', clusterId: clusterIdOf(members), members } as const

@@ -1,6 +1,6 @@
 /**
- * A state that was some cluster's becomes the first of another one: with other members, and with numbers that no client
- * of the former cluster has seen. It counts as one entry more, of a later term, which is in no log.
+ * Turns the state of an old cluster into the first state of a new one, with other members and with counters that no
+ * client of the old cluster has seen. The change counts as one more entry of a later term, which is in no log.
  */
 
 import { TOKEN_KEYS } from '../../engine/accounts/token-keys.ts'
@@ -25,25 +25,25 @@ import type { Row } from '../../storage/store/types.ts'
 import type { Attempt } from './attempt.ts'
 import type { OfflineState } from './offline-state.ts'
 
-/** So far ahead of this machine's clock the former cluster may have been. */
+/** How far the old cluster may have been ahead of this machine's clock. */
 const AHEAD_MS = 3_600_000
 const LOOK_MS = 10
-/** Rows that are read together. */
+/** The number of rows read at once. */
 const STRETCH = 10_000
 
 export interface Beginning {
   readonly state: OfflineState
   readonly founders: readonly Member[]
-  /** Of the last entry. */
+  /** The index of the last entry. */
   readonly index: number
-  /** The highest that is known. */
+  /** The highest known term. */
   readonly term: number
   readonly clock: Clock
-  /** It fails when the manifest cannot be written. */
+  /** Aborted if the manifest cannot be written. */
   readonly attempt: Attempt
 }
 
-/** `done` when the manifest that holds it is durable. */
+/** Calls `done` when the manifest with the new state is durable. */
 export function beginAnew(beginning: Beginning, done: Callback): void {
   const { state, founders, index, term, clock, attempt } = beginning
   const until = (condition: () => boolean): Step => {
@@ -68,7 +68,7 @@ export function beginAnew(beginning: Beginning, done: Callback): void {
           const { key, value } = beginningRow(engine.tables.lastSeq)
           store.put(key, value)
         }
-        // Tokens of the former cluster open nothing here.
+        // The old cluster's tokens must not be valid here.
         store.put(TOKEN_KEYS, null)
         const conf = confOfVoters(founders.map(({ peerId }) => peerId))
         configuration.applied({ steps: [], members: founders }, conf)
@@ -86,7 +86,7 @@ export function beginAnew(beginning: Beginning, done: Callback): void {
   )
 }
 
-/** The rows of a table's files in the store: the files are the former cluster's. */
+/** Deletes the records of a table's exported files, which belong to the old cluster. */
 function forgetFiles(state: OfflineState, table: TableDefinition): Step {
   const { store } = state
   const { from, to } = TablePlaces.ofRecord(table.id, '').range(kinds.file)
@@ -101,7 +101,7 @@ function forgetFiles(state: OfflineState, table: TableDefinition): Step {
   return table.kind === 'user' ? (next) => steps([files, forgetOwners(state, table)], next) : files
 }
 
-/** Owners whose rows were in files have all of them to be written again. */
+/** Owners whose rows were exported must export all of them again. */
 function forgetOwners({ store }: OfflineState, table: TableDefinition): Step {
   const records = new OwnerRecords(table.id)
   const { from, to } = records.range('folder')

@@ -1,6 +1,7 @@
 /**
- * The state in a folder that no node runs on: the store, and the engine and the configuration at the same entry. Its
- * jobs and files fail it at once, where a node would try again: somebody waits who can make room.
+ * Offline state: the store, the engine and the configuration of a data directory without a running node, all at the
+ * same entry. Job and file errors are fatal at once, where a node would retry: an operator is waiting and can free
+ * space.
  */
 import { KvEngine } from '../../engine/engine.ts'
 import { CollectionIds, type Shape } from '../../engine/keyspace/collections/collection-ids.ts'
@@ -17,7 +18,7 @@ import type { Jobs } from '../../storage/jobs.ts'
 import { openStore } from '../../storage/store/store.ts'
 import { filePrefix } from '../node-storage.ts'
 
-/** Codes of the system for a full disk. */
+/** System error codes for a full disk. */
 const NO_ROOM = new Set<unknown>(['ENOSPC', 'EDQUOT'])
 
 export interface RebirthSeams {
@@ -35,12 +36,12 @@ export interface StateShape {
 
 export interface StateOptions extends StateShape {
   readonly seams: RebirthSeams
-  /** The data folder. */
+  /** The data directory. */
   readonly folder: string
   readonly identity: Identity
   /** The configuration before the first entry. */
   readonly founders: readonly Member[]
-  /** Of the log: an install that was not finished. */
+  /** The log's record of an unfinished Raft snapshot install. */
   readonly pendingInstall: Buffer | null
   readonly fail: (error: Error) => void
 }
@@ -48,11 +49,11 @@ export interface StateOptions extends StateShape {
 export interface OfflineState extends AppliedState {
   readonly engine: KvEngine
   readonly configuration: Configuration
-  /** What was found damaged, in the order of finding; what is whole goes on. */
+  /** The damage found so far, in order. Intact data remains usable. */
   readonly damage: readonly string[]
 }
 
-/** The engine is as the store's manifest says; load() does that again. */
+/** The engine starts at the state in the store's manifest. load() reloads it. */
 export function openState(options: StateOptions, done: Callback<OfflineState>): void {
   const { seams, folder, identity, founders, pendingInstall, fail } = options
   const damage: string[] = []
@@ -61,7 +62,7 @@ export function openState(options: StateOptions, done: Callback<OfflineState>): 
     folder: `${folder}/store`,
     filePrefix: filePrefix(identity),
     pendingInstall,
-    // Whoever fills it gives up by himself: a place for backups that hangs may come back.
+    // The caller decides when to give up, because a backup destination that hangs may recover.
     transferIdleMs: Number.POSITIVE_INFINITY,
     onFatal: fail,
     onDamage: (file: string, offset: number, what: string) =>
@@ -83,7 +84,7 @@ export function openState(options: StateOptions, done: Callback<OfflineState>): 
   })
 }
 
-/** Takes over what the store's manifest says. The error: only a later version of this program knows it (R7). */
+/** Loads the state in the store's manifest. Returns an error if only a later version can read it (R7). */
 export function load(state: AppliedState): Error | null {
   try {
     loadAppliedState(state)

@@ -1,4 +1,4 @@
-/** Where archived log ends for who wants a moment, whatever lies behind that. */
+/** Tests of point-in-time recovery: where the replay ends for a target time, whatever follows in the archive. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { codedError, errorCode } from '../../lib/coded-error.ts'
@@ -8,7 +8,7 @@ import type { OfflineState } from './offline-state.ts'
 import { ArchivedLog } from './point-in-time-recovery.ts'
 import type { EntryReplay } from './replay.ts'
 
-/** Runs one entry of the time 2000, behind which `code` is what the archive says; the answer's code. */
+/** Replays one entry with time 2000, after which the archive reports `code`. Returns the resulting error code. */
 function runUntil(untilMs: number, code: string): string {
   const entry = encodeEntry(1, 1, 5, EntryKind.commands, [encodeStamp(2_000)])
   const answers: [Error | null, readonly Entry[]][] = [

@@ -1,6 +1,6 @@
 /**
- * Runs what an archive of the log holds behind a backup, up to a time of people's clocks. What such a time means to an
- * entry may change with each tick, so the entries are looked at from tick to tick.
+ * Point-in-time recovery (PITR): replays the archived log after a backup, up to a target wall-clock time. A tick entry
+ * can change the mapping from log time to wall-clock time, so the entries are examined and applied from tick to tick.
  */
 
 import { must } from '../../lib/assert.ts'
@@ -14,14 +14,14 @@ import type { LogGroup } from '../../storage/log/types.ts'
 import type { OfflineState } from './offline-state.ts'
 import type { EntryReplay } from './replay.ts'
 
-/** Behind these errors nothing can follow what there is; they are mistakes only for who wants more. */
+/** These errors end the usable archive. They matter only if the target time has not been reached. */
 const ENDS = new Set(['GAP', 'OTHER_LOG'])
 
-/** A time was asked for that no entry of the archive has reached. */
+/** The target time is later than every entry in the archive. */
 export class TooLateError extends Error implements CodedError {
   override readonly name = 'TooLateError'
   readonly code = 'TOO_LATE'
-  /** Of the newest entry that there is. */
+  /** The time of the newest entry. */
   readonly timeMs: number
 
   constructor(timeMs: number) {
@@ -33,18 +33,18 @@ export class TooLateError extends Error implements CodedError {
 export interface ArchivedLogOptions {
   readonly state: OfflineState
   readonly archive: ArchivedEntries
-  /** Entries of later times are left out; Infinity: what there is without a gap. */
+  /** The target time. Infinity replays everything up to the first gap. */
   readonly untilMs: number
-  /** Of the state that is there. */
+  /** The time of the starting state. */
   readonly timeMs: number
 }
 
 export class ArchivedLog implements Pick<LogGroup, 'entries' | 'read'> {
   readonly #options: ArchivedLogOptions
   #entries: readonly Entry[] = []
-  /** How many of them were looked at. */
+  /** How many of #entries have been examined. */
   #seen = 0
-  /** Of the last entry that was taken, and its term. */
+  /** The time and the term of the last entry taken. */
   timeMs: number
   term = 0
 
@@ -71,7 +71,7 @@ export class ArchivedLog implements Pick<LogGroup, 'entries' | 'read'> {
     return this.#entries.slice(low - first, high - first)
   }
 
-  /** Never asked for: entries() has them all. */
+  /** Never called, because entries() has them all. */
   read(_low: number, _high: number, _bytes: number, done: Callback<readonly Entry[]>): void {
     done(codedError('COMPACTED', 'these entries are gone'), [])
   }
@@ -91,7 +91,7 @@ export class ArchivedLog implements Pick<LogGroup, 'entries' | 'read'> {
     else this.run(replay, done)
   }
 
-  /** Takes entries up to the next tick; true when the next one is too late. */
+  /** Takes entries up to the next tick. Returns true if the next entry is after the target time. */
   #look(): boolean {
     for (let entry = this.#entries[this.#seen]; entry !== undefined; entry = this.#entries[this.#seen]) {
       const timeMs = this.#timeOf(entry)
@@ -103,7 +103,7 @@ export class ArchivedLog implements Pick<LogGroup, 'entries' | 'read'> {
     return false
   }
 
-  /** As clocks showed it; 0: it says none. */
+  /** The entry's wall-clock time; 0 if it has none. */
   #timeOf(entry: Entry): number {
     const { wallTime } = this.#options.state.engine
     const payload = entryPayload(entry)

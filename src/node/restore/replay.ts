@@ -1,6 +1,6 @@
 /**
- * Runs entries of a log through a state that no node runs on, as its node would have: the same applier, without clients
- * and without other nodes.
+ * Offline log replay: applies entries to an offline state with the same applier that a node uses, but without clients
+ * or peers.
  */
 import { internalCommands } from '../../engine/commands/command-table.ts'
 import { assert } from '../../lib/assert.ts'
@@ -130,7 +130,7 @@ export class EntryReplay {
     return NOOP
   }
 
-  /** What is damaged and needed stops the applier without a word. */
+  /** The applier stops silently when data that it needs is damaged. */
   #look(): void {
     const { clock, fail, state } = this.#options
     this.#timer?.cancel()
@@ -154,7 +154,7 @@ export class EntryReplay {
     clock.defer(() => waiting.done(null))
   }
 
-  /** What the entries of a cluster about itself mean to its commands; nobody leads it any more. */
+  /** Applies session and configuration entries as far as they affect commands. There is no Raft core here. */
   #applyOther(entry: Entry): void {
     const { engine, configuration } = this.#options.state
     const payload = entryPayload(entry)

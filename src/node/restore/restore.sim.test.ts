@@ -1,4 +1,4 @@
-/** A backup becomes a data folder from which a new cluster starts; whatever ends that before, no node does. */
+/** Tests of restore: a new cluster starts from the result, and no node starts from an interrupted restore. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { must } from '../../lib/assert.ts'
@@ -11,13 +11,13 @@ import type { SimSeams } from '../../testing/sim/node.ts'
 import { restoreInto } from './restore.ts'
 
 const KEYS = 100
-/** More than the files take that say whose folders these are. */
+/** More than the identity files need. */
 const IDENTITIES_BYTES = 4 * 1024
 const HANG_MS = 15 * 60_000
-/** Of a table, at a time. */
+/** The size of one read of an SSTable. */
 const PIECE_BYTES = 8 * 1024
 
-/** A node with keys, a hash and a lifetime, and a backup of it. */
+/** A node with keys, a hash and a TTL, and a backup of it. */
 function saved(): { cluster: SmallCluster; backup: CopiedBackup; source: Machine } {
   const cluster = new SmallCluster({ names: ['n1'] })
   const source = must(cluster.machines[0], 'machine')
@@ -87,7 +87,7 @@ test('founders that are restored together begin with one state, whenever an earl
   const before = cluster.world.eventCount
   restoreOn(emptyMachine(cluster, 'a'), backup, { nodes })
   const all = cluster.world.eventCount - before
-  // Above all the last steps, in which one folder after the other is finished.
+  // Concentrates on the last steps, which finish one directory after the other.
   for (let left = 1; left < all; left += 1 + Math.floor(left / 3)) {
     const machine = emptyMachine(cluster, 'a')
     const interruption = { events: all - left, end: left % 2 === 0 ? 'kill' : 'crash' } as const
@@ -194,7 +194,7 @@ test('what an interrupted restore has left takes no room from the next one', () 
     assert.equal(disk.usedBytes(), 0, 'a refusal leaves empty folders')
     disk.setCapacity(wanted + IDENTITIES_BYTES)
     interrupt()
-    // Its room comes back with its last reader.
+    // Its space is freed when its last reader closes it.
     const reader = cluster.world.spawn('reader')
     disk.mount(reader).open('/a/log/log-0000000001.seg', 'read', (error) => {
       assert.equal(error, null)

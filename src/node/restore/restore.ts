@@ -1,6 +1,6 @@
 /**
- * Makes data folders of a backup, from which a new cluster starts: a single node, or all founders at once. Until the
- * last step each folder says of itself that it is unfinished, so no node takes it for data, whenever this ends.
+ * Restore: builds data directories from a backup, for a new cluster of one node or of all initial members at once. Each
+ * directory is marked as unfinished until the last step, so no node starts from an interrupted restore.
  */
 import { ENGINE_LEVEL } from '../../engine/level.ts'
 import { stateFigures } from '../../engine/state-figures.ts'
@@ -32,31 +32,31 @@ import { EntryReplay, reportEarlierFailure, type SkipOptions } from './replay.ts
 import { type SkippedCommand, unmatchedError } from './skipped-commands.ts'
 import { clearFolder, discardRestore, requireEmpty, requireRoom, traceRemoved } from './target-directory.ts'
 
-/** What a folder takes beside its tables: log segments, and what is replayed. */
+/** The space that a directory needs besides its SSTables, for log segments and replayed entries. */
 const ROOM_BYTES = 64 * 1024 * 1024
 
 export interface RestoredNode {
-  /** '': as the node that the backup was read from. */
+  /** '' uses the name of the node that the backup was taken from. */
   readonly name: string
   readonly folder: string
-  /** Where the other nodes reach it; '': as the backup has it. */
+  /** Where the other nodes reach it. '' uses the address in the backup. */
   readonly peerAddress: string
 }
 
 export interface RestoreProgress {
   readonly what: 'tables' | 'log' | 'copies'
-  /** Bytes, or of the log entries; `total` 0: not known. */
+  /** In bytes, or in entries for the log. `total` is 0 if unknown. */
   readonly done: number
   readonly total: number
 }
 
 export interface RestoreOptions extends StateShape, SkipOptions {
   readonly backup: BackupSource & StateSource
-  /** What was logged behind the backup; null: the backup alone. */
+  /** The archived log after the backup, for point-in-time recovery; null restores the backup alone. */
   readonly entries: ArchivedEntries | null
-  /** Entries up to this time of people's clocks; Infinity: all that there are without a gap. */
+  /** The target wall-clock time. Infinity replays everything up to the first gap. */
   readonly untilMs: number
-  /** The founders of the new cluster; each folder is empty or does not exist. */
+  /** The initial members of the new cluster. Each directory must be empty or absent. */
   readonly nodes: readonly RestoredNode[]
   readonly seams: RebirthSeams
   readonly onProgress?: (progress: RestoreProgress) => void
@@ -64,14 +64,14 @@ export interface RestoreOptions extends StateShape, SkipOptions {
 
 export interface Restored {
   readonly clusterId: string
-  /** The last entry that was taken, and its time as clocks showed it; NaN: an earlier call took it. */
+  /** The last restored entry and its wall-clock time, which is NaN if an earlier call restored it. */
   readonly index: number
   readonly timeMs: number
   readonly revision: number
   /** In all databases, and in all SQL tables. */
   readonly keys: number
   readonly rows: number
-  /** Of the nodes, in their order. */
+  /** The names of the nodes, in order. */
   readonly names: readonly string[]
   readonly skipped: readonly SkippedCommand[]
 }
@@ -102,13 +102,13 @@ export function restoreInto(options: RestoreOptions, done: Callback<Restored>): 
   })
 }
 
-/** A folder that is being made. */
+/** A data directory that is being built. */
 interface Made {
   readonly folder: string
   readonly identity: Identity
   readonly self: Member
   lock: FolderLock | null
-  /** What is in the folder is this restore's, and may go. */
+  /** The directory's contents belong to this restore and may be deleted. */
   isOwn: boolean
   state: OfflineState | null
   log: Log | null
@@ -157,7 +157,7 @@ class Restoring {
     this.#attempt.run(
       [
         ...each((made, next) => this.#take(made, next)),
-        // All may lie on one disk, which was full of what is gone now.
+        // Only after all are cleared: they may share a disk that was full of an earlier attempt's files.
         ...each((made, next) => this.#begin(made, next)),
         ...each((made, next) => this.#open(made, next)),
         (next) => this.#fill(filled, next),
@@ -200,7 +200,7 @@ class Restoring {
     return codedError('UNSUPPORTED', `${what}; ${known}: restore with that version`)
   }
 
-  /** From here on nobody else uses the folder. What an earlier attempt has left there is gone. */
+  /** Locks the directory and removes what an earlier attempt has left there. */
   #take(made: Made, done: Callback): void {
     const { disk } = this.#options.seams
     const { folder } = made
@@ -223,10 +223,10 @@ class Restoring {
     )
   }
 
-  /** From here on no node starts in the folder. */
+  /** From here on no node starts in the directory. */
   #begin({ folder, identity }: Made, done: Callback): void {
     const { seams } = this.#options
-    // Nobody can tell whether they lie on one disk.
+    // There is no way to tell whether they share a disk.
     const wanted = this.#made.length * (this.#bytes + ROOM_BYTES)
     requireRoom(seams, folder, wanted, (error) => {
       if (error === null) writeIdentity(seams.disk, folder, identity, done)
@@ -256,7 +256,7 @@ class Restoring {
     })
   }
 
-  /** The first folder gets the backup, what was logged behind it, and begins anew. */
+  /** Fills the first directory: the backup, then the archived log, then the switch to a new cluster. */
   #fill(made: Made, done: Callback): void {
     const { backup, seams } = this.#options
     const state = must(made.state, 'state')
@@ -269,7 +269,7 @@ class Restoring {
         (next) => this.#replayEntries(state, must(made.trace, 'trace'), next),
         (next) => next(unmatchedError(this.#options.skips ?? [], this.#replay?.skipped ?? [])),
         (next) => {
-          // What has run out since stays gone, by the clock of whoever restores (docs/time.md).
+          // Keys that have expired since, by this machine's clock, stay expired (docs/time.md).
           engine.beginEntry(engine.wallTime.toLog(seams.clock.wallMs()))
           const { clock } = seams
           beginAnew(
@@ -289,7 +289,7 @@ class Restoring {
     )
   }
 
-  /** An attempt that was killed has left its trace in the folder. */
+  /** An attempt that was killed has left its trace in the directory. */
   #openTrace(made: Made, done: Callback): void {
     const range = { applied: this.#index, last: Number.POSITIVE_INFINITY }
     openApplyTrace({ ...this.#options.seams, folder: made.folder, ...range }, (trace) => {
@@ -322,7 +322,7 @@ class Restoring {
     })
   }
 
-  /** A further founder begins with the same state, from the first one's folder. */
+  /** Copies the state from the first directory to that of another initial member. */
   #copy(from: Made, to: Made, done: Callback): void {
     const source = must(from.state, 'state').store
     const state = must(to.state, 'state')
@@ -356,7 +356,7 @@ class Restoring {
     )
   }
 
-  /** From the first of these on the cluster exists: nothing of it goes any more. */
+  /** Once the first directory is finished the cluster exists, and none of its data may be deleted. */
   #finish({ folder, identity }: Made, done: Callback): void {
     for (const made of this.#made) made.isOwn = false
     writeIdentity(this.#options.seams.disk, folder, finished(identity), done)
@@ -370,7 +370,7 @@ class Restoring {
     }
   }
 
-  /** What failed leaves nothing but empty folders. */
+  /** Releases the locks. A failed restore leaves only empty directories. */
   #release(isFailed: boolean, done: () => void): void {
     const { disk } = this.#options.seams
     const left = this.#made.filter(({ isOwn }) => isFailed && isOwn)

@@ -1,4 +1,4 @@
-/** Recovery and restore of a log with a command that throws whenever it is executed. */
+/** Tests of unsafe recovery and restore with a command that throws whenever it is executed. */
 import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'
 import { KvEngine } from '../../engine/engine.ts'

@@ -28,7 +28,7 @@ const KEY_BYTES_SHOWN = 64
 export interface SkippedCommand extends LogPosition {
   /** The wall-clock time of its entry. */
   readonly timeMs: number
-  /** '': root, or the cluster itself. */
+  /** '' for root and for the cluster's own commands. */
   readonly user: string
   readonly database: number
   readonly bytes: number

@@ -1,4 +1,4 @@
-/** What the folder of a member holds, read before anybody decides to make a cluster of its own of it. */
+/** The survey before an unsafe recovery: what a member's data directory holds, for the operator to confirm. */
 import { type Entry, EntryKind, entryPayload } from '../../protocol/entry.ts'
 import type { Member } from '../../protocol/members.ts'
 import { decodeStamp } from '../../protocol/runs.ts'
@@ -19,20 +19,20 @@ export interface Survey {
   readonly node: string
   readonly clusterId: string
   readonly role: Role
-  /** By the last entry that is here, without this node. */
+  /** The other members, according to this node's log. */
   readonly others: readonly Member[]
-  /** The last entry, and its time as clocks showed it; NaN: it is not known. */
+  /** The last entry. `lastMs` is its wall-clock time, or NaN if unknown. */
   readonly lastIndex: number
-  /** Of several members the one with the highest has most; of those with the same, the one with the last entry. */
+  /** The member with the highest last term has the most data. The last index breaks ties. */
   readonly lastTerm: number
   readonly lastMs: number
-  /** Entries up to here it knew to be on a majority. */
+  /** The node knew that the entries up to here were committed. */
   readonly commitIndex: number
 }
 
-/** What the log says behind the state, which has not reached its end yet. */
+/** What the log's unapplied entries add to the stored state. */
 export interface LogEnd {
-  /** As a start would take it: by the entries that are known to be committed. */
+  /** The configuration as startup would compute it, from the entries known to be committed. */
   readonly configuration: Configuration
   readonly stampMs: number
 }

@@ -1,6 +1,6 @@
 /**
- * The folder that a restore writes to: an empty one, or one in which a restore did not come to its end. Whatever else
- * is in a folder is somebody's, and stays.
+ * The target directory of a restore. It must be empty or hold an unfinished restore; any other contents belong to
+ * someone else and are never deleted.
  */
 import type { Clock } from '../../lib/clock.ts'
 import { codedError, errorCode } from '../../lib/coded-error.ts'
@@ -9,20 +9,20 @@ import { readIdentity } from '../../storage/data-folder.ts'
 import type { Callback, Disk } from '../../storage/disk.ts'
 import { inTurn, type Step, steps } from '../../storage/steps.ts'
 
-/** What locks leave, a write that power ended, and what file systems have in their roots. */
+/** Leftovers of locks and of a write cut off by a power loss, and what file systems keep in their roots. */
 const NOTHING = /^(lock-.*|LOCK-.*|IDENTITY\.tmp|lost\+found)$/
-/** Folders that a restore makes in a data folder. */
+/** The subdirectories that a restore creates. */
 export const RESTORED_PARTS: readonly string[] = ['store', 'log']
 
 const ROOM_WAIT_MS = 10_000
 const ROOM_LOOK_MS = 500
 
-/** Whether it counts as nothing in a folder. */
+/** Whether a directory with this entry still counts as empty. */
 export function isNothing(name: string): boolean {
   return NOTHING.test(name)
 }
 
-/** The error is NOT_EMPTY when there is anything that no restore has left. */
+/** Fails with NOT_EMPTY if the directory holds anything other than the leftovers of a restore. */
 export function requireEmpty(disk: Disk, folder: string, done: Callback): void {
   disk.list(folder, (error, names) => {
     if (error !== null) return done(error)
@@ -46,7 +46,7 @@ export function requireEmpty(disk: Disk, folder: string, done: Callback): void {
   })
 }
 
-/** How much is in all folders together. What a restore that failed has left is empty. */
+/** The total number of entries in the directories. Those that a failed restore leaves are empty. */
 function countIn(disk: Disk, folders: readonly string[], done: (count: number) => void): void {
   let count = 0
   const look = (folder: string, next: Callback): void =>
@@ -57,10 +57,7 @@ function countIn(disk: Disk, folders: readonly string[], done: (count: number) =
   inTurn(folders, look, () => done(count))
 }
 
-/**
- * The error is ENOSPC when so many bytes do not fit. Some file systems take seconds to give back the room of files that
- * were removed.
- */
+/** Fails with ENOSPC if the bytes do not fit. Some file systems take seconds to free the space of removed files. */
 export function requireRoom(
   { disk, clock }: { readonly disk: Disk; readonly clock: Clock },
   folder: string,
@@ -78,13 +75,13 @@ export function requireRoom(
   look()
 }
 
-/** Removes what an unfinished restore has written; the folder goes on to say that it is one. */
+/** Removes what an unfinished restore has written, but keeps the unfinished mark. */
 export function clearFolder(disk: Disk, folder: string, done: Callback): void {
   const parts = RESTORED_PARTS.map((part) => clearPart(disk, `${folder}/${part}`))
   steps([...parts, removed(disk, `${folder}/formation`)], done)
 }
 
-/** The same, and at the end the folder says nothing any more. */
+/** Like clearDirectory(), but removes the mark as well. */
 export function discardRestore(disk: Disk, folder: string, done: Callback): void {
   steps(
     [

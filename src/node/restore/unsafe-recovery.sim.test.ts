@@ -1,4 +1,4 @@
-/** A member whose cluster lost its majority for good becomes a cluster of its own, with everything that it had. */
+/** Tests of unsafe recovery: after a permanent loss of quorum, one member becomes a cluster with all its data. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { TokenKey } from '../../engine/accounts/token-keys.ts'
@@ -16,17 +16,17 @@ const KEYS = 40
 
 interface Killed {
   readonly cluster: SmallCluster
-  /** The one of which a cluster is to be made: the only machine that startAll() starts. */
+  /** The member to recover, and the only machine that startAll() starts. */
   readonly survivor: Machine
   readonly others: readonly Machine[]
 }
 
-/** Three nodes that were killed at once behind the answer to the last of some writes. */
+/** Three nodes that were killed together right after the last of some writes was acknowledged. */
 function killed(seed = 11): Killed {
   const cluster = new SmallCluster({ seed })
   for (let i = 0; i < KEYS; i++) cluster.run(cluster.leader, ['set', `k${i}`, `${i} `.repeat(100)])
   for (const machine of cluster.machines) machine.kill()
-  // Whoever would be elected has all that was acknowledged.
+  // The node that would win an election has all acknowledged writes.
   const sizes = cluster.machines.map((machine) => lastIndexOf(machine))
   const survivor = must(cluster.machines[sizes.indexOf(Math.max(...sizes))], 'machine')
   const others = cluster.machines.filter((machine) => machine !== survivor)
@@ -206,7 +206,7 @@ test('the first flush of the new cluster writes all rows of all users again', ()
   cluster.machines.splice(0, 2, survivor)
   assert.notEqual(recoverOn(survivor), null)
   cluster.startAll()
-  // With the deletion, which is remembered.
+  // Includes the tombstone of the deleted row.
   assert.equal(written(), 4)
   assert.match(String(run('STORAGE FLUSH TABLE notes')), /skipped/)
 })
@@ -260,7 +260,7 @@ function namesIn(machine: Machine): string[] {
   return peers.map(({ member }) => member.name)
 }
 
-/** The last step was done, and nobody was told. */
+/** The last step completed without being reported. */
 function isAlone(machine: Machine): boolean {
   try {
     recoverOn(machine, () => false)

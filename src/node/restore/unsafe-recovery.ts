@@ -1,8 +1,8 @@
 /**
- * Makes a cluster of its own of one member whose cluster has lost its majority for good. Everything in its log is
- * taken, committed or not: what was acknowledged may be beyond the commit index that it knew. From the first change on
- * IDENTITY says that the folder is unfinished, and the same call goes on from whatever an earlier one has left.
- * Commands that crash every node can be left out (R21).
+ * Unsafe recovery (`kvorum recover`): turns one member into a single-node cluster after a permanent loss of quorum. It
+ * applies the whole log, committed or not, because acknowledged writes may lie beyond the commit index that the member
+ * knew. From the first change on, IDENTITY marks the directory as unfinished, and repeating the call resumes the work.
+ * Commands that crash every node can be skipped (R21).
  */
 
 import { ENGINE_LEVEL } from '../../engine/level.ts'
@@ -41,11 +41,11 @@ import { traceRemoved } from './target-directory.ts'
 export interface RecoverOptions extends StateShape, SkipOptions {
   readonly folder: string
   readonly seams: RebirthSeams
-  /** Asked before anything is changed; false leaves all as it is. Not asked when an earlier call goes on. */
+  /** Called before anything is changed; false cancels. Not called when an earlier recovery is resumed. */
   readonly confirm: (survey: Survey, answer: (isWanted: boolean) => void) => void
-  /** Asked before any command is left out, also when an earlier call goes on. */
+  /** Called before any command is skipped, also when an earlier recovery is resumed. */
   readonly confirmSkips?: (commands: readonly SkippedCommand[], answer: (isWanted: boolean) => void) => void
-  /** Entries that were applied, of those that are to be. */
+  /** Reports the number of entries applied, and their total. */
   readonly onProgress?: (done: number, total: number) => void
 }
 
@@ -55,9 +55,9 @@ export interface Recovered {
   /** The last entry of the old cluster that it has. */
   readonly index: number
   readonly revision: number
-  /** Where the files of flushed tables are now; '': there were none. */
+  /** The new path of the Parquet export; '' if there was none. */
   readonly filesIn: string
-  /** Places that are damaged, and were not needed for this. */
+  /** Damaged data that the recovery did not need. */
   readonly damage: readonly string[]
   readonly skipped: readonly SkippedCommand[]
 }
@@ -70,7 +70,7 @@ export function recoverFolder(options: RecoverOptions, done: Callback<Recovered>
   new Recovery(options).run(done)
 }
 
-/** What is open and known once the folder has been read. */
+/** What is open and known once the directory has been read. */
 interface Opened {
   readonly log: Log
   readonly state: OfflineState
@@ -82,7 +82,7 @@ class Recovery {
   readonly #options: RecoverOptions
   readonly #attempt = new Attempt()
   #lock: FolderLock | null = null
-  /** As it was found, and as it will be while this is under way. */
+  /** The identity that was found, and the one that the directory has during the recovery. */
   #former: Identity | null = null
   #identity: Identity | null = null
   #parts: ReadParts = { formation: null, manifest: null }
@@ -121,7 +121,7 @@ class Recovery {
     return must(this.#identity, 'identity')
   }
 
-  /** An earlier call has begun: who is in the folder is told no more, but all that matters is there. */
+  /** An earlier call has begun. The old identity is gone, but everything that is needed remains. */
   get #goesOn(): boolean {
     return this.#former?.unfinished?.command === 'recover'
   }
@@ -165,7 +165,7 @@ class Recovery {
       ...seams,
       folder: `${folder}/log`,
       onFatal: this.#attempt.fail,
-      // Told by the state as well: applying stops there.
+      // The replay reports damage too, because applying stops there.
       onDamage: () => {},
       engineLevelMax: ENGINE_LEVEL,
       judge: (found: FoundGroup) => (this.#goesOn ? null : this.#judge(found)),
@@ -210,7 +210,7 @@ class Recovery {
     })
   }
 
-  /** Where it was, under its old name: with a new incarnation it is another peer. */
+  /** It keeps its name and address. The new incarnation makes it a different peer. */
   #founder({ configuration }: LogEnd): Member {
     const identity = this.#known
     return selfMember({ identity }, configuration.named(identity.node)?.peerAddress ?? ADDRESS_UNKNOWN)
@@ -231,7 +231,7 @@ class Recovery {
     const { log, state } = must(this.#opened, 'folder')
     const group = log.group(DEFAULT_GROUP)
     const applied = state.store.manifestIndex
-    // An earlier call may have come past some of them.
+    // An earlier call may already have passed some of them.
     const skips = (this.#options.skips ?? []).filter(({ index }) => !this.#goesOn || index > applied)
     const indexes = [...new Set(skips.map(({ index }) => index))].sort((a, b) => a - b)
     const find = (index: number, next: Callback): void =>
@@ -276,7 +276,7 @@ class Recovery {
     this.#options.confirm(survey, (isWanted) => done(isWanted ? null : declined()))
   }
 
-  /** The state with all of the log becomes the first of the new cluster, unless it is that already. */
+  /** Applies the whole log and makes the result the first state of the new cluster, unless that is done already. */
   #begin(done: Callback): void {
     const { seams, onProgress } = this.#options
     const { log, state, self } = must(this.#opened, 'folder')

@@ -1,4 +1,4 @@
-/** Waiting for the applied state: at once, in time, too late, and never for ever. */
+/** Tests of waiting for the applied state: ready at once, in time, too late, and at shutdown. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { AppliedWaiters } from './applied-waiters.ts'

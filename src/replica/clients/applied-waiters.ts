@@ -1,4 +1,7 @@
-/** What waits for the applied state to come somewhere: a revision, the end of an entry. Bounded, and never for ever. */
+/**
+ * Waiters for a condition of the applied state, such as a revision or an entry boundary. They are bounded in number and
+ * in time.
+ */
 import { limits } from '../../protocol/limits.ts'
 
 interface Waiter {
@@ -10,7 +13,7 @@ interface Waiter {
 export class AppliedWaiters {
   #waiting: Waiter[] = []
 
-  /** Calls `done` at once, behind an entry, or with false when the deadline (monotonic) has passed. */
+  /** Calls `done` at once or after an applied entry, or with false once the monotonic deadline has passed. */
   wait(isReady: () => boolean, deadlineMs: number, done: (inTime: boolean) => void): void {
     if (isReady()) return done(true)
     if (this.#waiting.length >= limits.pendingReads) return done(false)

@@ -1,4 +1,4 @@
-/** What a snapshot does to the clients of the node that it is installed on (R3, R13). */
+/** Tests of how installing a Raft snapshot affects the node's clients (R3, R13). */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { must } from '../../lib/assert.ts'

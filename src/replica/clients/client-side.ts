@@ -1,8 +1,8 @@
 /**
- * This node's clients: the origin of their writes and the gate of their linearizable reads, towards whichever node
- * leads (this one too). Knows the leader, asks it for this process's session (R13), and runs reads on the local state.
- * Its parts count time in which this process ran: a deadline that passed while it stood still says nothing of answers
- * that came meanwhile and were not looked at (R15).
+ * The client side of a replica, which is its gateway role: the write forwarder and the ReadIndex gate, both directed at
+ * the current leader (possibly this node). It asks the leader for this process's session (R13) and runs reads on the
+ * local state. Its parts count only time in which the process ran, because replies may be waiting unread when a
+ * deadline passes during a stall (R15).
  */
 
 import type { Engine } from '../../engine/types.ts'
@@ -21,15 +21,15 @@ import { ReadGate } from './reads.ts'
 import { Origin } from './write-forwarder.ts'
 
 /**
- * A session that was not opened in this time is asked for again, later when the leader is far away; doubled up to the
- * maximum, for each question may make an entry.
+ * The retry timeout of a session request, longer for a distant leader. It doubles, because each request may create an
+ * entry.
  */
 const SESSION_BACKOFF: Backoff = { initialMs: 200, maxMs: 3_200 }
 
-/** How the client side talks to the leader; each is false when it surely did not get there. */
+/** The client side's link to the leader. Each send returns false if the message certainly did not arrive. */
 export interface LeaderLink {
   forward(leader: PeerId, chunks: readonly Buffer[]): boolean
-  /** Much that was forwarded still waits on this node for its connection. */
+  /** Much forwarded data is still queued in this node's connection to the leader. */
   isCrowded(leader: PeerId): boolean
   ask(leader: PeerId, request: ReadRequest): boolean
   openSession(leader: PeerId): boolean
@@ -45,13 +45,13 @@ export interface ClientSideOptions {
   readonly slicedReplyBytes: number
   readonly transport: Pick<Transport, 'rttMs'>
   readonly hasQuorum: () => boolean
-  /** The monotonic clock at the making, as in every call below. */
+  /** The monotonic time at construction. `nowMs` is monotonic in every method too. */
   readonly nowMs: number
-  /** R12: the time of reads that nobody confirms. */
+  /** R12: the log time for stale reads. */
   readonly staleMs: () => number
   /** R15: the longest that anything waits here. */
   readonly holdMs: number
-  /** Asks for a flush at the end of this turn. */
+  /** Requests a flush at the end of this event-loop iteration. */
   readonly schedule: () => void
 }
 
@@ -104,7 +104,7 @@ export class ClientSide {
     this.adoptSession()
   }
 
-  /** Another leader, or another term: everything unresolved goes again. 0 = none is known. */
+  /** The leader or the term has changed, so everything unresolved is resent. 0 means that no leader is known. */
   setLeader(leader: PeerId): void {
     this.#leader = leader
     this.origin.setLeader(leader)
@@ -112,7 +112,7 @@ export class ClientSide {
     this.#askSessionAnew()
   }
 
-  /** Frames to `peer` take another connection from now on: those on the one before may be lost. */
+  /** Frames to `peer` use a new connection from now on, and those on the old one may be lost. */
   reconnected(peer: PeerId, lane: Lane): void {
     if (peer !== this.#leader) return
     if (lane === 'bulk') return this.origin.reconnected()
@@ -125,7 +125,7 @@ export class ClientSide {
     this.#sessionRetries = 0
   }
 
-  /** Once per turn: forwards writes, starts a read round. The milliseconds after which to call again, or 0. */
+  /** Once per iteration: forwards writes and starts a ReadIndex round. Returns the ms until the next call, or 0. */
   flush(nowMs: number): number {
     const ranMs = this.ranMs(nowMs)
     const waitMs = this.origin.flush(ranMs)
@@ -150,24 +150,24 @@ export class ClientSide {
     this.#sessionAskedMs = ranMs
   }
 
-  /** Of the way to the leader; NaN when it is this node, or not measured. */
+  /** The round-trip time to the leader; NaN if that is this node or was not measured. */
   get #rttMs(): number {
     return this.#options.transport.rttMs(this.#leader)
   }
 
-  /** Nothing of a client waits here. */
+  /** No client request is waiting here. */
   get isIdle(): boolean {
     const { origin, gate, runner } = this
     if (origin.session === 0 || origin.unresolvedCount > 0 || origin.heldCount > 0) return false
     return gate.waiting === 0 && !runner.isWaiting
   }
 
-  /** What the parts of this side take for the time. */
+  /** The clock of the client side: the time for which this process has actually run. */
   ranMs(nowMs: number): number {
     return this.#running.at(nowMs)
   }
 
-  /** R15: the end, in this side's time, of what begins at `nowMs` and has time until `deadlineMs`. */
+  /** R15: converts a monotonic deadline to the client side's clock, capped by the hold limit. */
   deadline(nowMs: number, deadlineMs: number): number {
     return this.ranMs(nowMs) + Math.min(deadlineMs - nowMs, this.#options.holdMs)
   }
@@ -185,7 +185,7 @@ export class ClientSide {
     if (session !== null) this.origin.sessionOpened(session)
   }
 
-  /** After a snapshot: what clients asked for and the snapshot contains is answered from the dedupe table (R13). */
+  /** After a Raft snapshot install, answers the pending writes that it contains from the dedupe table (R13). */
   resolveFromTable(index: number, nowMs: number): void {
     const replies = new Map<number, Buffer>()
     for (let sequence = this.origin.floor; sequence < this.origin.nextSequence; sequence++) {
@@ -195,7 +195,7 @@ export class ClientSide {
       if (reply !== 'missing') replies.set(sequence, reply)
       else this.#fetchReply(sequence, index, nowMs)
     }
-    // Only now: a write that is resolved has the reads behind it served, and those may be ahead of another one.
+    // Resolved last, because resolving a write serves the reads after it, which may precede another write.
     for (const [sequence, reply] of replies) this.origin.resolve(sequence, reply, index, this.ranMs(nowMs))
   }
 
@@ -208,7 +208,7 @@ export class ClientSide {
     }
   }
 
-  /** C18: a large reply is in the store, and what the store got in files is not in memory yet. */
+  /** C18: a large reply is kept in the store, and the received SSTables are not in memory yet. */
   #fetchReply(sequence: number, index: number, nowMs: number): void {
     const { engine, store } = this.#options
     store.fetch(engine.missedKeys, [], (error, pin) => {
@@ -219,13 +219,13 @@ export class ClientSide {
     })
   }
 
-  /** Reads ahead of a write that a snapshot brought: the state they were to see was never here (R3). */
+  /** Refuses reads that precede a write in a Raft snapshot: the state they should see never existed here (R3). */
   #refusePassed(reads: readonly PendingRead[]): void {
     const reply = errorCodeReply('NOT_READY', 'its state was replaced by a newer one')
     for (const read of reads) answerRead(read, reply, 'NOT_READY')
   }
 
-  /** Answers everything that is left, truthfully. */
+  /** Answers all remaining requests with their true outcome. */
   stop(): void {
     this.origin.abandon()
     this.gate.close()

@@ -1,4 +1,4 @@
-/** Commands that come before a node is a member: how long they wait, and in which order they go on. */
+/** Tests of commands that arrive before a node is a member: how long they wait, and their order. */
 import assert from 'node:assert/strict'
 import { beforeEach, test } from 'node:test'
 import { type ExecuteOptions, ROOT, type Session } from '../../api/execute.ts'

@@ -1,7 +1,6 @@
 /**
- * Commands for a node that has just started and is not a member of its cluster yet: its nodes find each other in a
- * moment, so they wait for that as others wait for a leader (R15). Later on, who is missing stays missing, and they
- * are refused.
+ * A queue for commands that arrive after startup but before the node is a member. Bootstrap usually takes a moment, so
+ * they wait as they would for a leader (R15). If it takes longer, some node is really missing and they are refused.
  */
 
 import type { ExecuteDone, ExecuteOptions } from '../../api/execute.ts'
@@ -28,7 +27,7 @@ export class EarlyCommands {
   #bytes = 0
   #timer: Timer | null = null
 
-  /** Nothing waits for longer than `holdMs` from now on; `why` says what the node lacks. */
+  /** No command waits beyond `holdMs` from now. `why` gives the reason for refusals. */
   constructor(clock: Clock, holdMs: number, why: () => string | undefined) {
     this.#clock = clock
     this.#why = why
@@ -46,7 +45,7 @@ export class EarlyCommands {
     this.#timer ??= this.#clock.setTimer(TICK_MS, () => this.#tick())
   }
 
-  /** Gives all that waits, in its order, to `execute`, which refuses what is late or nobody's. */
+  /** Passes all waiting commands in order to `execute`, which refuses those that are late or abandoned. */
   release(execute: Execute): void {
     this.#timer?.cancel()
     this.#timer = null

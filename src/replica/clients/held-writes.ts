@@ -1,6 +1,4 @@
-/**
- * Writes that their node has not forwarded yet, oldest first, and since when they could be.
- */
+/** The queue of writes that this node has not forwarded yet, oldest first. */
 import { assert, must } from '../../lib/assert.ts'
 import { limits } from '../../protocol/limits.ts'
 import type { Gathering } from '../batching.ts'
@@ -12,7 +10,7 @@ export class HeldWrites {
   /** The first slot with a write. */
   #head = 0
   #bytes = 0
-  /** Since when the oldest one could have left; null = none could. */
+  /** Since when the oldest write could have been sent; null if none could. */
   #sinceMs: number | null = null
 
   get count(): number {
@@ -28,10 +26,10 @@ export class HeldWrites {
     this.#bytes += write.encoded.length
   }
 
-  /** The oldest one; only while there are any. */
+  /** Removes the oldest write. The queue must not be empty. */
   shift(): PendingWrite {
     const write = must(this.#writes[this.#head], 'held write')
-    // The slot itself stays until all are empty: not while more comes than leaves.
+    // The slot remains until all are empty, which does not happen while writes arrive faster than they leave.
     this.#writes[this.#head++] = null
     this.#bytes -= write.encoded.length
     if (this.#head === this.#writes.length) {
@@ -51,14 +49,14 @@ export class HeldWrites {
     return writes
   }
 
-  /** Some of what takeAll() gave: they stand before what came meanwhile. */
+  /** Returns some of the writes from takeAll() to the front of the queue. */
   putBack(writes: readonly PendingWrite[]): void {
     if (writes.length === 0) this.#sinceMs = null
     this.#writes = [...writes, ...this.#writes]
     for (const write of writes) this.#bytes += write.encoded.length
   }
 
-  /** Milliseconds until they leave although nothing happens; 0 = now. */
+  /** How many more ms the writes should wait for group commit; 0 sends them now. */
   waitMs(gathering: Gathering, nowMs: number): number {
     this.#sinceMs ??= nowMs
     const waitMs = gathering.waitMs(this.count, nowMs - this.#sinceMs, nowMs)

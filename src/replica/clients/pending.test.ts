@@ -1,4 +1,4 @@
-/** R3 on one connection: a read waits for the newest unresolved write ahead of it, whatever became of others. */
+/** Tests of R3 on one connection: a read waits for the newest unresolved write before it. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { OK_REPLY } from '../../protocol/reply.ts'

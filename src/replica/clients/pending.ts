@@ -1,6 +1,6 @@
 /**
- * What waits on a node between execute() and its answer: client sessions, their writes and their reads. Plain records:
- * the origin (writes) and the read gate (reads) own the transitions.
+ * Pending requests: client sessions, with their writes and reads between execute() and the reply. These are plain
+ * records; the write forwarder and the ReadIndex gate own their transitions.
  */
 
 import type { Consistency, ExecuteDone, Session } from '../../api/execute.ts'
@@ -11,7 +11,7 @@ import { type Command, encodeCommand } from '../../protocol/commands.ts'
 import type { ErrorCode } from '../../protocol/errors.ts'
 import { errorCodeReply } from '../../protocol/reply.ts'
 
-/** A session as the doors know it, with what keeps its commands in order. */
+/** A frontend's session, with the state that keeps its commands in order. */
 export interface OrderedSession extends Session {
   /** The newest write of this session that is not resolved, or null. */
   newestWrite: PendingWrite | null
@@ -28,19 +28,19 @@ export interface PendingWrite {
   readonly session: OrderedSession | null
   /** The encoded command (protocol/commands.ts). */
   readonly encoded: Buffer
-  /** Of the client side (ClientSide.deadline). */
+  /** On the client side's clock (ClientSide.deadline). */
   readonly deadlineMs: number
   /** Once it has left this node it has no deadline (C14). */
   readonly awaitsOutcome?: boolean
   /** Null once answered. */
   done: ExecuteDone | null
-  /** 0 until it is first forwarded; then its place in this node's replicated session, for good. */
+  /** Its permanent sequence number in this node's replicated session; 0 until it is first forwarded. */
   sequence: number
-  /** The write ahead of it on its connection that was unresolved when it came, or null. */
+  /** The preceding write on its connection that was unresolved when this one arrived, or null. */
   previous: PendingWrite | null
-  /** Reads ahead of it on its connection that were unanswered when it came: served right before it applies (R3). */
+  /** Earlier reads on its connection that were unanswered when it arrived. Served just before it applies (R3). */
   readonly readsBefore: readonly PendingRead[] | null
-  /** Reads behind it on its connection whose round is confirmed and that only wait for this write. */
+  /** Later reads on its connection whose ReadIndex round is confirmed and that wait only for this write. */
   readsAfter: PendingRead[] | null
 }
 
@@ -48,19 +48,19 @@ export interface PendingRead {
   readonly session: OrderedSession
   readonly command: Command
   readonly consistency: Consistency
-  /** Of the client side (ClientSide.deadline). */
+  /** On the client side's clock (ClientSide.deadline). */
   readonly deadlineMs: number
   /** Null once answered. */
   done: ExecuteDone | null
-  /** The last write ahead of it on its connection, or null. */
+  /** The last write before it on its connection, or null. */
   readonly after: PendingWrite | null
   /** The read's time: the leader's log clock when its round was confirmed (R12). */
   nowMs: number
-  /** Of the account that asks; null: root. */
+  /** The ACL rules of the reader's account; null for root. */
   readonly rules: AclRules | null
 }
 
-/** Behind the newest write of its session. */
+/** Creates a read that is ordered after the newest write of its session. */
 export function beginRead(given: Omit<PendingRead, 'after' | 'nowMs'>): PendingRead {
   const { session, command, consistency, rules, deadlineMs, done } = given
   const read = {
@@ -100,21 +100,21 @@ export function answerWrite(write: PendingWrite, reply: Buffer, error: ErrorCode
   const done = write.done
   if (done === null) return
   write.done = null
-  // A refused write may be answered before those ahead of it.
+  // A refused write may be answered before earlier ones.
   write.previous = unresolved(write.previous)
   const session = write.session
   if (session !== null && session.newestWrite === write) session.newestWrite = write.previous
   done({ reply, error })
 }
 
-/** `write` or else the newest write ahead of it on its connection that is not resolved; null when there is none. */
+/** The newest unresolved write among `write` and those before it on its connection, or null. */
 function unresolved(write: PendingWrite | null): PendingWrite | null {
   let at = write
   while (at !== null && at.done === null) at = at.previous
   return at
 }
 
-/** True when `read` must wait for a write ahead of it on its connection (R3): it will be given back with that one. */
+/** True if `read` must wait for an earlier write of its connection (R3), whose resolution then releases it. */
 export function waitsForWrite(read: PendingRead): boolean {
   assert(read.done !== null, 'A read that was answered is to wait for a write')
   const write = unresolved(read.after)

@@ -1,4 +1,4 @@
-/** Reads of ranges: a page of keys is of one moment, whatever is applied while the store loads it. */
+/** Tests of range reads: a page of keys shows one state, whatever is applied while the store loads it. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { must } from '../../lib/assert.ts'

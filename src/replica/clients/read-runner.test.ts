@@ -1,4 +1,4 @@
-/** The read runner: misses, reads that wait for a tick (R12), and who is told that a read was answered. */
+/** Tests of the read runner: misses, reads that wait for a tick (R12), and completion callbacks. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { stateCommand } from '../../engine/kv/kv-command.ts'

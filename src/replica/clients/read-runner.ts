@@ -1,6 +1,7 @@
 /**
- * Runs reads on this node's applied state once their conditions hold: fetches what misses and runs them again, waits
- * for a tick when a key is due by the read's time but not by the applied stamp (R12).
+ * Read runner: executes reads on this node's applied state once their conditions hold. After a miss it fetches the data
+ * and runs the read again. If a key has expired by the read's time but not by the applied stamp, the read waits for a
+ * tick entry (R12).
  */
 
 import type { LongOrderRead } from '../../engine/keyspace/collections/long-order-read.ts'
@@ -17,7 +18,7 @@ import { answerMs } from '../../transport/timing.ts'
 import type { SlicedQueue } from '../time-slice.ts'
 import { answerRead, type PendingRead, refuseRead, sweepReads } from './pending.ts'
 
-/** A tick that has not come for this long is asked for again, later when the leader is far away. */
+/** A tick is requested again after this time, or later if the leader is distant. */
 const TICK_MS = 250
 
 export interface ReadRunnerOptions {
@@ -27,9 +28,9 @@ export interface ReadRunnerOptions {
   readonly queue: Pick<SlicedQueue, 'hasTime' | 'push'>
   /** C13: what the replies of all reads that run in time slices may take together. */
   readonly slicedReplyBytes: number
-  /** R12: the time of reads that nobody confirms. */
+  /** R12: the log time for stale reads. */
   readonly staleMs: () => number
-  /** Of the way to the leader; NaN when it is not known. */
+  /** The round-trip time to the leader; NaN if unknown. */
   readonly rttMs: () => number
   /** Calls back once no entry is half applied, or with false at the deadline. */
   readonly atBoundary: (deadlineMs: number, done: (inTime: boolean) => void) => void
@@ -40,11 +41,11 @@ export interface ReadRunnerOptions {
 export class ReadRunner {
   readonly #options: ReadRunnerOptions
   #waitingForTick: PendingRead[] = []
-  /** Those for which the store reads something, and those that wait for a time slice. */
+  /** The reads that wait for the store or for a time slice. */
   readonly #fetching = new Set<PendingRead>()
-  /** Those that are told of a pinned state; true when a write behind them on their connection was applied since. */
+  /** The reads that run on a pinned read snapshot; true once a later write of their connection has been applied. */
   readonly #pinned = new Map<PendingRead, boolean>()
-  /** What the replies of those that run in time slices take so far. */
+  /** The total size so far of the replies of reads that run in time slices. */
   #slicedBytes = 0
   #tickAskedMs = Number.NEGATIVE_INFINITY
 
@@ -70,9 +71,9 @@ export class ReadRunner {
   }
 
   /**
-   * Serves a read right before a write of its connection applies. The time is that entry's stamp: no tick can be due.
-   * False when `answered` will be called later. What is told of a pinned state is told of one without the write, and
-   * goes on: all at once it could take longer than the leader may be silent.
+   * Serves a read just before a write of its connection applies, at that entry's stamp, so no tick can be needed.
+   * Returns false if `answered` will be called later. A read that runs on a pinned read snapshot does not see the write
+   * and simply continues: finishing it at once could take longer than the leader may be silent.
    */
   serveNow(read: PendingRead, answered: () => void): boolean {
     if (this.#pinned.has(read)) {
@@ -106,8 +107,8 @@ export class ReadRunner {
   }
 
   /**
-   * Another leader, whose time may be a little behind: nobody was told what the old one's hides, so what waits for its
-   * tick is to be confirmed anew.
+   * Takes the reads that wait for a tick, to be confirmed again by a new leader. Its log time may be slightly earlier,
+   * which is safe because no client has seen the expiry that the old leader's time implied.
    */
   takeWaiting(): PendingRead[] {
     const waiting = this.#waitingForTick.filter((read) => read.done !== null)
@@ -116,7 +117,7 @@ export class ReadRunner {
     return waiting
   }
 
-  /** Answers what waits for a tick or for the store, which may be closed before it has read everything. */
+  /** Refuses the reads that wait for a tick or for the store, which may close before it has read everything. */
   close(): void {
     for (const read of [...this.#waitingForTick, ...this.#fetching]) refuseRead(read, 'SHUTTING_DOWN')
     this.#waitingForTick = []
@@ -144,7 +145,7 @@ export class ReadRunner {
     this.#options.wantTick(read.nowMs)
   }
 
-  /** False when a tick is wanted first. */
+  /** Returns false if the read needs a tick first. */
   #run(read: PendingRead, nowMs: number, answered: (() => void) | null): boolean {
     const { engine, store } = this.#options
     if (isStateCommand(read.command) && nowMs > engine.stampMs && !isStale(read)) {
@@ -183,7 +184,7 @@ export class ReadRunner {
     return true
   }
 
-  /** In slices, on the state at the end of an entry. */
+  /** Runs a long read in time slices, on a read snapshot pinned at an entry boundary. */
   #readLong(read: PendingRead, long: LongRead | LongOrderRead): void {
     const { engine, store, atBoundary } = this.#options
     if (!store.canPin) {
@@ -194,7 +195,7 @@ export class ReadRunner {
     }
     const pinned = store.pin()
     this.#fetching.add(read)
-    // Nothing in an order expires: it is not read again for that.
+    // Nothing in an ordered collection expires, so such a read never has to be repeated for a tick.
     if (!('range' in long)) this.#pinned.set(read, false)
     let countedBytes = 0
     const goesOn = (): boolean => {
@@ -213,7 +214,7 @@ export class ReadRunner {
       if (isPassed && error !== null && errorCode(error) === 'GONE') return refuseRead(read, 'NOT_READY')
       if (error !== null && errorCode(error) !== 'GONE') this.#damaged(read)
       else if (error === null && (!long.needsTick || isStale(read))) answerRead(read, long.reply(), null)
-      // Unless the tick was applied meanwhile: nothing would wake the read.
+      // If the tick was applied meanwhile, nothing would wake the read.
       else if (error === null && read.nowMs > engine.stampMs) this.#waitForTick(read)
       else this.serve(read)
     })
@@ -233,7 +234,7 @@ export class ReadRunner {
     return read.done !== null
   }
 
-  /** A state may be read as a whole when no key in it is due by now and not by the applied stamp. */
+  /** The whole state may be read only if no key expires between the applied stamp and `nowMs`. */
   #settle(read: PendingRead, nowMs: number): void {
     const { engine, store } = this.#options
     const { from, to } = expiryRangeBetween(engine.stampMs, nowMs)
@@ -241,7 +242,7 @@ export class ReadRunner {
     store.fetchRange(from, to, 1, (error, rows) => {
       this.#fetching.delete(read)
       if (error !== null) this.#damaged(read)
-      // Unless the tick was applied meanwhile: nothing would wake the read.
+      // If the tick was applied meanwhile, nothing would wake the read.
       else if (rows.length > 0 && read.done !== null && nowMs > engine.stampMs) this.#waitForTick(read)
       else this.#run(read, engine.stampMs, null)
     })
@@ -252,7 +253,7 @@ export class ReadRunner {
   }
 }
 
-/** Gives a long read what it wants of the state, while anybody waits for it. */
+/** Feeds a long read the rows that it needs, as long as a client waits for it. */
 function giveRows(
   pinned: PinnedState,
   long: LongRead | LongOrderRead,
@@ -277,7 +278,7 @@ function giveRows(
   })
 }
 
-/** Nobody confirmed it: it may hide what the next leader shows once more. */
+/** No leader confirmed the read's time, so it may hide a key that the next leader shows again. */
 function isStale({ consistency }: PendingRead): boolean {
   return consistency === 'stale'
 }

@@ -1,4 +1,4 @@
-/** The read gate (R3): rounds, order behind writes, outcomes. */
+/** Tests of the ReadIndex gate (R3): rounds, ordering after writes, and outcomes. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { Command } from '../../protocol/commands.ts'

@@ -1,8 +1,8 @@
 /**
- * The read gate (R3): linearizable reads of this node's clients. Reads that were queued before a round leaves share it;
- * the leader confirms the round with its commit index; a read is served here once that index is applied here and the
- * last write ahead of it on its connection is resolved. Reads have no effect, so a round whose answer is late is asked
- * again; whichever answer comes first counts.
+ * ReadIndex on the gateway node (R3): the gate for linearizable reads of this node's clients. All reads that are queued
+ * before a ReadIndex round is sent share it. The leader confirms the round with its commit index
+ * (leader/read-index.ts). A read is served once that index is applied here and the preceding write of its connection is
+ * resolved. Reads have no effects, so a round that times out is repeated, and the first answer counts.
  */
 import { assert } from '../../lib/assert.ts'
 import { limits } from '../../protocol/limits.ts'
@@ -10,20 +10,20 @@ import { answerMs } from '../../transport/timing.ts'
 import type { ReadRequest, ReadResponse } from '../frames.ts'
 import { type PendingRead, refuseRead, waitsForWrite } from './pending.ts'
 
-/** Rounds on their way at once: reads that come meanwhile gather for the next one. */
+/** The most rounds in flight. Reads that arrive meanwhile are batched into the next one. */
 const ROUNDS = 2
-/** On a long way one more leaves when the newest is so old: a read waits for its own round, not for those before. */
+/** With a long round trip, another round starts after this time, so that a read waits only for its own round. */
 const SPACING_MS = 10
-/** A round without an answer for this long is asked again, later when the leader is far away. */
+/** A round is repeated after this time without an answer, or later if the leader is distant. */
 const ROUND_MS = 250
 
 interface Round {
   readonly request: number
   readonly reads: readonly PendingRead[]
-  /** Earlier rounds that were not answered in time: their reads are asked for again with this one. */
+  /** Earlier rounds that timed out. This round confirms their reads too. */
   readonly earlier: readonly Round[]
   readonly sentMs: number
-  /** Asked again. Its answer still counts until the leader changes. */
+  /** It timed out and was repeated. Its answer still counts until the leader changes. */
   isLate: boolean
   /** Confirmed, or nobody waits for it any more. */
   isSettled: boolean
@@ -33,18 +33,18 @@ interface Round {
 const NONE: readonly Round[] = []
 
 export interface ReadGateOptions {
-  /** Asks the leader; false when there is none or the request surely did not leave. */
+  /** Sends the request to the leader. Returns false if there is none or the request was certainly not sent. */
   readonly ask: (request: ReadRequest) => boolean
   /** Runs the read now: every condition of R3 holds. */
   readonly serve: (read: PendingRead) => void
   /** G6: calls back when the records of all reads so far are in memory; false: there is nothing to wait for. */
   readonly whenExpected: (done: () => void) => boolean
   readonly hasQuorum: () => boolean
-  /** Of the way to the leader; NaN when it is not known. */
+  /** The round-trip time to the leader; NaN if unknown. */
   readonly rttMs: () => number
   /**
-   * The number of the first round: another one in every process, because the answer to an earlier process of this node
-   * may still come and has an index that is too low.
+   * The number of the first round. It differs in every process, because an answer to an earlier process of this node
+   * may still arrive, with an index that is too low.
    */
   readonly firstRequest: number
 }
@@ -52,15 +52,15 @@ export interface ReadGateOptions {
 export class ReadGate {
   readonly #options: ReadGateOptions
   #queued: PendingRead[] = []
-  /** Late rounds that the next one asks for again. */
+  /** The rounds that timed out, which the next one repeats. */
   #again: Round[] = []
-  /** By request, oldest first: all of them were asked of the present leader, in its term. */
+  /** The unanswered rounds by request number, oldest first. All were sent to the current leader in its term. */
   readonly #asked = new Map<number, Round>()
-  /** Of those, the ones that are not late. */
+  /** How many of them have not timed out. */
   #onTheirWay = 0
   #newestMs = 0
   #confirmed: Round[] = []
-  /** Confirmed rounds up to here wait for nothing but records (G6). */
+  /** Confirmed rounds up to this index wait only for prefetched records (G6). */
   #appliedIndex = 0
   #nextRequest: number
   #tickMs = 0
@@ -88,12 +88,12 @@ export class ReadGate {
     this.#queued.push(read)
   }
 
-  /** R12: a read met a key that is due by `nowMs` but not by the applied stamp; the next round asks for a tick too. */
+  /** R12: a read met a key that has expired by `nowMs` but not by the applied stamp. The next round requests a tick. */
   wantTick(nowMs: number): void {
     this.#tickMs = Math.max(this.#tickMs, nowMs)
   }
 
-  /** Starts a round for what is queued. Called once per turn. */
+  /** Starts a round for the queued reads. Called once per event-loop iteration. */
   flush(nowMs: number): void {
     if (this.#queued.length === 0 && this.#tickMs === 0 && this.#again.length === 0) return
     if (this.#onTheirWay >= ROUNDS && nowMs - this.#newestMs < SPACING_MS) return
@@ -118,7 +118,7 @@ export class ReadGate {
     this.rounds++
   }
 
-  /** The leader confirmed a round, and with it whatever was queued before it left. */
+  /** The leader confirmed a round, and with it every read that was queued before the round was sent. */
   confirmed(response: ReadResponse, appliedIndex: number): void {
     const round = this.#asked.get(response.request)
     if (round === undefined) return
@@ -156,9 +156,9 @@ export class ReadGate {
   }
 
   /**
-   * Another leader, or another term: answers to what was asked before do not count any more. Neither do indexes that
-   * are not applied yet: an old entry that a read was to wait for may be in no log any more. `others`: reads that had
-   * left the gate and are to be confirmed anew.
+   * The leader or the term has changed, so answers to earlier requests no longer count. Neither do indexes that are not
+   * applied yet: the entry that a read waits for may no longer be in any log. `others` are reads that had passed the
+   * gate and must be confirmed again.
    */
   restart(others: readonly PendingRead[] = []): void {
     const rounds = [...this.#confirmed, ...this.#asked.values()]
@@ -171,7 +171,7 @@ export class ReadGate {
     this.#queued = again.concat(this.#queued)
   }
 
-  /** Requests or answers may be lost: what is not answered is asked again. */
+  /** Repeats all unanswered rounds, because requests or answers may have been lost. */
   repeat(): void {
     for (const round of this.#asked.values()) this.#repeatRound(round)
   }
@@ -180,13 +180,13 @@ export class ReadGate {
     if (round.isLate) return
     round.isLate = true
     this.#onTheirWay--
-    // What it repeated is repeated with it.
+    // The rounds that it repeated are repeated with it.
     for (const earlier of round.earlier) if (!earlier.isSettled) this.#again.push(earlier)
     if (round.reads.length > 0) this.#again.push(round)
   }
 
   tick(nowMs: number, graceMs = 0): void {
-    // A medium that hangs must not hide behind its threads: whoever reads it himself is missed (R4).
+    // Stop waiting for read-ahead: a hung disk must not hide behind I/O threads. A direct read exposes it (R4).
     this.applied(this.#appliedIndex)
     if (this.#onTheirWay > 0) {
       const lateMs = nowMs - answerMs(ROUND_MS, this.#options.rttMs())
@@ -220,7 +220,7 @@ export class ReadGate {
     for (const round of [...this.#asked.values(), ...this.#confirmed]) {
       for (const read of round.reads) if (read.done !== null && expired(read)) refuse(read)
     }
-    // Answers may not come, and applying may stand still for long: rounds that nobody waits for must not gather (R20).
+    // Answers may never come and applying may stall, so abandoned rounds must not accumulate (R20).
     const isAwaited = (round: Round): boolean => round.reads.some((read) => read.done !== null)
     for (const round of this.#asked.values()) {
       const isOver = round.isLate && !isAwaited(round) && round.earlier.every(({ isSettled }) => isSettled)

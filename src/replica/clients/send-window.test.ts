@@ -1,11 +1,11 @@
-/** The send window against a way of a given speed and length, with more to send than it can carry. */
+/** Tests of the send window on an overloaded link with a given bandwidth and latency. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { SendWindow } from './send-window.ts'
 
 const KiB = 1024
 
-/** Sends whatever may leave for `ms`; bytes on the way at the end, and how long the last frame took. */
+/** Sends as much as allowed for `ms`. Returns the bytes in flight at the end and the last frame's latency. */
 function saturate(window: SendWindow, bytesPerMs: number, latencyMs: number, ms: number) {
   const onTheWay: { to: number; dueMs: number; sentMs: number; bytes: number }[] = []
   let freeMs = 0

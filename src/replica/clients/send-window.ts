@@ -1,8 +1,7 @@
 /**
- * How much of this node's writes may be on the way to the leader and back at once: about what the cluster can do in a
- * second, found by trying. What is beyond it waits at the origin, where it costs nobody anything and can still be
- * refused as surely not applied. Without it an overload feeds itself: everything waits so long that nobody waits for it
- * any more, and is done all the same.
+ * Send window: adaptive flow control for forwarded writes. It keeps about one second of the cluster's throughput in
+ * flight. Further writes wait on the gateway node, where they cost nothing and can still be refused as certainly not
+ * applied. Without it overload feeds itself: writes queue until their clients give up, and are executed anyway.
  */
 import { assert } from '../../lib/assert.ts'
 
@@ -11,17 +10,17 @@ const KiB = 1024
 const BYTES_MIN = 256 * KiB
 const BYTES_AT_FIRST = 1024 * KiB
 const BYTES_MAX = 16 * 1024 * KiB
-/** So many frames fill the window: one is on its way to the leader while another is on its way to the followers. */
+/** This many frames fill the window, so that one travels to the leader while another is being replicated. */
 const FRAMES = 8
 const FRAME_BYTES_MIN = 64 * KiB
 const FRAME_BYTES_MAX = 1024 * KiB
-/** Frames shall wait for others for so long when there is more to do than can be done. */
+/** The queueing delay to aim for under overload. */
 const TARGET_MS = 1_000
 
 interface Frame {
   /** Its number in the stream. */
   readonly number: number
-  /** Its sequences, the second one exclusive. */
+  /** Its range of sequence numbers; `to` is exclusive. */
   readonly from: number
   readonly to: number
   readonly bytes: number
@@ -30,7 +29,7 @@ interface Frame {
 
 interface OnItsWay {
   readonly frame: Frame
-  /** Bytes that were on their way when it left, its own included. */
+  /** The bytes in flight when it was sent, including its own. */
   readonly ahead: number
 }
 
@@ -40,13 +39,13 @@ export class SendWindow {
   #bytes = 0
   #bytesMax = BYTES_AT_FIRST
   #isFull = false
-  /** What the last frame took, and the fastest one: the way itself, without waiting. */
+  /** The latency of the last frame, and the lowest latency, which is that without queueing. */
   #tookMs = 0
   #leastMs = Number.POSITIVE_INFINITY
 
-  /** Bytes that the next frame may have; 0 = none may leave now. Ask only for something that waits. */
+  /** The size limit of the next frame; 0 if none may be sent now. Call this only when there is data to send. */
   room(): number {
-    // Whatever its size, one frame may always be on its way.
+    // One frame may always be in flight, whatever its size.
     this.#isFull = this.#frames.length > 0 && this.#bytes >= this.#bytesMax
     if (this.#isFull) return 0
     return Math.min(FRAME_BYTES_MAX, Math.max(FRAME_BYTES_MIN, this.#bytesMax / FRAMES))
@@ -62,7 +61,7 @@ export class SendWindow {
     return this.#isFull
   }
 
-  /** Milliseconds that a write must still have to be worth sending while others wait; one is always tried. */
+  /** The time that a write must have left to be worth sending while others wait. One is always tried. */
   get delayMs(): number {
     return this.#frames.length === 0 ? 0 : this.#tookMs
   }
@@ -77,7 +76,7 @@ export class SendWindow {
     this.#frames.push({ frame, ahead: this.#bytes })
   }
 
-  /** The write at `sequence` is applied here, and with it whatever was sent ahead of it is settled. */
+  /** The write at `sequence` is applied here, which also settles everything sent before it. */
   settled(sequence: number, nowMs: number): void {
     while (this.#frames.length > 0) {
       const { frame, ahead } = this.#frames[0] as OnItsWay
@@ -96,13 +95,13 @@ export class SendWindow {
     return this.#frames.find(({ frame }) => frame.number === number)?.frame.from ?? null
   }
 
-  /** Another stream begins: nothing is on its way any more. */
+  /** A new stream begins, so nothing is in flight any more. */
   clear(): void {
     this.#frames.length = 0
     this.#bytes = 0
   }
 
-  /** A frame with `ahead` bytes on the way came through: how many would have waited just as long as they shall? */
+  /** Resizes the window from a frame sent with `ahead` bytes in flight, to the size that gives the target delay. */
   #adapt(ahead: number): void {
     const waitedMs = Math.max(1, this.#tookMs - this.#leastMs)
     const bytes = (ahead * TARGET_MS) / waitedMs

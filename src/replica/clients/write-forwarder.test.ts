@@ -1,4 +1,4 @@
-/** The origin: order, holding, resending and the outcomes it may report (R13, R14, R15). */
+/** Tests of the write forwarder: order, holding, resending and the outcomes it may report (R13, R14, R15). */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { Result } from '../../api/execute.ts'

@@ -1,15 +1,16 @@
 /**
- * The origin: this node's ordered stream of writes to the leader (R13, R14, R15), whoever that is (this node too).
- * A write gets its sequence in the node's replicated session when it is first forwarded and keeps it through every
- * resend; it is resolved when this node applies the entry that carries it. Held writes have no sequence yet.
+ * Write forwarder: the gateway node's ordered stream of writes to the leader, which may be this node (R13, R14, R15). A
+ * write gets its sequence number in the node's replicated session when it is first forwarded, and keeps it through
+ * every resend. It is resolved when this node applies the entry that carries it. Held writes have no sequence number
+ * yet.
  *
- * Writes are sent again only when something says that they were lost: the leader refused a frame, the connection to it
- * is another one, or the leader or its term changed. That a reply takes long says nothing: the leader is asked, by an
- * empty frame, whether it still has the stream, and refuses it if not. So slowness never makes more work.
+ * Writes are resent only on evidence of loss: the leader refused a frame, the connection was replaced, or the leader or
+ * term changed. A slow reply is no such evidence. The forwarder then probes with an empty frame, which the leader
+ * refuses if it has lost the stream. Slowness therefore never causes more work.
  *
  * Invariants: floor <= nextSequence; every unresolved forwarded write is in the window at sequence % size; after a
- * refusal or a lost frame nothing is forwarded before everything unresolved was sent again, in order; so what is
- * numbered and was in no frame that left is surely not applied.
+ * refusal or a lost frame, all unresolved writes are resent in order before any new one; and so a numbered write that
+ * was in no sent frame is certainly not applied.
  */
 import { assert } from '../../lib/assert.ts'
 import type { ErrorCode } from '../../protocol/errors.ts'
@@ -27,15 +28,15 @@ const WINDOW = limits.sessionWindow
 /** A run is small enough that the leader can cut entries between runs (R1). */
 const RUN_COMMANDS = 256
 const RUN_BYTES = 256 * 1024
-/** Without progress for this long the leader is asked whether it still has the stream. */
+/** After this time without progress, a probe checks that the leader still has the stream. */
 const ASK_MS = 500
 
 export interface OriginOptions {
-  /** Sends one forward frame to the leader; false when it surely did not leave. */
+  /** Sends one forward frame to the leader. Returns false if it was certainly not sent. */
   readonly send: (leader: PeerId, chunks: readonly Buffer[]) => boolean
   /** The leader is another node. */
   readonly isFar: (leader: PeerId) => boolean
-  /** The connection to the leader has so much to send that more would only wait in it. */
+  /** The connection to the leader has so much to send that more data would only queue in it. */
   readonly isCrowded: (leader: PeerId) => boolean
   /** R15: a majority was reachable within the last second. */
   readonly hasQuorum: () => boolean
@@ -51,9 +52,9 @@ export class Origin {
   #windowBytes = 0
   #session = 0
   #nextSequence = 1
-  /** Every sequence below was in a frame that may have left; none from here on was (frames go in order). */
+  /** Every lower sequence was in a frame that may have been sent, and no other was, because frames go in order. */
   #sentBelow = 1
-  /** The same as it was when the present stream began. */
+  /** The value of #sentBelow when the current stream began. */
   #sentBefore = 1
   /** The next sequence to send in the present stream. */
   #unsentFrom = 1
@@ -63,9 +64,9 @@ export class Origin {
   #stream = 0
   #nextFrame = 0
   #streamOpen = false
-  /** Refused since the last tick: sent again at once, it would be refused again, as fast as the wire allows. */
+  /** Refused since the last tick. An immediate resend would be refused again, in a tight loop. */
   #refused = false
-  /** When a write was resolved last, or the leader was asked for the stream. */
+  /** The time of the last resolved write or probe. */
   #progressMs = 0
   #closing = false
   /** Counters for status: writes resolved, streams restarted. */
@@ -118,7 +119,7 @@ export class Origin {
     this.#breakStream()
   }
 
-  /** The leader refused `stream` from `frame` on: nothing in it or behind it was proposed. */
+  /** The leader refused `stream` from `frame` on: nothing in that frame or after it was proposed. */
   refused(stream: number, frame: number): void {
     if (stream !== this.#stream || !this.#streamOpen) return
     const first = this.#onTheWay.firstOf(frame)
@@ -127,15 +128,15 @@ export class Origin {
     this.#breakStream()
   }
 
-  /** Another connection leads to the leader: frames on the old one may be lost. */
+  /** The connection to the leader was replaced, and frames on the old one may be lost. */
   reconnected(): void {
     this.#refused = false
     this.#breakStream()
   }
 
   /**
-   * Forwards what may be forwarded. Called once per turn. Returns the milliseconds after which it wants to be called
-   * again although nothing happened, or 0.
+   * Forwards what it may; called once per event-loop iteration. Returns the ms after which it must be called again even
+   * if nothing happens, or 0.
    */
   flush(nowMs: number): number {
     if (this.#leader === 0 || this.#session === 0 || this.#refused) return 0
@@ -145,7 +146,7 @@ export class Origin {
       const waitMs = this.#held.waitMs(this.#gathering, nowMs)
       if (waitMs > 0) return waitMs
     }
-    // Time that is short counts against a write only where others wait for its place.
+    // A write with little time left is refused only while others compete for the window.
     const delayMs = this.#onTheWay.isFull ? this.#onTheWay.delayMs : 0
     while (this.#unsentFrom < this.#nextSequence || this.heldCount > 0) {
       const room = this.#onTheWay.room()
@@ -162,7 +163,7 @@ export class Origin {
     return this.#at(sequence)?.readsBefore ?? null
   }
 
-  /** The client session that gave the unresolved write at `sequence`; null when there is none. */
+  /** The client session that submitted the unresolved write at `sequence`, or null. */
   authorOf(sequence: number): OrderedSession | null {
     return this.#at(sequence)?.session ?? null
   }
@@ -189,7 +190,7 @@ export class Origin {
     return this.#nextSequence
   }
 
-  /** Deadlines, lost majority, gone clients, and the question when nothing moves. */
+  /** Handles deadlines, loss of quorum and closed sessions, and probes the leader if there is no progress. */
   tick(nowMs: number, graceMs = 0): void {
     this.#refused = false
     const quorum = this.#options.hasQuorum()
@@ -197,7 +198,7 @@ export class Origin {
     for (let sequence = this.#floor; sequence < this.#nextSequence; sequence++) {
       const write = this.#at(sequence)
       if (write === null) continue
-      // C14: whatever it takes may be for somebody.
+      // C14: the command may pop an element for a blocked client, so its outcome must be known.
       const isAwaited = write.awaitsOutcome && sequence < this.#sentBelow
       const deadlineMs = write.deadlineMs + (sequence < this.#sentBelow ? graceMs : 0)
       if (deadlineMs <= nowMs && !isAwaited) this.#giveUp(sequence, write, this.#lateness)
@@ -205,7 +206,7 @@ export class Origin {
     }
     if (nowMs - this.#progressMs <= ASK_MS) return
     if (this.#floor < this.#unsentFrom) this.#askForStream(nowMs)
-    // Nobody waits for what is on its way, and it may never be applied: the leader shall drop what it still has of it.
+    // The frames in flight are abandoned and may never apply. A new stream makes the leader drop what it has.
     else if (this.#onTheWay.isFull) this.#breakStream()
   }
 
@@ -240,8 +241,8 @@ export class Origin {
   }
 
   /**
-   * R13, R15: never sent (again); the floor moves past it. The outcome is unknown, unless no frame with it ever left:
-   * then it is not applied, for the given reason.
+   * R13, R15: the write is never sent again, and the floor moves past it. Its outcome is unknown, unless it was never
+   * sent: then it is not applied and fails with `ifUnsent`.
    */
   #giveUp(sequence: number, write: PendingWrite, ifUnsent: ErrorCode): void {
     this.#removeAt(sequence, write)
@@ -286,7 +287,7 @@ export class Origin {
     this.restarts++
   }
 
-  /** An empty frame: a leader that has lost the stream, or never had what was ahead of this, refuses it. */
+  /** Sends an empty frame. A leader that has lost the stream, or missed earlier frames of it, refuses it. */
   #askForStream(nowMs: number): void {
     if (!this.#streamOpen || this.#nextFrame === 0) return
     const header = { stream: this.#stream, frame: this.#nextFrame }
@@ -294,15 +295,15 @@ export class Origin {
     if (this.#options.send(this.#leader, [encodeForwardHeader(header)])) this.#nextFrame++
   }
 
-  /** Why a write that never left is refused at its deadline. */
+  /** The error for a write that reaches its deadline without having been sent. */
   get #lateness(): ErrorCode {
     const isBehind = this.#onTheWay.isFull || this.unresolvedCount >= WINDOW
     return isBehind || this.#options.isCrowded(this.#leader) ? 'OVERLOADED' : 'NO_LEADER'
   }
 
   /**
-   * Gives the next held writes, about `bytes` of them, their sequences; false when there was none to take. One that has
-   * less than `delayMs` left is refused while it surely can be.
+   * Assigns sequence numbers to about `bytes` of held writes; false if there was none. A write with less than `delayMs`
+   * left is refused now, while it is certainly not applied.
    */
   #numberHeld(bytes: number, nowMs: number, delayMs: number): boolean {
     const first = this.#nextSequence
@@ -326,7 +327,7 @@ export class Origin {
     return this.#nextSequence > first
   }
 
-  /** Sends the next unresolved writes, about `bytesMax` of them, as a frame of runs; false when it did not leave. */
+  /** Sends about `bytesMax` of unresolved writes as a frame of runs. Returns false if it was not sent. */
   #sendFrame(bytesMax: number, nowMs: number): boolean {
     const number = this.#nextFrame
     const from = this.#unsentFrom
@@ -347,7 +348,7 @@ export class Origin {
     }
     assert(to > from, () => `A frame of ${bytesMax} bytes leaves the stream at ${from}`)
     if (chunks.length > 1) {
-      // A leader on this very node may refuse within the call.
+      // If this node is the leader, it may refuse within the call.
       if (!this.#options.send(this.#leader, chunks) || !this.#streamOpen) return false
       this.#nextFrame++
       this.#sentBelow = Math.max(this.#sentBelow, to)

@@ -1,4 +1,4 @@
-/** When log is given up for a manifest (R9), also while disk space is short (R6). */
+/** Tests of log compaction after a manifest (R9), also while disk space is short (R6). */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { limits } from '../../protocol/limits.ts'
@@ -51,7 +51,7 @@ test('an entry that a sealed memtable holds is not sealed for again', () => {
   assert.equal(store.status().sealedMemtables, 1)
   retention.sealUpTo(2, 2)
   assert.equal(store.status().sealedMemtables, 2)
-  // It waits for a flush, and is asked for again.
+  // The seal has to wait for a flush, and is requested again.
   fixture.entry(3, { c: 'three' })
   retention.sealUpTo(3, 3)
   fixture.settle()

@@ -1,7 +1,7 @@
 /**
- * R9: seals the memtable when it or the log behind it is large enough or was long to apply, and gives log up only when
- * a durable manifest covers it, minus a trailing window for followers, and never what a snapshot in transfer will
- * continue from, nor, for a while, what is not archived.
+ * Log retention and Raft log compaction (R9). Seals the memtable when it or its log is large enough, or took long to
+ * apply. Discards log only when a durable manifest covers it, and keeps a trailing window for followers, the entries
+ * after a Raft snapshot in transfer and, up to a limit, those not yet archived.
  */
 import { assert } from '../../lib/assert.ts'
 import type { Log } from '../../storage/log/types.ts'
@@ -11,11 +11,11 @@ export interface LogRetentionOptions {
   readonly group: number
   readonly log: Log
   readonly store: Store
-  /** Bytes of log kept behind the manifest. */
+  /** The bytes of log to keep although the manifest covers them. */
   readonly trailingBytes: number
-  /** Of what comes behind it, transfers or the archive still need something. */
+  /** Raft snapshot transfers or the log archive still need the entries after this index. */
   readonly neededIndex: () => number
-  /** Time that applying entries has taken, all together. */
+  /** The total time spent applying entries. */
   readonly appliedMs: () => number
   /** The replica's meta at the last applied entry. */
   readonly meta: () => Buffer
@@ -25,7 +25,7 @@ export class LogRetention {
   readonly #options: LogRetentionOptions
   /** The last entry that was applied when the memtable was sealed. */
   #sealed = 0
-  /** `appliedMs` then. */
+  /** The value of `appliedMs` at that seal. */
   #sealedMs = 0
 
   constructor(options: LogRetentionOptions) {
@@ -43,8 +43,8 @@ export class LogRetention {
   }
 
   /**
-   * R6: seals although nothing is due, so that deletions reach the tables and log of whatever kind (messages leave no
-   * record) can go. Only at an entry boundary.
+   * R6: seals early, so that deletions reach the SSTables and all log can be discarded, even that of published
+   * messages, which leave no record. Call only at an entry boundary.
    */
   sealEarly(applied: number): void {
     const { log, group, store } = this.#options
@@ -57,7 +57,7 @@ export class LogRetention {
     if (this.#sealed < index) this.#seal(applied)
   }
 
-  /** A manifest with `manifestIndex` is durable, or a transfer ended: gives up log that nobody needs. */
+  /** Discards log that nobody needs, after a manifest has become durable or a transfer has ended. */
   compact(manifestIndex: number): void {
     const { log, group, store, trailingBytes, neededIndex } = this.#options
     assert(

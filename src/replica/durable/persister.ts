@@ -1,6 +1,6 @@
 /**
- * Persists what the core's Readys carry and acknowledges their numbers in order, each once everything before it is
- * durable. A changed commit index alone is never synced for: it rides on the next batch (raft contract, rule 5).
+ * Persister: writes the Raft core's Readys to the log and acknowledges them in order, each once it and all before it
+ * are durable. A changed commit index alone causes no sync; it goes with the next batch (raft contract, rule 5).
  */
 import { assert } from '../../lib/assert.ts'
 import type { Message } from '../../raft/messages.ts'

@@ -1,19 +1,19 @@
 /**
- * What the frames of a snapshot transfer say (json-frame.ts has their form). The receiver pulls: it begins at the
- * leader, gets the manifest with its list of files, asks for the chunks it lacks one after the other, and ends. Behind
- * the JSON stands the manifest, or a chunk.
+ * The frames of a Raft snapshot transfer (json-frame.ts has the encoding). The receiver pulls: it sends `begin` to the
+ * leader, gets the manifest and its list of files, requests the missing chunks one by one, and sends `end`. The
+ * manifest or the chunk follows the JSON.
  */
 import type { SnapshotFile } from '../../storage/store/types.ts'
 
 export type SnapshotRequest =
-  /** `index`: an older snapshot is of no use. Older receivers do not say it. */
+  /** `index` is the lowest acceptable snapshot index. Older receivers omit it. */
   | { readonly kind: 'begin'; readonly index?: number }
   | {
       readonly kind: 'chunk'
       readonly transfer: number
       readonly name: string
       readonly offset: number
-      /** How much is wanted at most. Older receivers do not say it, older senders do not look. */
+      /** The maximum chunk size. Older receivers omit it, and older senders ignore it. */
       readonly bytes?: number
     }
   | { readonly kind: 'end'; readonly transfer: number; readonly ok: boolean }
@@ -29,5 +29,5 @@ export type SnapshotReply =
   | { readonly kind: 'chunk'; readonly transfer: number; readonly name: string; readonly offset: number }
   /** The transfer is not known (any more): begin again. */
   | { readonly kind: 'gone'; readonly transfer: number }
-  /** The sender cannot read its files: nothing more comes from it. Receivers that do not know this wait in vain. */
+  /** The sender cannot read its files and sends nothing more. Older receivers ignore this and keep waiting. */
   | { readonly kind: 'failed'; readonly transfer: number }

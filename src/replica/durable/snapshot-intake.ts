@@ -1,6 +1,6 @@
 /**
- * A snapshot on its way into this replica (R10): received, then installed in one list of steps. While they run nothing
- * is applied. A crash or a stop at any point is repaired at the next start, from the install record.
+ * Raft snapshot installer (R10): receives a snapshot, then installs it in one list of steps, during which nothing is
+ * applied. After a crash or a stop at any point, the next start completes it from the install record.
  */
 import { isTooNew } from '../../engine/too-new.ts'
 import { assert } from '../../lib/assert.ts'
@@ -83,9 +83,9 @@ export class SnapshotIntake {
       }
     }
     return [
-      // R10, step 2: from this record on a start does the rest.
+      // R10, step 2: once this record is durable, a restart completes the install.
       (next) => this.#record(snapshot, unlessStopped(next)),
-      // Step 3: the manifest, and with it what is in the store; then what is in memory beside it.
+      // Step 3: the manifest, which replaces the store's contents, and then the state in memory.
       (next) => store.install(manifest, unlessStopped(next)),
       (next) => next(guarded(() => loadAppliedState({ store, engine, configuration }))),
       now(() => applier.reset(index)),
@@ -94,7 +94,7 @@ export class SnapshotIntake {
       now(() => groupLog.installed(index)),
       now(() => log.flush()),
       now(() => this.receiver.finished(true)),
-      // Whoever listens or waits here: what lay between the two states was never seen.
+      // Notifies local listeners and waiters, which never saw the changes between the two states.
       now(() => effects.reset()),
       now(() => clients.adoptSession()),
       now(() => clients.resolveFromTable(index, clock.monotonicMs())),
@@ -123,7 +123,7 @@ function now(work: () => void): Step {
   }
 }
 
-/** The error when the state is of a later version of this program (R7), or null. */
+/** Returns the error if a later version wrote the state (R7), or null. */
 function guarded(work: () => void): Error | null {
   try {
     work()

@@ -1,4 +1,4 @@
-/** The receiving side of a snapshot transfer: what is pulled, what is refused, what a break leaves behind. */
+/** Tests of the Raft snapshot receiver: what it pulls, what it rejects, and what an interruption leaves. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { Store } from '../../storage/store/types.ts'
@@ -136,7 +136,7 @@ test('a chunk that is on its way is not asked for again, however slowly it comes
     state.bytesIn += 100
     receiver.tick(ms, 0)
   }
-  // But the sender hears that its files are still wanted.
+  // But it tells the sender that its files are still needed.
   const last = requests.splice(2)
   assert.deepEqual([...new Set(last)], ['2 chunk'])
   assert.ok(last.length <= 6, `${last.length}`)

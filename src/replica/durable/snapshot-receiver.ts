@@ -1,7 +1,7 @@
 /**
- * The follower's side of a snapshot transfer: pulls the files of the leader's manifest that are not here yet, and hands
- * the complete, synced set to the replica to install (R10 step 1). What came is kept, file by file and byte by byte,
- * whatever breaks off: files are named uniquely across nodes, so a part of one fits the next transfer that has it.
+ * Raft snapshot receiver: the follower pulls the files of the leader's manifest that it lacks, and hands the complete,
+ * synced set to the installer (R10 step 1). Received bytes are kept across interruptions. File names are unique across
+ * nodes, so any later transfer with the same file resumes it.
  */
 import { assert, must } from '../../lib/assert.ts'
 import type { Clock } from '../../lib/clock.ts'
@@ -12,17 +12,17 @@ import { answerMs } from '../../transport/timing.ts'
 import type { Transport } from '../../transport/types.ts'
 import type { SnapshotReply, SnapshotRequest } from './snapshot-frames.ts'
 
-/** Without progress for this long, longer when the sender is far away, the last request is made again. */
+/** The last request is repeated after this time without progress, or later if the sender is distant. */
 const STILL_MS = 2_000
-/** So many bytes from the sender are progress; pings alone are not. */
+/** This many bytes from the sender count as progress; pings alone do not. */
 const PROGRESS_BYTES = 1024
-/** A chunk that was asked for so often in vain is not all that is lost: the transfer begins again. */
+/** After this many failed requests for one chunk, more than the chunk is lost and the transfer restarts. */
 const ATTEMPTS = 3
-/** A sender that is not asked for anything for 30 s gives up: what takes longer here asks it for a byte meanwhile. */
+/** The sender gives up after 30 s without a request, so during slow steps one byte is requested this often. */
 const HOLD_MS = 10_000
 /** A sender that cannot read its files is not asked again for this long. */
 const REST_MS = 5_000
-/** A node that could not write what came asks nobody for this long. */
+/** After a local write error, all offers are declined for this long. */
 const OWN_REST_MS = 1_000
 
 export interface ReceivedSnapshot {
@@ -35,11 +35,11 @@ export interface SnapshotReceiverOptions {
   readonly store: Store
   readonly request: (to: PeerId, request: SnapshotRequest) => void
   readonly leader: () => PeerId
-  /** Of the way to a node: the round trip, what came beside urgent frames, and whether frames may have been lost. */
+  /** Provides a peer's round-trip time, the bulk bytes received from it, and its reconnections. */
   readonly transport: Pick<Transport, 'rttMs' | 'bulkBytesIn' | 'connections'>
   readonly clock: Pick<Clock, 'monotonicMs'>
   readonly complete: (snapshot: ReceivedSnapshot) => void
-  /** Nothing will come of the transfer under way; the leader may offer another. */
+  /** The transfer in progress has failed. The leader may offer another. */
   readonly abandoned: () => void
   readonly log: (message: string, fields: Record<string, unknown>) => void
 }
@@ -49,7 +49,7 @@ interface Transfer {
   readonly id: number
   readonly snapshot: ReceivedSnapshot
   readonly files: readonly SnapshotFile[]
-  /** Null until the store has said what is here. */
+  /** Null until the store has reported which files it has. */
   missing: SnapshotFile[] | null
 }
 
@@ -60,11 +60,11 @@ export class SnapshotReceiver {
   readonly #pace = new ChunkPace()
   #state: State = 'idle'
   #transfer: Transfer | null = null
-  /** Whom the last request went to, when, and how often it was made. */
+  /** The target, time and attempt count of the last request. */
   #asked: PeerId = 0
   #askedMs = 0
   #attempts = 0
-  /** Connections with that node until then. */
+  /** The number of connections made to that node by then. */
   #askedConnections = 0
   /** The last sign of progress, and the sender's bytes then. */
   #movedMs = 0
@@ -72,11 +72,11 @@ export class SnapshotReceiver {
   #heldMs = 0
   /** The index of the offer that the core waits for: nothing older may be installed. */
   #offeredIndex = 0
-  /** A chunk is being written: it may belong to an earlier transfer, and the next one is asked for behind it. */
+  /** A chunk is being written, possibly of an earlier transfer. The next one is requested afterwards. */
   #isWriting = false
   /** The snapshot whose files may be here although it was not installed; 0 = none. */
   #leftoverIndex = 0
-  /** Until when offers are declined, and whose: 0 = everybody's. */
+  /** Until when offers are declined, and from which node; 0 means from all. */
   #restUntilMs = 0
   #restFrom: PeerId = 0
   received = 0
@@ -99,7 +99,7 @@ export class SnapshotReceiver {
     else this.#begin(from, nowMs)
   }
 
-  /** What was received is of use until this node has applied as much. */
+  /** Received files stay useful until this node has applied the log up to their snapshot. */
   tick(nowMs: number, appliedIndex: number): void {
     if (this.#state === 'idle') {
       if (this.#leftoverIndex === 0 || appliedIndex < this.#leftoverIndex) return
@@ -142,7 +142,7 @@ export class SnapshotReceiver {
       this.#movedBytes = bytes
       this.#movedMs = nowMs
     }
-    // Over another connection anything may come but what was asked for: that, or the question, may be lost.
+    // After a reconnection other traffic proves nothing, because the request or its reply may have been lost.
     const mayBeLost = transport.connections(this.#asked) !== this.#askedConnections
     const sinceMs = mayBeLost ? this.#askedMs : Math.max(this.#askedMs, this.#movedMs)
     return nowMs - sinceMs >= answerMs(STILL_MS, transport.rttMs(this.#asked))
@@ -158,7 +158,7 @@ export class SnapshotReceiver {
     this.#attempts = attempts + 1
   }
 
-  /** The sender must keep the files, and the log behind them, until the snapshot is installed here. */
+  /** The sender must keep the files, and the log after them, until the snapshot is installed here. */
   #hold(nowMs: number): void {
     const transfer = this.#transfer
     const file = transfer?.files.at(-1)
@@ -199,7 +199,7 @@ export class SnapshotReceiver {
     this.#noteAsked(from, nowMs)
     const transfer: Transfer = { from, id, snapshot: { index, term, manifest }, files, missing: null }
     this.#transfer = transfer
-    // After a change of leader another node answers than the one that offered, and its manifest may be older.
+    // After a leader change, the answer comes from another node than the offer, and its manifest may be older.
     if (index < this.#offeredIndex) {
       return this.#failed(new Error(`Manifest has index ${index}, expected at least ${this.#offeredIndex}`))
     }
@@ -212,7 +212,7 @@ export class SnapshotReceiver {
     })
   }
 
-  /** Asks for what follows of the first file that is not complete here. */
+  /** Requests the next chunk of the first incomplete file. */
   #next(transfer: Transfer): void {
     const { store, request, clock } = this.#options
     const missing = must(transfer.missing, 'list of missing files')
@@ -226,7 +226,7 @@ export class SnapshotReceiver {
     request(transfer.from, { kind: 'chunk', transfer: transfer.id, name, offset, bytes: this.#pace.bytes })
   }
 
-  /** Taken from any transfer, however late, when it is what comes next: the files are the same. */
+  /** Accepts the next expected chunk from any transfer, however late, because the files are identical. */
   #chunk(
     transfer: Transfer,
     { name, offset, transfer: id }: SnapshotReply & { kind: 'chunk' },
@@ -259,13 +259,13 @@ export class SnapshotReceiver {
     })
   }
 
-  /** Its files are damaged: it hands leadership on if it can, and the next leader offers its own. */
+  /** The sender's files are damaged. It transfers leadership if it can, and the next leader makes its own offer. */
   #giveUpOn(from: PeerId, nowMs: number): void {
     this.#rest(from, nowMs + REST_MS)
     this.#failed(new Error('The sender cannot read its files'))
   }
 
-  /** A full disk, most likely: another try would end the same way, as fast as the leader offers. */
+  /** The disk is probably full, so an immediate retry would fail the same way, as fast as the leader offers. */
   #failedHere(error: Error): void {
     this.#rest(0, this.#options.clock.monotonicMs() + OWN_REST_MS)
     this.#failed(error)
@@ -276,7 +276,7 @@ export class SnapshotReceiver {
     this.#restUntilMs = untilMs
   }
 
-  /** Damaged or unwritable: what was received is not used; the leader offers again. */
+  /** The data is damaged or cannot be written, so it is not used. The leader will offer again. */
   #failed(error: Error): void {
     this.#options.log('Receiving a snapshot failed', { error: error.message })
     this.finished(false)

@@ -1,19 +1,19 @@
 /**
- * A node with damaged files goes on voting and serving what is whole, and leaves leading to others. It campaigns only
- * when nobody has led for a while: then every whole node is gone, and a damaged leader is better than none.
+ * Damage guard: a node with damaged files keeps voting and serving intact data, but avoids leading. It campaigns only
+ * after a while without a leader: then all healthy nodes are gone, and a damaged leader is better than none.
  */
 
 /** Several elections long. */
 const LAST_RESORT_MS = 5_000
-/** While a successor is tried writes stand still: between two tries they do not. */
+/** Writes pause during a leadership transfer, so the attempts are spaced out. */
 const HAND_OVER_INTERVAL_MS = 5_000
 
 export interface DamagedNode {
-  /** Somebody leads, as far as this node knows. */
+  /** There is a leader, as far as this node knows. */
   readonly hasLeader: boolean
   /** No other node could lead. */
   readonly isAlone: boolean
-  /** It cannot apply what is committed: it would lead nobody anywhere. */
+  /** It cannot apply committed entries, so it would be useless as a leader. */
   readonly isStuck: boolean
 }
 
@@ -27,7 +27,7 @@ export class DamageGuard {
     return isAlone || (!isStuck && nowMs - this.#ledMs >= LAST_RESORT_MS)
   }
 
-  /** True when the damaged node, which leads, should try to hand over. */
+  /** True if the damaged leader should now try to transfer leadership. */
   handsOver(nowMs: number): boolean {
     if (nowMs < this.#nextHandOverMs) return false
     this.#nextHandOverMs = nowMs + HAND_OVER_INTERVAL_MS

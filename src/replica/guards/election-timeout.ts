@@ -1,13 +1,13 @@
 /**
- * Keeps the election timeout above what the ways between the voters take, as measured: a cluster whose members are far
- * apart needs no settings, and one whose members are near waits no longer for it.
+ * Adaptive election timeout: keeps the timeout above the measured round-trip times between the voters. A cluster of
+ * distant members needs no tuning, and one of nearby members fails over no more slowly because of it.
  */
 import type { PeerId } from '../../protocol/members.ts'
 import type { Configuration } from '../members/configuration.ts'
 import { electionMsOver, TICK_MS, type Timing } from '../timing.ts'
 
 const INTERVAL_MS = 200
-/** So much shorter a timeout is worth a change; a longer one always is. */
+/** The timeout is lowered only when it shrinks by this factor. It is always raised. */
 const SHORTER = 0.8
 
 export interface PatienceOptions {
@@ -20,7 +20,7 @@ export interface PatienceOptions {
 export class Patience {
   readonly #options: PatienceOptions
   #nextMs = 0
-  /** As it is in force. */
+  /** The timeout in effect. */
   #electionMs: number
 
   constructor(options: PatienceOptions) {

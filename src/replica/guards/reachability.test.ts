@@ -1,4 +1,4 @@
-/** R15: who counts as reachable, and that a process which stood still does not blame the others. */
+/** Tests of reachability (R15), including that a stalled process does not blame its peers. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { Configuration } from '../members/configuration.ts'

@@ -1,8 +1,7 @@
 /**
- * R15: whether a majority of voters, this node included, was heard within the last second. The second counts
- * from the end of a time in which the process stood still itself: silence in that time is not the others' fault,
- * and what they sent meanwhile waits in the sockets. A node that has just started has heard nobody yet: nodes that
- * are started together, or have yet to dial each other, get longer to be heard for the first time.
+ * Quorum reachability (R15): whether a majority of voters, including this node, was heard within the last second. After
+ * a stall of this process the second starts again, because the peers' messages are waiting in the sockets. After
+ * startup the peers get longer to be heard for the first time, because they may still be starting or dialling.
  */
 import { STANDSTILL_MS } from '../../lib/running-time.ts'
 import type { PeerId } from '../../protocol/members.ts'
@@ -13,7 +12,7 @@ export interface ReachabilityOptions {
   readonly self: PeerId
   readonly configuration: Configuration
   readonly lastHeardMs: (peer: PeerId) => number
-  /** Longer silence than this counts, in milliseconds. */
+  /** A peer that is silent for longer than this, in ms, is unreachable. */
   readonly silenceMs: number
   /** How long after the start a majority that was never heard may still come, in milliseconds. */
   readonly firstMs: number
@@ -21,13 +20,13 @@ export interface ReachabilityOptions {
 
 export class Reachability {
   readonly #options: ReachabilityOptions
-  /** Silence counts from here on at the earliest: the first tick after standing still. */
+  /** The first tick after the last stall. Silence is counted from here at the earliest. */
   #sinceMs = Number.NEGATIVE_INFINITY
-  /** Time as of the last tick: until the next one nobody was looked at, so nobody was silent. */
+  /** The time of the last tick. Silence is measured up to here, because peers are checked only at ticks. */
   #tickedMs = Number.NEGATIVE_INFINITY
-  /** In which a majority was heard at this tick; who was heard stays heard until the next one. */
+  /** The configuration in which a majority was heard at this tick. The result holds until the next tick. */
   #quorate: ConfState | null = null
-  /** Until then a majority that was never heard is awaited; the first tick says when, being heard ends it. */
+  /** The end of the startup grace period. The first tick sets it, and hearing a majority ends it. */
   #awaitedUntilMs = Number.POSITIVE_INFINITY
   /** Until then the other voters may be blocked by a command that has blocked this node. */
   #busyUntilMs = Number.NEGATIVE_INFINITY
@@ -62,7 +61,7 @@ export class Reachability {
     const isHeard = configuration.hasMajority((peer) => peer === self || lastHeardMs(peer) >= heardSince)
     this.#quorate = isHeard ? confState : null
     if (isHeard) this.#awaitedUntilMs = Number.NEGATIVE_INFINITY
-    // Asked last: who is heard just behind a standstill ends the waiting of a start, too.
+    // Checked last, so that a majority heard just after a stall also ends the startup grace period.
     return isHeard || this.#sinceMs >= heardSince
   }
 }

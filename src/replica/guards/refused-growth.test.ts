@@ -1,4 +1,4 @@
-/** R6 over whole simulated nodes: what is refused for want of space costs no log entry, and repeats are answered. */
+/** Tests of R6 on simulated nodes: a write refused for lack of space costs no entry, and retries are answered. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { Result } from '../../api/execute.ts'

@@ -1,4 +1,4 @@
-/** Writes that come while disk space is short (R6): they are refused before they are forwarded, and never logged. */
+/** Admission of writes while disk space is short (R6): they are refused before forwarding and never logged. */
 
 import type { Result } from '../../api/execute.ts'
 import { commandRow, internalCommands, KV_CODES } from '../../engine/commands/command-table.ts'
@@ -14,13 +14,13 @@ const DISK_FULL = errorCodeReply('DISK_FULL')
 export interface Refusal {
   readonly result: Result
   /**
-   * The read to answer with first, because the repeat of a command that takes effect once gets the first reply at any
-   * time. Null: the command takes effect each time.
+   * A read to try first, because the retry of an idempotent command must always get its original reply. Null if the
+   * command has no idempotency key.
    */
   readonly repeat: Command | null
 }
 
-/** Null when there is room. `space`: of this node. `growthRefused`: of the cluster. */
+/** Null if the write is allowed. `space` is this node's state, and `growthRefused` is the cluster's. */
 export function refusalForSpace(command: Command, space: SpaceState, growthRefused: boolean): Refusal | null {
   const error = space === 'full' ? 'NODE_DISK_FULL' : growthRefused && grows(command) ? 'DISK_FULL' : null
   return error === null
@@ -35,7 +35,7 @@ function repeatOf({ spec, database, args }: Command): Command | null {
   return isKv && decodeKv(args).idempotency !== null ? { spec: kvRefused, database, args } : null
 }
 
-/** What the read for a repeat answers when nothing came with its key before. */
+/** Whether the `repeat` read found no earlier command with the idempotency key. */
 export function isNoRepeat(reply: Buffer): boolean {
   return reply.equals(DISK_FULL)
 }

@@ -1,6 +1,6 @@
 /**
- * What a node does about disk space (R6): it tells its leader how much room it has, reclaims while space is short, and
- * as the leader has growth refused everywhere while fewer than a majority of voters have room.
+ * Disk space guard (R6): reports this node's space to the leader and reclaims space while it is short. On the leader,
+ * it makes all nodes refuse growth while fewer than a majority of voters have space.
  */
 
 import type { OwnCommand } from '../../api/group.ts'
@@ -12,7 +12,7 @@ import type { Store } from '../../storage/store/types.ts'
 import type { Replica } from '../replica.ts'
 import { SPACE_STATES, type SpaceState, SpaceWatch } from './space.ts'
 
-/** The space byte of a node that has room and is no successor (R17): it leaves, or is damaged. */
+/** The space byte of a node that has space but must not become leader (R17): it is leaving or damaged. */
 const NO_SUCCESSOR = 3
 const LOW = SPACE_STATES.indexOf('low')
 const FULL = SPACE_STATES.indexOf('full')
@@ -28,10 +28,10 @@ export interface SpaceDutyOptions {
   readonly engine: Engine
   readonly replica: Replica
   readonly self: PeerId
-  /** It leaves, or its files are damaged. */
+  /** The node is shutting down, or its files are damaged. */
   readonly isNoSuccessor: () => boolean
   readonly submit: (command: OwnCommand, done: () => void) => void
-  /** Backups keep files that could go: they end. */
+  /** Aborts backups, because they retain files that could be deleted. */
   readonly endBackups: () => void
 }
 
@@ -61,14 +61,14 @@ export class SpaceDuty {
     this.#reviewGarbage(nowMs)
   }
 
-  /** Tells the leader, with every acknowledgement from now on. */
+  /** Updates the space byte that goes to the leader with every acknowledgement. */
   show(): void {
     const { replica, isNoSuccessor } = this.#options
     const { state } = this.watch
     replica.core.setSpace(state === 'ok' && isNoSuccessor() ? NO_SUCCESSOR : SPACE_STATES.indexOf(state))
   }
 
-  /** While space is short, deletions are brought to the tables and merged away. */
+  /** While space is short, deletions are flushed to SSTables and compacted away. */
   #reclaim(nowMs: number): void {
     if (this.watch.state === 'ok' || nowMs < this.#nextReclaimMs) return
     this.#nextReclaimMs = nowMs + RECLAIM_INTERVAL_MS
@@ -90,7 +90,7 @@ export class SpaceDuty {
     this.show()
   }
 
-  /** As a voter last told this leader. */
+  /** Whether a voter has space, according to its last report to this leader. */
   readonly #hasRoom = (peer: PeerId): boolean => {
     const { self, replica } = this.#options
     if (peer === self) return this.watch.state === 'ok'

@@ -1,4 +1,4 @@
-/** When a node looks at its disk, and what it says of it. */
+/** Tests of the disk space monitor: when it polls, and which state it reports. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { Disk } from '../../storage/disk.ts'
@@ -7,7 +7,7 @@ import { type SpaceState, SpaceWatch } from './space.ts'
 const LOW = 1000
 const FULL = 250
 
-/** A watch over a disk with `free` bytes, which the test changes; looks() counts questions over `ms` of ticks. */
+/** A monitor of a disk with `free` bytes, which the test changes. looks() counts the polls in `ms` of ticks. */
 function fixture() {
   let free = 10 * LOW
   let looks = 0

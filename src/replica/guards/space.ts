@@ -1,17 +1,17 @@
 /**
- * Disk space as a state (R6): watches the free space of this node's data folder, and on the leader decides from every
- * voter's state whether commands that grow data are refused. The refusal is replicated state (an internal command), so
- * every node refuses at the same point of the log and, knowing it, before anything is forwarded.
+ * Disk space monitor (R6): polls the free space of the data directory and reduces it to a state. From the voters'
+ * states the leader decides whether commands that grow data are refused (space-guard.ts). That decision is replicated
+ * by an internal command, so every node refuses at the same point of the log, and before forwarding.
  */
 import { assert } from '../../lib/assert.ts'
 import type { Disk, SpaceReport } from '../../storage/disk.ts'
 
-/** ok: room. low: below the low-water mark; what is left is the reserve. full: the reserve is nearly spent. */
+/** ok: enough space. low: below the low-water mark, using the reserve. full: the reserve is nearly spent. */
 export type SpaceState = 'ok' | 'low' | 'full'
 export const SPACE_STATES: readonly SpaceState[] = ['ok', 'low', 'full']
 
 const INTERVAL_MS = 500
-/** Near the mark and below it: a fast writer must not run through the reserve between two looks. */
+/** Near the mark and below it, so that a fast writer cannot use up the reserve between two polls. */
 const INTERVAL_NEAR_MS = 50
 /** Near is less free space than this many times the mark. */
 const NEAR = 4

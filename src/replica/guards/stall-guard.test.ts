@@ -1,4 +1,4 @@
-/** R4: when a disk counts as stalled. */
+/** Tests of the stall guard (R4): when a disk counts as stalled. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { RunningTime } from '../../lib/running-time.ts'
@@ -22,7 +22,7 @@ test('R4: it is no stall while nobody would call an election for it', () => {
   assert.equal(judgeStall({ syncAgeMs: 3_001, syncBytes: 0 }, 3_000), 'stalled')
 })
 
-/** The guard of a process that began at 0, and what it says at a tick while a sync is in flight since `sinceMs`. */
+/** The guard of a process that started at 0. Returns its verdict at a tick, for a sync in flight since `sinceMs`. */
 function guarded(): (nowMs: number, sinceMs: number) => Stall {
   const guard = new StallGuard()
   const running = new RunningTime(0)
@@ -36,7 +36,7 @@ test('R4: a process that stood still during a sync does not blame the disk, howe
   const judge = guarded()
   assert.equal(judge(10, 5), 'none')
   assert.equal(judge(40_010, 5), 'none')
-  // The next sync begins right behind the tick, and the process stands still again.
+  // The next sync begins right after the tick, and the process stalls again.
   assert.equal(judge(80_010, 40_011), 'none')
 })
 

@@ -1,8 +1,8 @@
 /**
- * R4, the zombie leader: a log sync in flight for longer than max(election timeout, 500 ms) + 1 s per 10 MiB makes the
- * node withhold heartbeats and hand leadership over; past 30 s it closes all sockets and kills itself, because a plain
- * exit would wait for threads that hang in the kernel. Only time in which this process ran counts: behind a standstill
- * (SIGSTOP, a paused virtual machine) the ticks come before the news of a sync that has long ended.
+ * Disk stall guard against zombie leaders (R4). If a log sync takes longer than max(election timeout, 500 ms) + 1 s per
+ * 10 MiB, the node withholds heartbeats and transfers leadership. After 30 s it closes all sockets and kills itself,
+ * because a normal exit would wait for threads that hang in the kernel. Only time in which the process ran counts:
+ * after a pause (SIGSTOP, a paused virtual machine), ticks arrive before the completion of a sync that ended long ago.
  */
 import type { LogStatus } from '../../storage/log/types.ts'
 
@@ -12,7 +12,7 @@ const DEAD_MS = 30_000
 
 export type Stall = 'none' | 'stalled' | 'dead'
 
-/** What the age of the log sync in flight says of the disk; `electionMs` as in Timing. */
+/** Classifies the disk by the age of the log sync in flight. `electionMs` is as in Timing. */
 export function judgeStall(status: Pick<LogStatus, 'syncAgeMs' | 'syncBytes'>, electionMs: number): Stall {
   if (status.syncAgeMs > DEAD_MS) return 'dead'
   const limitMs = Math.max(electionMs, STALL_MS) + status.syncBytes * MS_PER_BYTE
@@ -21,13 +21,13 @@ export function judgeStall(status: Pick<LogStatus, 'syncAgeMs' | 'syncBytes'>, e
 
 /** Follows the syncs of one log from tick to tick. */
 export class StallGuard {
-  /** The last look: the monotonic clock, and how long the process had run. */
+  /** The monotonic time and the running time of the process at the last check. */
   #lookedMs = 0
   #lookedRanMs = 0
-  /** How long it had run at the last look before the sync in flight began. */
+  /** The running time at the last check before the sync in flight began. */
   #sinceRanMs = 0
 
-  /** `nowMs`: read behind `status`; `ranMs`: how long this process has run by then (RunningTime). */
+  /** `nowMs` must be read after `status`. `ranMs` is how long this process has run by then (RunningTime). */
   judge(
     status: Pick<LogStatus, 'syncAgeMs' | 'syncBytes'>,
     electionMs: number,

@@ -1,4 +1,4 @@
-/** What of the log counts as old. */
+/** Tests of which log entries count as old. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { Backlog } from './backlog.ts'

@@ -1,30 +1,30 @@
 /**
- * How far the log reached some time ago. What was in it then and is still not committed is older than anybody waits
- * for an outcome: its clients were told that nobody knows. A linearizable read waits for it, so that a write which the
- * read did not show cannot take effect behind it. A log that commits in time has no such entries, and reads wait for
- * nothing.
+ * Backlog: tracks the last index that the log had some time ago. Entries up to there that are still uncommitted have
+ * outlived their clients' timeouts, and the clients were told that the outcome is unknown. A linearizable read waits
+ * for them, so that a write that the read did not show cannot take effect after it. A log that commits in time has no
+ * such entries.
  */
 
 const PARTS = 5
 
 export class Backlog {
   readonly #partMs: number
-  /** The log's last index at the end of each part of the time, as a ring; the last one is the newest. */
+  /** A ring buffer of the log's last index at the end of each interval. */
   readonly #indexes: number[] = new Array<number>(PARTS + 1).fill(0)
   #newest = 0
   #notedMs = Number.NEGATIVE_INFINITY
 
-  /** `ageMs`: an entry counts from this age on, a little later at the most. */
+  /** An entry counts as old at `ageMs`, or slightly later. */
   constructor(ageMs: number) {
     this.#partMs = ageMs / PARTS
   }
 
-  /** Called often: the log reaches to `lastIndex`. */
+  /** Records the log's last index. It is called often. */
   note(lastIndex: number, nowMs: number): void {
     const passedMs = nowMs - this.#notedMs
     if (passedMs < this.#partMs) return
     this.#notedMs = nowMs
-    // After a standstill everything is old at once.
+    // After a process stall everything is old at once.
     const parts = passedMs === Number.POSITIVE_INFINITY ? 1 : Math.floor(passedMs / this.#partMs)
     for (let i = Math.min(parts, PARTS + 1); i > 0; i--) {
       this.#newest = (this.#newest + 1) % this.#indexes.length
@@ -37,7 +37,7 @@ export class Backlog {
     return this.#indexes[(this.#newest + 1) % this.#indexes.length] as number
   }
 
-  /** Another reign: the log may be another one from here on. */
+  /** Leadership has changed, so the log may be overwritten. */
   clear(): void {
     this.#indexes.fill(0)
     this.#notedMs = Number.NEGATIVE_INFINITY

@@ -1,4 +1,4 @@
-/** When a leader raises the engine level: what its members say decides, and who is silent holds it back. */
+/** Tests of raising the cluster version: all members must support it, and a silent member holds it back. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { Configuration } from '../members/configuration.ts'

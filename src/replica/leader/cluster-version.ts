@@ -1,10 +1,10 @@
 /**
- * R7 on the leader: raises the engine level of the group, by a committed entry, as soon as every member (voters and
- * learners) says in its hello that its program executes a higher one. A member that is not connected might be started
- * as an older program next, so it holds the level back, and so does a configuration change under way.
+ * Cluster version upgrades on the leader (R7): raises the version (`engineLevel`) with a committed entry as soon as the
+ * hello of every voter and learner shows support for a higher one. A disconnected member might restart with an older
+ * binary, so it holds the version back, as does a pending configuration change.
  *
- * The payload of a `level` entry: u32 level, then 8 random bytes, the salt of the state that reaches the level of
- * collections with it. Older programs read the level alone.
+ * The payload of a `level` entry is a u32 level and 8 random bytes, which become the state's salt if this entry enables
+ * collections. Older binaries read only the level.
  */
 import { readU32, writeU32 } from '../../lib/bytes.ts'
 import type { PeerId } from '../../protocol/members.ts'
@@ -22,17 +22,17 @@ export function encodeLevel(level: number, salt: Buffer): Buffer {
   return out
 }
 
-/** An entry of a program that knows no collections has no salt, and no level at which it is wanted. */
+/** A binary without collections writes no salt, and proposes no version that needs one. */
 export function decodeLevel(payload: Buffer): { level: number; salt: Buffer } {
   return { level: readU32(payload, 0), salt: payload.subarray(LEVEL_SIZE) }
 }
 
-/** What the program of a connected peer says that it executes; null while it is not connected. */
+/** The highest cluster version that a peer's binary supports; null while it is not connected. */
 export function levelOf(transport: Pick<Transport, 'peers'>, peer: PeerId): number | null {
   return transport.peers().find(({ info }) => info.peerId === peer)?.info.engineLevel ?? null
 }
 
-/** Why a peer's program cannot take part in a cluster at `level`, with the remedy; null when it can. */
+/** Why a peer's binary cannot take part in a cluster at `level`, with the remedy; null if it can. */
 export function olderProgram({ name, engineLevel }: PeerInfo, level: number): string | null {
   if (engineLevel >= level) return null
   const what = `${name} runs a version of kvorum that knows engine level ${engineLevel}, the cluster is at ${level}`
@@ -41,13 +41,13 @@ export function olderProgram({ name, engineLevel }: PeerInfo, level: number): st
 
 export interface EngineLevelsOptions {
   readonly self: PeerId
-  /** What this node's program executes. */
+  /** The highest cluster version that this binary supports. */
   readonly levelMax: number
   readonly configuration: Configuration
   readonly reign: { readonly leading: boolean; readonly level: number; proposeLevel(level: number): void }
-  /** A configuration entry is not applied yet: members may come that are not counted. */
+  /** A configuration entry is not applied yet, so there may be members that are not counted. */
   readonly confPending: () => boolean
-  /** What a member's program executes, by its hello; null while it is not connected. */
+  /** The highest version that a member supports, from its hello; null while it is not connected. */
   readonly levelOf: (peer: PeerId) => number | null
 }
 
@@ -65,7 +65,7 @@ export class EngineLevels {
     this.consider()
   }
 
-  /** On the leader: proposes the highest level that all members know, when it is above the present one. */
+  /** On the leader: proposes the highest version that all members support, if it is above the current one. */
   consider(): void {
     const { levelMax, reign, confPending } = this.#options
     if (!reign.leading || reign.level >= levelMax || confPending()) return

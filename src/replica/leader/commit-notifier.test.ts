@@ -1,4 +1,4 @@
-/** Who hears of a new commit index, and when. */
+/** Tests of which followers are notified of a new commit index, and when. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { PeerId } from '../../protocol/members.ts'
@@ -6,7 +6,7 @@ import { Script } from '../../testing/core-sim/script.ts'
 import { HandClock } from '../../testing/frontends/hand-clock.ts'
 import { CommitNews } from './commit-notifier.ts'
 
-/** Node 1 leads 2 and 3. `writers` have commands in what is committed, `sent` is what the news made the leader say. */
+/** Node 1 leads 2 and 3. `writers` have commands in the committed entries; `sent` holds the notifications. */
 function fixture() {
   const clock = new HandClock()
   const script = new Script({ voters: [1, 2, 3], limits: { inflightMessages: 1 } })

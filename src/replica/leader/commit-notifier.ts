@@ -1,7 +1,7 @@
 /**
- * When followers hear of a new commit index (R1): it rides on the next append. When none left in this turn it goes
- * alone to the nodes whose clients wait for it, and to the others when nothing follows within 1 ms, or 4 ms where
- * commits follow each other. The core knows who has heard it.
+ * Commit notifier (R1): decides when followers learn a new commit index. It normally goes with the next append. If this
+ * iteration sent none, it goes alone to the nodes whose clients wait for it, and to the others after 1 ms without an
+ * append (4 ms under a steady flow of commits). The Raft core tracks who has it.
  */
 import type { Clock, Timer } from '../../lib/clock.ts'
 import { limits } from '../../protocol/limits.ts'
@@ -10,7 +10,7 @@ import type { RaftCore } from '../../raft/core.ts'
 import type { Proposer } from './proposer.ts'
 
 const DELAY_MS = 1
-/** Where the last news is not older than this, the next append is near: the news waits for it as long. */
+/** If the previous commit was this recent, another append is likely, and the notification waits as long for it. */
 const FLOW_MS = limits.entryDelayMs
 /** After a slow command, more of them are expected for this long. */
 const SLOW_PERIOD_MS = 60_000
@@ -21,17 +21,17 @@ export interface CommitNewsOptions {
   readonly proposer: Pick<Proposer, 'takeRemote'>
   /** Sends what broadcastCommit() made. */
   readonly pump: () => void
-  /** Asks for a turn. */
+  /** Schedules another drain of the replica. */
   readonly schedule: () => void
 }
 
 export class CommitNews {
   readonly #options: CommitNewsOptions
-  /** Nodes whose clients wait for the news. */
+  /** The nodes whose clients wait for the commit index. */
   readonly #waiting: PeerId[] = []
-  /** Since when some follower has not heard it; null = all have. */
+  /** Since when some follower has lacked the commit index; null if all have it. */
   #sinceMs: number | null = null
-  /** When the last news came up, and how long the present one waits. */
+  /** When the last notification became due, and how long the current one may wait. */
   #lastMs = Number.NEGATIVE_INFINITY
   #delayMs = DELAY_MS
   #timer: Timer | null = null
@@ -41,7 +41,7 @@ export class CommitNews {
     this.#options = options
   }
 
-  /** Called when a turn made its appends: those who wait for the news get it with them. */
+  /** Called after an iteration's appends, so that waiting nodes get the commit index together with them. */
   tellWaiting(): void {
     const { proposer, core } = this.#options
     for (const writer of proposer.takeRemote(core.commitIndex)) this.#waiting.push(writer)
@@ -62,7 +62,7 @@ export class CommitNews {
     if ((isNewLeader || nowMs < this.#slowUntilMs) && this.#options.core.commitBroadcastDue) this.#tell()
   }
 
-  /** Called at the end of a turn: the others may have to hear it alone. */
+  /** Called at the end of an iteration. Notifies the remaining followers if their delay is over. */
   consider(): void {
     const { core, clock } = this.#options
     if (!core.commitBroadcastDue) {
@@ -75,7 +75,7 @@ export class CommitNews {
     this.#tell()
   }
 
-  /** A read of `reader`, another node, waits for the news: it leaves at the end of this turn. */
+  /** A read on the node `reader` waits for the commit index, which is sent at the end of this iteration. */
   hurry(reader: PeerId): void {
     this.#waiting.push(reader)
   }
@@ -90,20 +90,20 @@ export class CommitNews {
     return nowMs
   }
 
-  /** True while an entry may still carry the news; a turn comes when that time is over. */
+  /** True while an append may still carry the commit index. A drain is scheduled for the end of that time. */
   #waits(sinceMs: number): boolean {
     const { clock, schedule } = this.#options
     const leftMs = sinceMs + this.#delayMs - clock.monotonicMs()
     if (leftMs <= 0) return false
     this.#timer ??= clock.setTimer(leftMs, () => {
       this.#timer = null
-      // An entry may have carried the news that this was set for, and newer news waits by now.
+      // An append may have carried the index that this timer was set for, and a newer one may be waiting.
       if (this.#sinceMs !== null && !this.#waits(this.#sinceMs)) schedule()
     })
     return true
   }
 
-  /** Those who have not heard it: all of them, or those among `only`. */
+  /** Notifies the followers that lack the commit index: all of them, or those among `only`. */
   #tell(only?: readonly PeerId[]): void {
     this.#options.core.broadcastCommit(only)
     this.#options.pump()

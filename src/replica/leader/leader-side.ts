@@ -1,6 +1,6 @@
 /**
- * What a leader does for all nodes: proposes their commands, confirms their reads, opens their sessions, sends them
- * snapshots and news of the commit index. Inert while another node leads.
+ * The leader side of a replica: proposes the commands of all nodes, confirms their reads, opens their sessions, and
+ * sends them Raft snapshots and the commit index. It is idle while another node leads.
  */
 
 import type { Engine } from '../../engine/types.ts'
@@ -21,7 +21,7 @@ import { Proposer } from './proposer.ts'
 import { RoundRequests } from './read-index.ts'
 import { SnapshotSender } from './snapshot-sender.ts'
 
-/** Of the hold limit: what is in the log for so long is old to linearizable reads (docs/outcomes.md counts on it). */
+/** An entry is old to linearizable reads after this share of the hold limit. docs/outcomes.md relies on it. */
 const OLD_SHARE = 0.75
 
 /** How the leader side answers nodes, this one included. */
@@ -44,7 +44,7 @@ export interface LeaderSideOptions {
   readonly link: OriginLink
   /** R15: the longest that anybody waits for a command. */
   readonly holdMs: number
-  /** R7: what this program executes, and what that of a connected peer does. */
+  /** R7: the highest cluster version that this binary supports, and that of a connected peer. */
   readonly levelMax: number
   readonly levelOf: (peer: PeerId) => number | null
   /** The core has something to do. */

@@ -1,7 +1,7 @@
 /**
- * One node's time as leader, from the moment its state is complete: this term's first entry is applied, so log time can
- * start above every stamp (R12), reads have a commit to stand on, and proposals may be stamped. Owns the
- * entries that a leader proposes of its own accord: ticks, sessions, and the engine level (R7).
+ * Leader state: one term of leadership, starting when the term's first entry is applied. Only then is the state
+ * complete, so that log time can start above every stamp (R12), reads have a commit of this term, and proposals can be
+ * stamped. It also proposes the leader's own entries: ticks, sessions and the cluster version (R7).
  */
 import { WALL_TIME_LEVEL } from '../../engine/level.ts'
 import type { Engine } from '../../engine/types.ts'
@@ -21,7 +21,7 @@ export interface ReignOptions {
   readonly engine: Engine
   readonly configuration: Configuration
   readonly time: LogTime
-  /** For entries that raise the level. */
+  /** For entries that raise the cluster version. */
   readonly newSalt: () => Buffer
   /** This node leads with complete state from now on. */
   readonly began: () => void
@@ -74,12 +74,12 @@ export class Reign {
     })
   }
 
-  /** A tick entry with at least `stampMs`, unless it is applied or on its way (R12: one shared tick). */
+  /** Proposes a tick entry with at least `stampMs`, unless one is applied or in flight (R12: one shared tick). */
   wantTick(stampMs: number): void {
     if (stampMs > Math.max(this.#options.engine.stampMs, this.#tickMs)) this.proposeTick()
   }
 
-  /** A tick entry with the present time, and with what it is on the clocks of people. */
+  /** Proposes a tick entry with the current log time and the matching wall-clock time. */
   proposeTick(): void {
     if (!this.#leading) return
     const { time } = this.#options
@@ -95,12 +95,12 @@ export class Reign {
     this.#propose(EntryKind.session, encodeSessionEntry({ peerId, bootId }))
   }
 
-  /** The highest level that the group has or may soon have, as this leader knows it. */
+  /** The highest cluster version that is applied or that this leader has proposed. */
   get level(): number {
     return Math.max(this.#level, this.#options.engine.engineLevel)
   }
 
-  /** R7: the caller knows that every member executes `level`. */
+  /** R7: the caller has checked that every member supports `level`. */
   proposeLevel(level: number): void {
     if (!this.#leading || level <= this.level) return
     if (this.#propose(EntryKind.level, encodeLevel(level, this.#options.newSalt()))) this.#level = level

@@ -1,4 +1,4 @@
-/** The proposer: when entries are cut (R1) and which streams are refused (R14). */
+/** Tests of the proposer: when entries are cut (R1) and which streams are refused (R14). */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { encodeCommand } from '../../protocol/commands.ts'

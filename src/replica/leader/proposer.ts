@@ -1,9 +1,10 @@
 /**
- * The leader's side of the origin streams (R1, R14): takes runs in order from every origin, refuses a stream from a gap
- * on, and cuts entries: when enough commands wait (batching.ts), at 1 MiB or 1 000 commands, or after 4 ms.
+ * Proposer: the leader's end of the gateway nodes' write streams (R1, R14). It takes runs in order from each gateway,
+ * refuses a stream from a gap on, and cuts log entries: when group commit says so (batching.ts), at 1 MiB or 1 000
+ * commands, or after 4 ms.
  *
- * Whatever it drops, it forgets the stream of: the next frame of that is refused, and the origin sends again what
- * somebody still waits for.
+ * When it drops runs it forgets their stream. The stream's next frame is then refused, and the gateway resends the
+ * writes that clients still wait for.
  */
 import { assert } from '../../lib/assert.ts'
 import { readU64 } from '../../lib/bytes.ts'
@@ -48,7 +49,7 @@ interface RemoteCommands {
 }
 
 interface Stream {
-  /** Of the origin's process (R13): those of its later processes are higher. */
+  /** The session of the gateway's process (R13). Later processes have higher ones. */
   readonly session: number
   /** Grows within one process. */
   readonly stream: number
@@ -62,7 +63,7 @@ export class Proposer {
   #bytes = 0
   #commands = 0
   #gathering = new Gathering()
-  /** Which entries carry whose commands, of other nodes, oldest first; until takeRemote() has told it. */
+  /** The entries that carry commands of other nodes, oldest first, until takeRemote() returns them. */
   #remote: RemoteCommands[] = []
   /** Counters for status and tests (entries per operation). */
   entriesCut = 0
@@ -89,7 +90,7 @@ export class Proposer {
     const known = this.#streams.get(origin)
     if (header.frame === 0) {
       const begun = { session: sessionOf(payload), stream: header.stream, nextFrame: 1 }
-      // From a connection that its origin has left behind: what it brings came again already.
+      // The frame is from a connection that the gateway has abandoned. Its writes were already resent.
       if (known !== undefined && isOlder(begun, known)) return true
       this.#drop(origin)
       this.#streams.set(origin, begun)
@@ -106,7 +107,7 @@ export class Proposer {
     return false
   }
 
-  /** Forgets the origin's stream and what waits of it: its next stream brings everything unresolved again. */
+  /** Forgets the gateway's stream and its queued runs. Its next stream resends everything unresolved. */
   #drop(origin: PeerId): void {
     this.#streams.delete(origin)
     const kept = this.#queue.filter((run) => run.origin !== origin)
@@ -116,8 +117,8 @@ export class Proposer {
   }
 
   /**
-   * What waited for so long was given up by its clients, who may have done something else since: it must not take
-   * effect now. After a standstill of this process some of them may wait still.
+   * Drops runs whose clients have timed out and may have moved on: they must not take effect now. After a stall of this
+   * process, some of those clients may still be waiting.
    */
   #dropOld(nowMs: number): void {
     for (;;) {
@@ -127,14 +128,14 @@ export class Proposer {
     }
   }
 
-  /** Other nodes with commands in entries up to `commitIndex`; tells of each entry once. */
+  /** The other nodes with commands in entries up to `commitIndex`. Each entry is reported once. */
   takeRemote(commitIndex: number): readonly PeerId[] {
     if (this.#remote.length === 0) return NOBODY
     const next = this.#remote.findIndex(({ index }) => index > commitIndex)
     return this.#remote.splice(0, next < 0 ? this.#remote.length : next).map(({ origin }) => origin)
   }
 
-  /** Leadership is gone: nothing queued was proposed; origins send it again. */
+  /** Leadership is lost. Nothing in the queue was proposed, and the gateways resend it. */
   clear(): void {
     this.#streams.clear()
     this.#gathering = new Gathering()
@@ -148,10 +149,7 @@ export class Proposer {
     this.#streams.delete(origin)
   }
 
-  /**
-   * Cuts entries as R1 says. Returns the milliseconds after which it wants to be called again although nothing
-   * happened, or 0.
-   */
+  /** Cuts entries as R1 says. Returns the ms after which it must be called again even if nothing happens, or 0. */
   cut(nowMs: number): number {
     this.#gathering.onTurn(nowMs)
     this.#dropOld(nowMs)
@@ -227,16 +225,14 @@ export class Proposer {
   }
 }
 
-/**
- * The payload is a forward header and whole runs. What is not never becomes an entry, which every replica must read.
- */
+/** Whether the payload is a header and whole runs. Anything else must never become an entry that all replicas read. */
 function isRunChain(payload: Buffer): boolean {
   let at = FORWARD_HEADER_SIZE
   while (at + RUN_HEADER_SIZE <= payload.length) at = runEnd(payload, at)
   return at === payload.length
 }
 
-/** Of the first run; 0 when there is none. */
+/** The session of the first run; 0 if there is none. */
 function sessionOf(payload: Buffer): number {
   return payload.length === FORWARD_HEADER_SIZE ? 0 : readU64(payload, FORWARD_HEADER_SIZE)
 }

@@ -1,7 +1,7 @@
 /**
- * The leader's side of linearizable reads (R3): every node's round request becomes a position of the Raft core; when
- * the core confirms the position, the requester gets its index and the log clock's time. Requests are never
- * remembered across a loss of leadership: requesters ask again.
+ * ReadIndex on the leader (R3): turns each gateway's round request (clients/reads.ts) into a read position of the Raft
+ * core. When the core confirms the position, the gateway gets its index and the log time. Requests do not survive a
+ * loss of leadership; the gateways repeat them.
  */
 import { assert } from '../../lib/assert.ts'
 import type { PeerId } from '../../protocol/members.ts'
@@ -14,18 +14,18 @@ export interface RoundRequestsOptions {
   /** This node is elected: it leads, or will as soon as its first entry is applied. */
   readonly isElected: () => boolean
   readonly stampMs: () => number
-  /** Proposes a tick entry with at least this stamp, unless one is on its way (R12). */
+  /** Proposes a tick entry with at least this stamp, unless one is in flight (R12). */
   readonly tick: (stampMs: number) => void
   readonly respond: (to: PeerId, response: ReadResponse) => void
 }
 
-/** Requests kept for the beginning of a reign; a node has few rounds on their way. */
+/** The most requests to hold until a new leader is ready. Each node has only a few rounds in flight. */
 const EARLY_MAX = 64
 
 export class RoundRequests {
   readonly #options: RoundRequestsOptions
   readonly #waiting = new Map<number, { origin: PeerId; request: number }>()
-  /** Asked between election and the first applied entry of the term; begun then. */
+  /** Requests that arrived between the election and the term's first applied entry. They start at that entry. */
   #early: { origin: PeerId; request: ReadRequest }[] = []
 
   constructor(options: RoundRequestsOptions) {

@@ -1,4 +1,4 @@
-/** The sending side of a snapshot transfer: what is held, for whom, and how much is sent at once. */
+/** Tests of the Raft snapshot sender: what it holds, for whom, and how much it sends at once. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { SnapshotFile, Store } from '../../storage/store/types.ts'

@@ -1,7 +1,7 @@
 /**
- * The leader's side of snapshot transfers: a held manifest version per receiver, served chunk by chunk on request. A
- * receiver that begins again goes on with what is held for it, so that what it has still fits. A transfer that is not
- * asked for anything for a while is given up and its files are released.
+ * Raft snapshot sender: the leader holds one manifest version per receiver and serves its files in chunks on request. A
+ * receiver that restarts the transfer gets the same version, so that its partial files still fit. An idle transfer is
+ * abandoned and its files are released.
  */
 import { assert, must } from '../../lib/assert.ts'
 import { limits } from '../../protocol/limits.ts'
@@ -11,25 +11,25 @@ import type { SnapshotFile, Store, StoreSnapshot } from '../../storage/store/typ
 import type { SnapshotReply, SnapshotRequest } from '../durable/snapshot-frames.ts'
 
 const IDLE_MS = 30_000
-/** The least that a receiver gets which does not say how much it wants. */
+/** The smallest chunk for a receiver that does not specify a size. */
 const BYTES_MIN = 16 * 1024
 
 interface Transfer {
   readonly id: number
   readonly snapshot: StoreSnapshot
   lastUsedMs: number
-  /** Chunks were asked for since it was begun or begun again. */
+  /** Chunks were requested since the last `begin`. */
   isUsed: boolean
-  /** For receivers that do not say how much they want: they begin again when that takes longer than 2 s. */
+  /** The chunk size for receivers that specify none. They restart when a chunk takes longer than 2 s. */
   chunkBytes: number
-  /** What the receiver has with the last chunk that was sent: it asks for what follows. */
+  /** The bytes that the receiver has with the last chunk sent, since it requests them in order. */
   doneBytes: number
 }
 
 export interface SnapshotSenderOptions {
   readonly store: Store
   readonly reply: (to: PeerId, reply: SnapshotReply, bytes?: Buffer) => void
-  /** The transfer ended: what the core should believe of the follower. */
+  /** Reports the outcome of a transfer to the Raft core. */
   readonly finished: (to: PeerId, ok: boolean) => void
 }
 
@@ -77,13 +77,13 @@ export class SnapshotSender {
     }
   }
 
-  /** Not the leader any more, or the peer is gone. */
+  /** Ends the transfer to a removed peer, or all transfers (null) when leadership is lost. */
   drop(peer: PeerId | null): void {
     for (const other of [...this.#transfers.keys()])
       if (peer === null || peer === other) this.#end(other, false)
   }
 
-  /** `least`: nothing older may be installed by the receiver. */
+  /** The receiver cannot install a snapshot older than `minIndex`. */
   #begin(from: PeerId, least: number, nowMs: number): void {
     const held = this.#transfers.get(from)
     if (held === undefined || held.snapshot.index < least) {
@@ -120,12 +120,12 @@ export class SnapshotSender {
     this.#options.store.readFile(name, offset, most, (error, bytes) => {
       if (this.#transfers.get(to) !== transfer) return
       if (error !== null) {
-        // The store has told of the damage. An empty chunk would be asked for again.
+        // The store has reported the damage. An empty chunk would only be requested again.
         this.#options.reply(to, { kind: 'failed', transfer: transfer.id })
         return this.#end(to, false)
       }
       this.bytesSent += bytes.length
-      // A single byte only asks to hold the files.
+      // A request for a single byte is only a keepalive.
       if (wanted !== 1)
         transfer.doneBytes = bytesBefore(transfer.snapshot.files, name) + offset + bytes.length
       this.#options.reply(to, { kind: 'chunk', transfer: transfer.id, name, offset }, bytes)

@@ -1,4 +1,4 @@
-/** Where members are looked for, and which of the addresses that were found the cluster is told. */
+/** Tests of the address book: where members are searched for, and which addresses are reported to the cluster. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { silentLogger } from '../../lib/logger.ts'
@@ -14,7 +14,7 @@ interface Said {
   readonly cameFrom?: string
 }
 
-/** Node n1 of three; n2 is at `configured` for the cluster. */
+/** Node n1 of three. The configuration has n2 at `configured`. */
 function fixture(configured: string, list: string, said: Said | null = null) {
   const members: Member[] = ['n1', 'n2', 'n3'].map((name, i) => ({
     peerId: i + 1,

@@ -1,9 +1,8 @@
 /**
- * Where this node dials the other members. Usually that is where the configuration has them. Who does not answer there
- * is looked for at every address that speaks of it: the --cluster list or DNS, what the member says of itself, and
- * where it dials from. The handshake proves who answers, so a wrong address costs a dial and nothing else; a member
- * that is reached at its address is looked for nowhere else. An address that is found so is told to the leader, which
- * writes it into the configuration.
+ * Address book: where this node dials the other members, which is normally their configured address. A member that does
+ * not answer there is searched for at every candidate: the --cluster list or DNS, the address in its hello, and the
+ * host that it dials from. The handshake authenticates the peer, so a wrong address only costs a dial. Once a member is
+ * reached, no other address is tried. A new address is reported to the leader, which writes it into the configuration.
  */
 
 import type { AdminRequest } from '../../api/execute.ts'
@@ -16,26 +15,26 @@ import type { DialledPeer, Transport } from '../../transport/types.ts'
 import type { Configuration } from './configuration.ts'
 
 const LOOK_MS = 200
-/** A member that was not reached for this long is looked for elsewhere. */
+/** A member that is unreachable for this long is searched for elsewhere. */
 const SEARCH_AFTER_MS = 1_000
-/** It has been reached at another address for this long before the leader is told. */
+/** A new address must work for this long before it is reported to the leader. */
 const SETTLED_MS = 1_000
-/** The leader may be new or busy; or run an older program, which takes no such news. */
+/** The leader may be new or busy, or may run an older binary that ignores these reports. */
 const REPORT_BACKOFF: Backoff = { initialMs: 500, maxMs: 60_000 }
-/** A refusal that lasts is worth a line. */
+/** A refusal is logged once the backoff has grown to this. */
 const REFUSED_MS = 8_000
 const SAY_AFTER_MS = 5_000
 const SAY_AGAIN_MS = 60_000
-/** For so long an address at which this node met itself is not dialled. */
+/** An address at which this node reached itself is not dialled for this long. */
 const SELF_MS = 60_000
 
 type Move = Extract<AdminRequest, { kind: 'moveNode' }>
 
 export interface WhereaboutsOptions {
   readonly self: Member
-  /** The --cluster list, or what DNS says now; names may be ''. Asked only while somebody is looked for. */
+  /** The --cluster list or the current DNS answer; names may be ''. Called only during a search. */
   readonly listed: () => readonly { readonly name: string; readonly address: string }[]
-  /** What to do about members that have moved where nobody finds them. */
+  /** Advice for the operator about members that have moved and cannot be found. */
   readonly movedRemedy: () => string
   readonly configuration: Configuration
   readonly transport: Transport
@@ -45,9 +44,9 @@ export interface WhereaboutsOptions {
 }
 
 interface Place {
-  /** As the configuration has it. */
+  /** The address in the configuration. */
   configured: string
-  /** One address while the member is reached there, else all that come into question. */
+  /** One address while the member is reached there; else all candidates. */
   dialled: readonly string[]
   /** When it was reached last; at first, when it began to be dialled. */
   reachedMs: number
@@ -61,7 +60,7 @@ interface Place {
 export class Whereabouts {
   readonly #options: WhereaboutsOptions
   readonly #places = new Map<PeerId, Place>()
-  /** Addresses of this node itself, and until when that is believed. */
+  /** This node's own addresses, each with the time until which that is assumed. */
   readonly #own = new Map<string, number>()
   #nextMs = 0
 
@@ -69,13 +68,13 @@ export class Whereabouts {
     this.#options = options
   }
 
-  /** Whom to dial where, the members of the present configuration. */
+  /** The addresses to dial for the members of the current configuration. */
   peers(nowMs: number): DialledPeer[] {
     const peers = new Map<string, DialledPeer>()
     for (const member of this.#others()) {
       const { dialled } = this.#placeOf(member, nowMs)
       for (const address of dialled) {
-        // Two members may be there: whoever it is.
+        // The address is a candidate for two members, so accept either.
         const name = peers.has(address) ? '' : member.name
         peers.set(address, { name, address, isSpare: dialled.length > 1 })
       }
@@ -83,14 +82,14 @@ export class Whereabouts {
     return [...peers.values()]
   }
 
-  /** Looks who was reached where; true when peers() has changed. */
+  /** Checks periodically who was reached where. Returns true if peers() has changed. */
   tick(nowMs: number): boolean {
     if (nowMs < this.#nextMs) return false
     this.#nextMs = nowMs + LOOK_MS
     return this.look(nowMs)
   }
 
-  /** The same at once: a peer was reached. */
+  /** Like tick(), but at once, for when a peer has connected. */
   look(nowMs: number): boolean {
     let hasChanged = false
     for (const member of this.#others()) {
@@ -169,7 +168,7 @@ export class Whereabouts {
     })
   }
 
-  /** The member is at `at`. When the configuration has it elsewhere, the leader shall know. */
+  /** The member was reached at `at`. If the configuration differs, this reports it to the leader. */
   #noteMove({ peerId, name }: Member, place: Place, at: string, nowMs: number): void {
     const { logger, hasLeader, tellLeader } = this.#options
     if (at === place.configured) {
@@ -195,8 +194,8 @@ export class Whereabouts {
   }
 
   /**
-   * Whether the address that was found is of use to every member: not one of this machine alone, and not the mere
-   * address behind a name, which will lead to the member again.
+   * Whether all members can use the address that was found. A loopback address does not qualify, and neither does the
+   * IP address behind a configured host name, which will lead to the member again.
    */
   #isForAll(name: string, configured: string, at: string): boolean {
     const found = parseAddress(at)?.host ?? ''

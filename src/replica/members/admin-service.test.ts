@@ -1,4 +1,4 @@
-/** Requests of administrators on their way to the leader: how long one that takes its time is pursued. */
+/** Tests of administrative requests on their way to the leader, and of how long a slow one is retried. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { AdminRequest } from '../../api/execute.ts'
@@ -9,7 +9,7 @@ const add = { kind: 'addNode', name: 'n4', peerAddress: 'n4:9090' } as const
 const removal = { kind: 'removeNode', name: 'n4' } as const
 const learning = learningText('n4', { done: 1, total: 3, unit: 'bytes' })
 
-/** A leader that answers after `roundMs` with what `answer` gives; the time and the text of what the client hears. */
+/** Simulates a leader that replies with `answer` after `roundMs`. Returns the time and text of the client's reply. */
 function answered(
   request: AdminRequest,
   roundMs: number,

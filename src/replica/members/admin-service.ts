@@ -1,7 +1,7 @@
 /**
- * Administration from any node: a request goes to the leader and its answer comes back; one number per request,
- * forgotten at the deadline. That a node joins may take hours and several leaders: it is asked for again until it is
- * done, or does not get on.
+ * Admin service: proxies administrative requests from any node to the leader. Each request has a number, which is
+ * forgotten at its deadline. A join may take hours and outlast several leaders, so it is repeated until it completes or
+ * stops making progress.
  *
  *   admin       u32 number, JSON of the request
  *   adminReply  u32 number, error text (empty = done)
@@ -23,9 +23,9 @@ import {
 } from '../../protocol/membership-answers.ts'
 
 const DEADLINE_MS = 65_000
-/** Clients that say nothing else wait ten minutes: they are told how far the node is before that. */
+/** Clients without `waitMs` time out after ten minutes, so they get a progress report before that. */
 const PATIENCE_MS = 500_000
-/** Beyond it no election explains that nobody takes the request. */
+/** No election takes this long, so a join that finds no leader for longer fails. */
 const LEADERLESS_MS = 15_000
 const AGAIN_MS = 200
 
@@ -33,7 +33,7 @@ export interface AdminDeskOptions {
   readonly clock: Clock
   readonly self: PeerId
   readonly leader: () => PeerId
-  /** False when it surely did not leave. */
+  /** Returns false if the frame was certainly not sent. */
   readonly send: (to: PeerId, payload: Buffer) => boolean
   readonly reply: (to: PeerId, payload: Buffer) => void
   /** Carries the request out on the leader. */
@@ -49,7 +49,7 @@ interface Joining {
   readonly request: JoinRequest
   readonly done: (error: string | null) => void
   readonly untilMs: number
-  /** When the last leader that was at it no longer was. */
+  /** When the last leader that worked on it was lost. */
   ledMs: number
 }
 
@@ -98,7 +98,7 @@ export class AdminDesk {
     this.#waiting.set(number, { leader: to, done: answer })
   }
 
-  /** The connection to `peer` broke: an answer of it may be lost with it. */
+  /** The connection to `peer` broke, so its replies may be lost. */
   connectionLost(peer: PeerId): void {
     const lost = [...this.#waiting].filter(([, { leader }]) => leader === peer)
     for (const [number] of lost) this.#answer(number, LOST)

@@ -1,12 +1,12 @@
-/** Which peers a member refuses to talk to, and why: the reason goes to both sides' logs. */
+/** Peer admission: which peers a member refuses, with a reason that both sides log. */
 
 import type { PeerInfo } from '../../transport/types.ts'
 import { olderProgram } from '../leader/cluster-version.ts'
 import type { Configuration } from './configuration.ts'
 
 /**
- * Former members and older programs (R7) are told so, instead of being left to wait for a leader; null = welcome. A
- * node that is to become a member is judged by the leader, in the answer to the operator.
+ * Null admits the peer. Former members and older binaries (R7) get a reason instead of waiting for a leader. A joining
+ * node is validated by the leader, which answers the operator.
  */
 export function refusalOf(peer: PeerInfo, configuration: Configuration, engineLevel: number): string | null {
   if (configuration.removed.includes(peer.peerId))

@@ -1,6 +1,6 @@
 /**
- * The configuration this replica has applied: the Raft ConfState and who the peers in it are. Changed by config entries
- * and installed snapshots only.
+ * The cluster configuration that this replica has applied: the Raft ConfState and the identities of its peers. Only
+ * config entries and installed Raft snapshots change it.
  */
 import type { Member, PeerId } from '../../protocol/members.ts'
 import type { ConfChange, ConfState } from '../../raft/types.ts'
@@ -8,7 +8,7 @@ import type { ConfChange, ConfState } from '../../raft/types.ts'
 /** Former members remembered; beyond it the oldest are forgotten. */
 const REMOVED_MAX = 1_000
 
-/** What a manifest keeps of it. */
+/** The part that is stored in a manifest. */
 export interface SavedConfiguration {
   readonly confState: ConfState
   readonly members: readonly Member[]
@@ -18,7 +18,7 @@ export interface SavedConfiguration {
   readonly former?: readonly FormerName[]
 }
 
-/** The name of a former member, and the peer id of the member that has it since; 0 = nobody had. */
+/** The name of a former member, and the peer id of the member that took the name over, or 0. */
 export interface FormerName {
   readonly name: string
   readonly by: PeerId

@@ -1,4 +1,4 @@
-/** Membership changes: what the one who asked is told, and when. */
+/** Tests of membership changes: what the requester is told, and when. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { must } from '../../lib/assert.ts'
@@ -24,9 +24,9 @@ function fixture(learners: readonly number[] = []) {
   }))
   const configuration = new Configuration({ ...confState(1, 2, 3), learners }, members)
   const state = { leads: true, leader: 1, commitIndex: 0, nowMs: 0 }
-  /** By peer: the snapshot that it is sent. */
+  /** The progress of the Raft snapshot that each peer is sent. */
   const copies = new Map<number, { done: number; total: number }>()
-  /** Who is connected, and heard all the time. */
+  /** The peers that are connected and always responsive. */
   const connected: Partial<PeerInfo>[] = []
   const steps: string[] = []
   const progress = [2, 3, ...learners].map((peer) => ({ peer, match: peer, space: 0, recentActive: true }))
@@ -80,7 +80,7 @@ function fixture(learners: readonly number[] = []) {
 /** node4 has joined as a learner, and a client waits for it. */
 function joining() {
   const all = fixture([4])
-  // It has so little that it is not promoted.
+  // It is too far behind to be promoted.
   all.state.commitIndex = 1_000_000
   all.connected.push({ name: 'node4', peerId: 4, clusterId: 'cluster', engineLevel: 1 })
   const answers: (string | null)[] = []
@@ -90,7 +90,7 @@ function joining() {
       answers.push(answer),
     )
   }
-  /** Asks again whenever it is told how far the learner is; the last answer and its time, or null when none came. */
+  /** Repeats the request after each progress report. Returns the last answer and its time, or null if none came. */
   const pursue = (untilMs: number, each: () => void): [ms: number, answer: string | null] | null => {
     let end: [number, string | null] | null = null
     ask()
@@ -242,7 +242,7 @@ test('a learner far away is promoted under load, one that falls behind is not', 
 test('a node is waited for as long as it gets more of the snapshot, and no longer than a minute without', () => {
   const { copies, pursue, state } = joining()
   const end = pursue(700_000, () => {
-    // It fails once, when much of it is there.
+    // The transfer fails once, late.
     const done = state.nowMs < 400_000 ? state.nowMs : Math.min(state.nowMs - 400_000, 200_000)
     copies.set(4, { done, total: 1_000_000 })
   })

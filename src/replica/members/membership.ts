@@ -1,7 +1,7 @@
 /**
- * Membership changes on the leader: a node joins as a learner, is promoted when it has caught up, and takes the place
- * of an older incarnation of its name (or of a named member) in one joint change (section 6 of the Raft paper). Each
- * stage is derived from the committed configuration, so that a new leader goes on where the old one stopped.
+ * Membership changes on the leader: a node joins as a learner, is promoted when it has caught up, and replaces an older
+ * incarnation of its name (or a named member) in one joint consensus change (section 6 of the Raft paper). Each stage
+ * is derived from the committed configuration, so that a new leader continues where the old one stopped.
  */
 
 import { type AdminRequest, isJoin, type JoinRequest } from '../../api/execute.ts'
@@ -20,14 +20,14 @@ import { Operation } from './operation.ts'
 import { isBegun, isDone, type MemberChange, memberThere, type NamedPeer } from './repeated-change.ts'
 
 const INTERVAL_MS = 50
-/** A former member that was heard this lately is really there. */
+/** A former member that was heard this recently is really running. */
 const ALIVE_MS = 500
-/** Changes under way: nodes that learn all data, and at most one other. */
+/** The most concurrent changes: learners that are catching up, and at most one other change. */
 const OPERATIONS_MAX = 8
 const BUSY = 'another membership change is under way; try again when it is done'
-/** A learner is promoted when it lacks at most this many entries beside those that were committed lately. */
+/** A learner is promoted when it lacks at most this many entries, not counting recently committed ones. */
 const CAUGHT_UP_ENTRIES = 200
-/** What a learner far away has is known a round trip later: it may lack what came in one to two of these. */
+/** A distant learner's progress is known a round trip late, so it may lack the last one or two such intervals. */
 const LATELY_MS = 500
 
 export interface MembershipOptions {
@@ -39,11 +39,11 @@ export interface MembershipOptions {
   readonly self: Member
   readonly clusterId: string
   readonly leads: () => boolean
-  /** The engine level that the cluster has or may soon have (R7). */
+  /** The highest cluster version that is applied or proposed (R7). */
   readonly level: () => number
   /** Tells a fresh node that it is about to become a member of this cluster. */
   readonly invite: (peer: PeerId) => void
-  /** How much of a snapshot a member has that is being sent one; null for others. */
+  /** The progress of the Raft snapshot that a member is being sent; null if there is none. */
   readonly copied: (peer: PeerId) => { readonly done: number; readonly total: number } | null
   /** The set of peers to connect to changed. */
   readonly peersChanged: () => void
@@ -57,7 +57,7 @@ export class Membership {
   readonly #options: MembershipOptions
   #operations: readonly Operation[] = []
   #nextMs = 0
-  /** The commit index at the last two looks, LATELY_MS apart. */
+  /** The commit index at the last two samples, RECENT_MS apart. */
   #commits: readonly [earlier: number, last: number] = [0, 0]
   #commitsMs = Number.NEGATIVE_INFINITY
 
@@ -78,14 +78,14 @@ export class Membership {
     if (request.kind === 'moveNode') return done(this.#move(request))
     const nowMs = this.#options.clock.monotonicMs()
     const same = this.#operations.find((operation) => operation.isSame(request))
-    // The same request again is answered with the first one.
+    // A repeated request is answered together with the first one.
     if (same?.wait(request, done, nowMs) === true) return
     const isDone = this.#isDone(request, Number.NEGATIVE_INFINITY)
-    // A new leader is asked again for all that the one before it was at.
+    // A new leader receives again all requests that its predecessor was working on.
     const isNew = !isDone && !isBegun(request, this.#options.configuration)
     const isBusy = isNew && this.#operations.some(({ learner }) => learner === 0)
     if (same !== undefined || isBusy || this.#operations.length >= OPERATIONS_MAX) return done(BUSY)
-    // Who took over must be heard from now on, which the operation waits for.
+    // A replacement counts as done only once it is heard again, which the operation waits for.
     if (isDone && request.kind !== 'replaceNode') return done(null)
     const refusal = isDone ? null : this.#check(request)
     if (refusal !== null) return done(refusal)
@@ -97,8 +97,8 @@ export class Membership {
   }
 
   /**
-   * The change names the member as what it is already, so only its address is new: every program applies that. Null, or
-   * why nothing is changed.
+   * Proposes the member in its current role with a new address, which binaries of every version can apply. Returns
+   * null, or why nothing was changed.
    */
   #move({ name, peerId, peerAddress }: MoveRequest): string | null {
     const { configuration, transport, logger, self } = this.#options
@@ -122,8 +122,8 @@ export class Membership {
   }
 
   /**
-   * Who could be meant, and who was heard since: not the connections of an emptied node's earlier self, which it takes
-   * a while to miss.
+   * The connected peers, and whether each was heard since `sinceMs`. Removed peers are left out, because the connection
+   * of a wiped node's earlier incarnation takes a while to time out.
    */
   #connected(sinceMs: number): NamedPeer[] {
     const { transport, self, configuration } = this.#options
@@ -203,7 +203,7 @@ export class Membership {
     const { configuration, transport, clusterId, invite, clock } = this.#options
     if (configuration.removed.includes(learner) && configuration.named(request.name) === undefined)
       return this.#finish(operation, `${request.name} was removed before it had learned all data`)
-    // Another name than the one it replaces may be a voter already: an earlier attempt got that far.
+    // A replacement with a different name may already be a voter, if an earlier attempt got that far.
     const mayBeVoter = request.kind === 'replaceNode' && request.old !== request.name
     const fresh = transport
       .peers()
@@ -252,7 +252,7 @@ export class Membership {
     this.#propose([{ kind: 'addLearner', peer: peerId }], [member])
   }
 
-  /** Why no node that could join goes by the name. */
+  /** Explains why no node of that name can join. */
   #absence({ name, peerAddress }: JoinRequest): string {
     const sinceMs = this.#options.clock.monotonicMs() - ALIVE_MS
     return this.#connected(sinceMs).some((peer) => peer.name === name && peer.isHeard)
@@ -285,7 +285,7 @@ export class Membership {
   #transfer(operation: Operation, to: string | null): void {
     const named = to === null ? null : (this.#options.configuration.named(to)?.peerId ?? null)
     if (named === this.#options.self.peerId) return this.#finish(operation, null)
-    // Activity is counted anew with every quorum check: that there is none yet says nothing, the deadline does.
+    // Each quorum check resets the activity flags, so finding no target proves nothing before the deadline.
     const target = this.bestSuccessor(named)
     if (target === null) return
     this.#options.core.transferLeadership(target)
@@ -354,7 +354,9 @@ export class Membership {
     return outcome === 'ok'
   }
 
-  /** Not the leader any more: a removal of oneself succeeded, a transfer maybe; the rest may go on elsewhere. */
+  /**
+   * This node no longer leads. Its own removal has succeeded, a transfer may have, and the rest may go on elsewhere.
+   */
   #finishAsFollower(operation: Operation, nowMs: number): void {
     const { request } = operation
     const { configuration } = this.#options
@@ -364,7 +366,7 @@ export class Membership {
     this.#finish(operation, LEADER_CHANGED)
   }
 
-  /** Leadership is handed over when another one has it: this node may have lost it for want of a majority. */
+  /** A transfer succeeds only when another node leads: this node may have stepped down for lack of a quorum. */
   #finishTransfer(operation: Operation, to: string | null, nowMs: number): void {
     const { core, configuration } = this.#options
     const leader = core.leader === 0 ? null : (configuration.member(core.leader)?.name ?? 'another member')

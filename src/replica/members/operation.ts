@@ -1,19 +1,19 @@
-/** A membership change under way on the leader: who waits for it, and how long it may go on. */
+/** A membership change in progress on the leader, with its waiters and its deadline. */
 
 import { isJoin } from '../../api/execute.ts'
 import type { PeerId } from '../../protocol/members.ts'
 import { type Learning, learningText } from '../../protocol/membership-answers.ts'
 import type { MemberChange } from './repeated-change.ts'
 
-/** A change in which nothing moves ends after this long. */
+/** A change without progress fails after this time. */
 const PATIENCE_MS = 60_000
-/** Writes stand still while a transfer is tried, so it is not tried for long. */
+/** Writes pause during a leadership transfer, so its timeout is short. */
 const TRANSFER_MS = 2_000
-/** Who waits for a node that learns is told how far it is after this long: nodes give their leader up after 65 s. */
+/** Waiters get a learner's progress after this time, because proxying nodes give up on the leader after 65 s. */
 const NEWS_MS = 50_000
-/** A snapshot may fail, and come again from its start, so often; on a full disk it would for ever. */
+/** How often a failed Raft snapshot may restart. On a full disk it would do so forever. */
 const RESTARTS = 3
-/** Repeats of one request that wait with it. */
+/** The most repeats of one request that may wait. */
 const WAITING_MAX = 64
 
 type Done = (error: string | null) => void
@@ -28,16 +28,14 @@ export class Operation {
   readonly sinceMs: number
   /** Voters when the operation began: the joining node is none of them. */
   readonly initialVoters: ReadonlySet<PeerId>
-  /** What it waits for, as the reason why it was not done in time. */
+  /** What it is waiting for, which becomes the error message at a timeout. */
   lack = 'the change was not completed in time'
-  /** More than one when it was asked for again meanwhile. */
+  /** There are several if the request was repeated. */
   #waiting: Waiting[] = []
   #deadlineMs: number
   #learner: PeerId = 0
   #mostEntries = 0
-  /**
-   * Of the snapshot: what it had at the last look, the most since it last began from its start, and how often it did.
-   */
+  /** Raft snapshot progress: the bytes at the last check, the most since its last restart, and the restarts. */
   #bytes = 0
   #mostBytes = 0
   #restarts = 0
@@ -49,7 +47,7 @@ export class Operation {
     this.initialVoters = new Set(initialVoters)
   }
 
-  /** The joining node, once it learns all data, which may take hours: other changes need not wait for that. */
+  /** The joining node once it is catching up. That may take hours, so other changes do not wait for it. */
   get learner(): PeerId {
     return this.#learner
   }
@@ -62,7 +60,7 @@ export class Operation {
     return nowMs > this.#deadlineMs
   }
 
-  /** Why it ends when it is late. */
+  /** The error message at a timeout. */
   get timeoutText(): string {
     const { request, lack } = this
     if (request.kind === 'transferLeader')
@@ -80,7 +78,7 @@ export class Operation {
     return true
   }
 
-  /** The joining node has so much: that it gets more gives it time. */
+  /** Records the joining node's progress. Any advance extends the deadline. */
   learns(name: string, peer: PeerId, learning: Learning, nowMs: number): void {
     const hasMoved = this.#hasMoved(learning)
     if (hasMoved || peer !== this.#learner) this.#deadlineMs = nowMs + PATIENCE_MS
@@ -117,7 +115,7 @@ export class Operation {
   }
 }
 
-/** How long somebody waits is no part of what is asked for. */
+/** `waitMs` is not part of a request's identity. */
 function identity(request: MemberChange): string {
   return JSON.stringify(request, (key, value) => (key === 'waitMs' ? undefined : value))
 }

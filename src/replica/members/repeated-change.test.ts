@@ -1,4 +1,4 @@
-/** What a leader takes for a repetition of a membership change that is done. */
+/** Tests of how a leader recognizes the repeat of a completed membership change. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { ConfState } from '../../raft/types.ts'

@@ -1,21 +1,21 @@
 /**
- * Whether a membership change that is asked for is done already: the answer to the first request was lost, with its
- * connection or with the leader, and the administrator asks again. What tells it is replicated, so every leader knows.
+ * Idempotency of membership changes: detects that a requested change is already done. Administrators repeat a request
+ * when its answer was lost with a connection or a leader. The evidence is replicated, so every leader has it.
  */
 
 import { type AdminRequest, isJoin, type JoinRequest } from '../../api/execute.ts'
 import type { PeerId } from '../../protocol/members.ts'
 import type { Configuration } from './configuration.ts'
 
-/** Who says which name, connected now; this node included. */
+/** A connected peer, or this node, with the name that it claims. */
 export interface NamedPeer {
   readonly name: string
   readonly peerId: PeerId
-  /** Surely there: a connection may outlive its other end by seconds. */
+  /** It is certainly running. A connection alone may outlive its other end by seconds. */
   readonly isHeard: boolean
 }
 
-/** What people ask for. */
+/** The requests that administrators make. */
 export type MemberChange = Exclude<AdminRequest, { kind: 'moveNode' }>
 type Named = Pick<JoinRequest, 'name' | 'peerAddress'>
 
@@ -40,7 +40,7 @@ export function isDone(
   }
 }
 
-/** True when an earlier leader has begun it: the node is a member that learns. */
+/** True if an earlier leader has begun the change, so that the node is a learner. */
 export function isBegun(request: MemberChange, configuration: Configuration): boolean {
   if (!isJoin(request)) return false
   const { name, peerAddress } = request
@@ -50,7 +50,7 @@ export function isBegun(request: MemberChange, configuration: Configuration): bo
   )
 }
 
-/** The member that is meant by name and address; undefined when a node with another data folder goes by that name. */
+/** The member with this name and address; undefined if a node with another data directory uses the name. */
 export function memberThere(
   { name, peerAddress }: Named,
   configuration: Configuration,
@@ -72,9 +72,7 @@ function isVoterThere(
   return peer !== undefined && confState.voters.includes(peer) && confState.votersOutgoing.length === 0
 }
 
-/**
- * The new node must be heard: one that is down may be about to come back with an empty folder, to be replaced again.
- */
+/** The new node must be heard: one that is down may come back with an empty directory, to be replaced again. */
 function hasTakenOver(
   request: Extract<MemberChange, { kind: 'replaceNode' }>,
   configuration: Configuration,

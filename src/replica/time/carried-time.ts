@@ -1,14 +1,15 @@
 /**
- * Log time as a member knows it (R12): what its leader last told, run on by its own clock, slowly enough never to be
- * ahead of the leader's. Whoever leads next starts there, so no lifetime ends early or begins anew with a failover.
+ * Carried time: log time as a follower knows it (R12). It is the leader's last report, advanced by the local clock
+ * slowly enough never to overtake the leader's. The next leader starts from it, so a failover neither shortens nor
+ * restarts a TTL.
  */
 import type { ElapsedTime } from '../../lib/elapsed-time.ts'
 
-/** More than two clocks of one cluster drift apart. */
+/** More than the drift between two clocks of one cluster. */
 const SLOWER = 1 / 1000
 /**
- * What the same leader tells may be this much of the time since behind what is carried: a fast clock here explains it.
- * More than that and it has waited in a socket while this process, or its link, stood still.
+ * A report from the same leader may lag the carried time by this share of the interval, which a fast local clock
+ * explains. A report that lags more has waited in a socket during a stall of this process or its link.
  */
 const DRIFT = 1 / 10
 const JITTER_MS = 50
@@ -23,18 +24,18 @@ export class CarriedTime {
     this.#elapsed = elapsed
   }
 
-  /** Null when this process never heard of it. */
+  /** Null if this process has never received the log time. */
   nowMs(): number | null {
     if (this.#atMs === null) return null
     return this.#atMs + (this.#elapsed.nowMs() - this.#elapsedMs) * (1 - SLOWER)
   }
 
-  /** How long ago it was told; Infinity when it never was. */
+  /** The time since the last report; Infinity if there was none. */
   ageMs(): number {
     return this.#atMs === null ? Number.POSITIVE_INFINITY : this.#elapsed.nowMs() - this.#elapsedMs
   }
 
-  /** The leader of `term` says that it is `logMs`. */
+  /** The leader of `term` reports that log time is `logMs`. */
   told(logMs: number, term: number): void {
     const carriedMs = this.nowMs()
     const elapsedMs = this.#elapsed.nowMs()

@@ -1,7 +1,7 @@
 /**
- * The frames by which a leader tells log time and members show their clocks (R12). Little-endian, times in ms:
+ * Clock frames (R12): the leader sends log time, and members reply with their clocks. Little-endian, times in ms:
  *
- *   tell   u8 0, u64 term, u64 log time (0: not known yet), f64 sent (the leader's own clock, given back)
+ *   tell   u8 0, u64 term, u64 log time (0: not known yet), f64 sent (the leader's own clock, echoed back)
  *   show   u8 1, u64 term, u64 log time carried (0: none), f64 sent, u64 wall time
  */
 import { readU64, writeU64 } from '../../lib/bytes.ts'
@@ -36,7 +36,7 @@ export function encodeClockFrame(frame: ClockFrame): Buffer {
   return out
 }
 
-/** Null when it is of a form that this program does not know. */
+/** Null if this binary does not know the frame's format. */
 export function decodeClockFrame(payload: Buffer): ClockFrame | null {
   const isTold = payload[0] === 0
   if (payload.length < (isTold ? TELL_SIZE : SHOW_SIZE) || (!isTold && payload[0] !== 1)) return null

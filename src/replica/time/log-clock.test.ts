@@ -1,4 +1,4 @@
-/** The log clock (R12). */
+/** Tests of the log clock (R12). */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { LogClock } from './log-clock.ts'

@@ -1,6 +1,6 @@
 /**
- * The clock that a leader stamps entries with (R12): counts elapsed time from where its reign began, gains or loses at
- * most SLEW of it towards what the clocks of the cluster show, and never goes back.
+ * Log clock: the clock with which a leader stamps entries (R12). It counts elapsed time from the start of leadership,
+ * slews by at most SLEW towards the cluster's wall clocks, and never goes backwards.
  */
 import { assert } from '../../lib/assert.ts'
 import type { ElapsedTime } from '../../lib/elapsed-time.ts'
@@ -11,7 +11,7 @@ export class LogClock {
   readonly #elapsed: Pick<ElapsedTime, 'nowMs'>
   #atMs = 0
   #elapsedMs = 0
-  /** How far it is ahead of where it should be (negative: behind), and may be brought nearer. */
+  /** The error that remains to be slewed away: positive if the clock is ahead, negative if it is behind. */
   #aheadMs = 0
 
   constructor(elapsed: Pick<ElapsedTime, 'nowMs'>) {
@@ -36,7 +36,7 @@ export class LogClock {
     return Math.floor(this.#atMs)
   }
 
-  /** It is `aheadMs` ahead of where it should be. */
+  /** Starts to slew away an error: the clock is `aheadMs` ahead of where it should be. */
   aim(aheadMs: number): void {
     this.#aheadMs = aheadMs
   }

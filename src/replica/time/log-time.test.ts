@@ -1,4 +1,4 @@
-/** R12: log time over changes of the leader, between nodes whose frames arrive at once. */
+/** Tests of log time across leader changes (R12), on a network without latency. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { WallTime } from '../../engine/keyspace/wall-time.ts'
@@ -12,7 +12,7 @@ import { LogTime } from './log-time.ts'
 const START_MS = 1_767_225_600_000
 const DAY = 86_400_000
 
-/** Members 1 to `size`, a leader among them, and clocks that go on when they are told to. */
+/** Members 1 to `size` with a leader, and clocks that are advanced manually. */
 class Cluster {
   readonly core = { leader: 0, term: 0 }
   readonly engine = { stampMs: START_MS, wallTime: new WallTime(), engineLevel: ENGINE_LEVEL }
@@ -69,7 +69,7 @@ class Cluster {
     return must(this.nodes.get(peer), 'node')
   }
 
-  /** Whether it knows the time at once. */
+  /** Returns whether the new leader knows the time at once. */
   elect(peer: PeerId): boolean {
     if (this.core.leader !== 0) this.at(this.core.leader).resign()
     this.core.leader = peer
@@ -88,7 +88,7 @@ class Cluster {
     }
   }
 
-  /** Log time minus what really passed. */
+  /** Log time minus the time that has really passed. */
   get aheadMs(): number {
     return this.at(this.core.leader).nowMs() - START_MS - this.#nowMs
   }

@@ -1,8 +1,7 @@
 /**
- * Log time on one node (R12): the leader runs it and tells it to all members; they carry it, for stale reads and for
- * the day they lead themselves. It counts what passes and nothing else, so no clock that somebody sets, and no node
- * that sleeps or dies, ends a lifetime early or prolongs it. What wall clocks show only decides what log time means to
- * people.
+ * Log time on one node (R12). The leader runs it and broadcasts it; the members carry it, for stale reads and for when
+ * they lead. It counts only elapsed time, so no clock adjustment and no sleeping or dying node shortens or extends a
+ * TTL. Wall clocks only determine the offset that converts log time to wall-clock time.
  */
 import { WALL_TIME_LEVEL } from '../../engine/level.ts'
 import type { Engine } from '../../engine/types.ts'
@@ -27,14 +26,14 @@ import {
   WRONG_MS,
 } from './wall-clocks.ts'
 
-/** A leader tells the time this often, and asks for it. */
+/** How often a leader broadcasts the time, and how often a new one asks for it. */
 const TELL_MS = 500
 const ASK_MS = 100
-/** What a node carries alone for longer than this falls behind: a new leader asks the others first. */
+/** Time carried for longer than this without a report falls behind, so a new leader asks the others first. */
 const FRESH_MS = 5_000
-/** A new leader waits this long for members that are connected and show nothing, once a majority has. */
+/** Once a majority has replied, a new leader waits up to this long for the other connected members. */
 const PATIENCE_MS = 500
-/** Stale reads stand still rather than go back by this much, when a new leader is behind the old one. */
+/** If a new leader is behind the old one by up to this much, stale reads freeze their time rather than go back. */
 const STANDSTILL_MS = 10_000
 
 export interface LogTimeOptions {
@@ -44,15 +43,15 @@ export interface LogTimeOptions {
   readonly engine: Pick<Engine, 'stampMs' | 'wallTime'>
   /** The wall time at which the date of --confirm-outage-until starts in UTC; 0 or absent without that flag. */
   readonly confirmOutageUntil?: number
-  /** The engine level at which what this leader proposes next is applied. */
+  /** The cluster version at which this leader's next proposal will be applied. */
   readonly level: () => number
   readonly configuration: Configuration
   readonly core: { readonly leader: PeerId; readonly term: number }
-  /** False when the frame surely did not leave. */
+  /** Returns false if the frame was certainly not sent. */
   readonly send: (to: PeerId, frame: ClockFrame) => boolean
-  /** What a member's program executes, by its hello; null while it is not connected. */
+  /** The highest cluster version that a member supports, from its hello; null while it is not connected. */
   readonly levelOf: (peer: PeerId) => number | null
-  /** Proposes a tick entry, which says `offsetMs`. */
+  /** Proposes a tick entry, which records `offsetMs`. */
   readonly proposeTick: () => void
 }
 
@@ -71,7 +70,7 @@ export class LogTime {
   #stampMs = 0
   #stampedMs = 0
   #isWrong = false
-  /** Log time minus wall time as this leader judges it. */
+  /** This leader's estimate of log time minus wall-clock time. */
   offsetMs = 0
 
   constructor(options: LogTimeOptions) {
@@ -86,7 +85,7 @@ export class LogTime {
     return this.#clock.nowMs()
   }
 
-  /** For reads that nobody confirms: as near to the leader's time as this node knows. */
+  /** The time for stale reads: this node's best estimate of the leader's time. */
   staleMs(): number {
     const { stampMs } = this.#options.engine
     const knownMs = Math.max(stampMs, Math.floor(this.#knownMs() ?? this.#sinceStampMs(stampMs)))
@@ -124,7 +123,7 @@ export class LogTime {
     this.#consider()
   }
 
-  /** It leads no more, or in another term. */
+  /** This node no longer leads, or its term has changed. */
   resign(): void {
     if (this.#isLeading) this.#carried.told(this.#clock.nowMs(), 0)
     this.#isLeading = false
@@ -164,7 +163,7 @@ export class LogTime {
     }
   }
 
-  /** Whether a new leader that does not know the time well has heard enough of it. */
+  /** Lets a new leader without fresh carried time begin, once enough members have replied. */
   #consider(): void {
     const began = this.#began
     if (began === null) return
@@ -209,7 +208,7 @@ export class LogTime {
     this.#tell()
   }
 
-  /** A program that knows nothing of clock frames shows nothing, and is not waited for. */
+  /** A binary that predates clock frames never replies, and is not waited for. */
   #program(peer: PeerId): 'present' | 'older' | 'away' {
     const level = this.#options.levelOf(peer)
     if (level === null) return 'away'
@@ -220,18 +219,18 @@ export class LogTime {
     return peer === this.#options.self || this.#members.has(peer, this.#elapsed.nowMs())
   }
 
-  /** What all known clocks show. */
+  /** The readings of all known wall clocks. */
   #wallsMs(): number[] {
     return [this.#options.clock.wallMs(), ...this.#members.wallsMs(this.#elapsed.nowMs())]
   }
 
-  /** What the clocks of a majority say of the offset, and of where log time should be. */
+  /** Updates the offset and the slew of the log clock from the wall clocks of a majority. */
   #judge(): void {
     const { engine, configuration, proposeTick } = this.#options
     const nowMs = this.#clock.nowMs()
     if (configuration.hasMajority((peer) => this.#isKnown(peer))) {
       const aheadMs = this.#wallsMs().map((wallMs) => nowMs - wallMs)
-      // Below that level nobody can be told of an offset: log time is what clocks show, as near as it may get.
+      // Older cluster versions cannot record an offset, so log time follows the wall clocks as closely as it may.
       const canDiffer = this.#options.level() >= WALL_TIME_LEVEL
       this.offsetMs = canDiffer ? judgeOffset(aheadMs, engine.wallTime.offsetMs) : 0
       this.#clock.aim(nearestMedian(aheadMs, this.offsetMs) - this.offsetMs)
@@ -243,7 +242,7 @@ export class LogTime {
     return this.#isLeading ? this.#clock.nowMs() : this.#carried.nowMs()
   }
 
-  /** The applied stamp, run on: all that a node knows whom no leader has told the time. */
+  /** The applied stamp plus the time since: the only estimate of a node that no leader has sent the time. */
   #sinceStampMs(stampMs: number): number {
     const elapsedMs = this.#elapsed.nowMs()
     if (stampMs !== this.#stampMs) {

@@ -1,8 +1,8 @@
-/** What the members of a cluster last showed their leader of their clocks (R12). */
+/** Member clocks: the latest clock readings that the members have sent to their leader (R12). */
 import type { PeerId } from '../../protocol/members.ts'
 import type { ClockShown } from './clock-frames.ts'
 
-/** Older news says nothing of a clock: somebody may have set it since. */
+/** An older reading is ignored, because the clock may have been set since. */
 const FRESH_MS = 5_000
 
 interface Shown {
@@ -21,7 +21,7 @@ export class MemberClocks {
     this.#shown.clear()
   }
 
-  /** Half of the way there and back is taken to have passed since the member looked. */
+  /** Assumes that half of the round trip has passed since the member read its clock. */
   show(from: PeerId, { sentMs, wallMs, logMs }: ClockShown, nowMs: number): void {
     const oneWayMs = Math.max(0, nowMs - sentMs) / 2
     this.#shown.set(from, { atMs: nowMs, wallAheadMs: wallMs + oneWayMs - nowMs, carriedMs: logMs })

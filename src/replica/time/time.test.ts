@@ -1,4 +1,4 @@
-/** R12: what clocks say together, log time as members carry it, and the frames between them. */
+/** Tests of R12: agreement among wall clocks, carried log time, and clock frames. */
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import fc from 'fast-check'

@@ -1,7 +1,7 @@
 /**
- * What the wall clocks of a cluster say together (R12). Some may be wrong by any amount: a majority that agrees decides
- * what log time means to people, and no clock ever moves log time itself by more than the slew of the log clock, but
- * for the start of a leader to whom nobody can tell it.
+ * Agreement among a cluster's wall clocks (R12), some of which may be wrong by any amount. A majority decides the
+ * offset between log time and wall-clock time. No clock moves log time itself by more than the log clock's slew, except
+ * when a leader starts and no member carries the time.
  */
 import type { WallTime } from '../../engine/keyspace/wall-time.ts'
 import { assert } from '../../lib/assert.ts'
@@ -60,8 +60,8 @@ export function uncountedOutageMs(wallTime: WallTime, stampMs: number): number {
 }
 
 /**
- * How many ms log time is ahead of wall time, a whole number of seconds: `offsetMs`, as it is now, unless over half of
- * the known clocks are wrong by it. `aheadMs`: log time minus each of them.
+ * The whole seconds, in ms, by which log time is ahead of wall time. The current `offsetMs` stays unless more than half
+ * of the known clocks disagree with it. `aheadMs` is log time minus each clock.
  */
 export function judgeOffset(aheadMs: readonly number[], offsetMs: number): number {
   const wrong = aheadMs.filter((ahead) => Math.abs(ahead - offsetMs) > WRONG_MS)
@@ -70,7 +70,7 @@ export function judgeOffset(aheadMs: readonly number[], offsetMs: number): numbe
   // correct one. Following the other would make the next restart count the difference as an outage.
   const { low, high } = middleOf(aheadMs)
   const medianMs = high - offsetMs > WRONG_MS ? low : nearestMedian(aheadMs, offsetMs)
-  // Adding 0 makes 0 of -0.
+  // Adding 0 turns -0 into 0.
   return Math.round(medianMs / SECOND_MS) * SECOND_MS + 0
 }
 
