@@ -292,9 +292,9 @@ export interface Executor {
   openSnapshot(options: SnapshotOptions, done: SnapshotDone): void
   readonly backups: Backups
   readonly waiting: Waiting
-  /** Where RANDOMKEY looks (engine/values/any/scan.ts); `fraction`, in [0, 1), chooses. */
+  /** The rows that RANDOMKEY samples (engine/values/any/scan.ts), chosen by `fraction` in [0, 1). */
   randomPlace(database: number, fraction: number): RandomPlace
-  /** Null: limits.watchers are open already. `onReady` runs in a later turn, until the watch is closed. */
+  /** Null if limits.watchers are open already. `onReady` is called asynchronously until the watch is closed. */
   watch(options: WatchOptions, onReady: () => void): Watch | null
   /** The lowest `after` that a watch at this node can serve. */
   readonly oldestWatchRevision: number

@@ -9,7 +9,7 @@ export interface LiveRequest {
   readonly id: string
   readonly connection: string
   readonly sql: string
-  /** For $1, $2 and so on, and the size of the text in which they came. */
+  /** The values of $1, $2 and so on, and the size of the text in which they came. */
   readonly parameters?: { readonly values: readonly ParameterValue[]; readonly bytes: number } | undefined
   /**
    * Resumes after this `_seq` and sends only later changes. Null starts with the initial rows; 0 starts with all rows,

@@ -184,7 +184,7 @@ function judge(
   return codedError('INCOMPLETE', what)
 }
 
-/** What to do about damaged files: this node cannot repair them, the others have everything. */
+/** The advice for damaged files. This node cannot repair them, but the other members have all the data. */
 function adviceFor(dataFolder: DataFolder, peerAddress: string): string {
   const alone = 'a node without others: first copy what it still serves to a new one'
   return `${replacement(dataFolder, peerAddress)}; ${alone}`

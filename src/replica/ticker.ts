@@ -9,7 +9,7 @@ import { TICK_MS } from './timing.ts'
 
 /** Short enough not to affect any deadline or failure detection. */
 const REST_TICKS = 5
-/** After a pause of the process at most this many ticks are made up for beyond those that were due. */
+/** After a process stall, at most this many missed ticks are added to those that were scheduled. */
 const LATE_TICKS_MAX = 1
 
 export interface TickerOptions {

@@ -49,11 +49,11 @@ export interface FormationOptions {
   readonly listed: readonly ListedNode[]
   /** Replaces `listed` when the list has to be learned from seed addresses. */
   readonly directory?: FormationDirectory | null
-  /** What the disk holds; null on the first start. */
+  /** The record on disk; null on the first start. */
   readonly record: FormationRecord | null
 }
 
-/** What another node said last. */
+/** The last message from another node. */
 export interface HeardNode {
   readonly peer: Pick<PeerInfo, 'name' | 'incarnation'>
   readonly message: FormationMessage
@@ -79,7 +79,7 @@ export class Formation {
   #hasLearned = false
   /** The earliest time at which the current list may be accepted. */
   #steadyMs = -Infinity
-  /** By name. */
+  /** The last message of each node, by name. */
   readonly heard = new Map<string, HeardNode>()
   #record: FormationRecord | null
   #persisting: FormationRecord | null = null
@@ -153,7 +153,7 @@ export class Formation {
     return this.#persisting !== null
   }
 
-  /** Where to dial until formed: listed and accepted addresses, without this node's own. Unknown names are ''. */
+  /** The addresses to dial during bootstrap: listed and accepted ones, except this node's. Unknown names are ''. */
   addresses(): readonly ListedNode[] {
     const all = new Map<string, ListedNode>()
     for (const address of this.directory?.toDial() ?? []) all.set(address, { name: '', address })

@@ -51,12 +51,12 @@ export class SendWindow {
     return Math.min(FRAME_BYTES_MAX, Math.max(FRAME_BYTES_MIN, this.#bytesMax / FRAMES))
   }
 
-  /** Nothing waits for room any more. */
+  /** Records that no write waits for the window any more. */
   allSent(): void {
     this.#isFull = false
   }
 
-  /** Writes wait for room. */
+  /** Writes are waiting for the window to open. */
   get isFull(): boolean {
     return this.#isFull
   }

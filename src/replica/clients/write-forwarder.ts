@@ -56,7 +56,7 @@ export class Origin {
   #sentBelow = 1
   /** The value of #sentBelow when the current stream began. */
   #sentBefore = 1
-  /** The next sequence to send in the present stream. */
+  /** The next sequence to send in the current stream. */
   #unsentFrom = 1
   #onTheWay = new SendWindow()
   #floor = 1

@@ -74,7 +74,7 @@ export class SnapshotReceiver {
   #offeredIndex = 0
   /** A chunk is being written, possibly of an earlier transfer. The next one is requested afterwards. */
   #isWriting = false
-  /** The snapshot whose files may be here although it was not installed; 0 = none. */
+  /** The index of a Raft snapshot whose files may be here although it was not installed; 0 if none. */
   #leftoverIndex = 0
   /** Until when offers are declined, and from which node; 0 means from all. */
   #restUntilMs = 0
@@ -90,7 +90,7 @@ export class SnapshotReceiver {
     return this.#state !== 'idle'
   }
 
-  /** The core was offered a snapshot that this log needs. */
+  /** The core was offered a Raft snapshot that this log needs. */
   start(from: PeerId, offeredIndex: number, nowMs: number): void {
     this.#offeredIndex = offeredIndex
     if (this.#state !== 'idle') return

@@ -51,7 +51,7 @@ export class SnapshotSender {
     return lowest
   }
 
-  /** How much of its snapshot a receiver has, in bytes; null when there is none for it. */
+  /** The bytes of its Raft snapshot that a receiver has; null if it is not being sent one. */
   copied(peer: PeerId): { readonly done: number; readonly total: number } | null {
     const transfer = this.#transfers.get(peer)
     if (transfer === undefined) return null

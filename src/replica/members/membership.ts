@@ -292,7 +292,7 @@ export class Membership {
     this.#options.schedule()
   }
 
-  /** The reachable voter with the longest log and room on its disk (only `wanted` unless null), or null. */
+  /** The reachable voter with the longest log and free disk space, or null. If `wanted` is set, only it counts. */
   bestSuccessor(wanted: PeerId | null = null): PeerId | null {
     let best: PeerId | null = null
     let bestMatch = -1

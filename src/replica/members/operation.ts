@@ -106,7 +106,7 @@ export class Operation {
     this.#bytes = done
     const isMore = done > this.#mostBytes
     if (isMore) this.#mostBytes = done
-    // A complete snapshot is being installed.
+    // A complete Raft snapshot is being installed.
     return isMore || (done >= total && mayRestart)
   }
 

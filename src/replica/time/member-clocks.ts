@@ -32,12 +32,12 @@ export class MemberClocks {
     return shown !== undefined && nowMs - shown.atMs <= FRESH_MS
   }
 
-  /** What the wall clocks show now. */
+  /** The estimated current reading of each wall clock. */
   wallsMs(nowMs: number): number[] {
     return this.#fresh(nowMs).map(({ wallAheadMs }) => nowMs + wallAheadMs)
   }
 
-  /** The latest log time that somebody carries; 0 when nobody does. */
+  /** The latest log time that any member carries; 0 if none does. */
   carriedMs(nowMs: number): number {
     return this.#fresh(nowMs).reduce((latest, { atMs, carriedMs }) => {
       return carriedMs === 0 ? latest : Math.max(latest, carriedMs + nowMs - atMs)
