@@ -3,7 +3,8 @@
  *
  * The base cost is in steps. Below cluster version 10 a write has `limits.sqlSteps` of them. From then on the cost
  * meter is charged STEP_COST for each, plus surcharges for the calls that take longer than that. The costs are measured
- * on the slowest arguments (costs.timing.test.ts). Log entries depend on them, so they change only with a new cluster version.
+ * on the slowest arguments (costs.timing.test.ts). Log entries depend on them, so they change only with a new
+ * cluster version.
  */
 
 import { must } from '../../lib/assert.ts'
